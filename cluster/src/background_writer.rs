@@ -1,8 +1,8 @@
-//! Lines written by a thread of their own: whoever has something to say neither waits for a reader
-//! that stands still nor fails with a full disk.
+//! Writes lines on a dedicated thread, so that callers neither block on a stalled reader nor fail
+//! on a full disk.
 //!
-//! The common library for it does not fit: its end waits for a reader that stands still, and tells
-//! so on standard error, which is what nobody reads then.
+//! The usual library is unsuitable: at shutdown it waits for a stalled reader, and then reports the
+//! timeout on standard error, which is the stalled stream.
 
 use std::collections::VecDeque;
 use std::io::{self, Write};
@@ -11,20 +11,19 @@ use std::time::Duration;
 
 use parking_lot::{Condvar, Mutex};
 
-/// Lines that wait to be written: some seconds of a busy node at `debug`.
+/// Queue capacity: several seconds of output from a busy node at `debug` level.
 const WAITING_SIZE_BYTES_MAX: usize = 8 * 1024 * 1024;
-/// How often it is tried whether lost lines can be told of, while nothing else is written.
+/// Interval between attempts to report dropped lines while the queue is empty.
 const TELL_INTERVAL: Duration = Duration::from_secs(1);
-/// How long a writer that stands still is waited for at the end of the process.
+/// How long a flush at process exit waits without progress.
 const STANDSTILL_MAX: Duration = Duration::from_secs(1);
-/// Pause before a write is tried again that whoever shares the pipe has made one that does not
-/// wait.
+/// Retry delay after `WouldBlock`. Another process that shares the pipe can make it non-blocking.
 const WOULD_BLOCK_PAUSE: Duration = Duration::from_millis(10);
 
-/// Makes the line that tells how many are lost.
+/// Formats the line that reports the number of dropped lines.
 pub(crate) type TellLost = Box<dyn Fn(u64) -> Vec<u8> + Send>;
 
-/// The saying end. The thread goes on until the process ends.
+/// The sending side of the queue. The thread runs until the process exits.
 #[derive(Debug)]
 pub(crate) struct BackgroundWriter {
     shared: Arc<Shared>,
@@ -37,24 +36,24 @@ struct Shared {
 }
 
 /// # Invariants
-/// `size_bytes` is the sum of `lines`; `n_told` is at most `n_lost`.
+/// `size_bytes` is the total size of `lines`; `n_told` is at most `n_lost`.
 #[derive(Debug, Default)]
 struct Waiting {
     lines: VecDeque<Vec<u8>>,
     size_bytes: usize,
-    /// The thread has taken a line and is not done with it.
+    /// Whether the thread is writing a dequeued line.
     is_writing: bool,
-    /// Lines done with, written or not.
+    /// The number of lines processed, including failed writes.
     n_done: u64,
     n_lost: u64,
     n_told: u64,
-    /// The last write found nobody at the other end.
+    /// Whether the last write failed with a broken pipe.
     is_closed: bool,
 }
 
 impl BackgroundWriter {
-    /// Starts the thread that writes to `out`. Where there can be none, every line beyond the bound
-    /// counts as lost.
+    /// Starts the thread that writes to `out`. If the thread cannot be spawned, the queue fills up
+    /// and further lines count as dropped.
     pub(crate) fn spawn(name: &str, out: impl Write + Send + 'static, tell_lost: TellLost) -> Self {
         let shared = Arc::new(Shared::default());
         let sink = Sink {
@@ -67,13 +66,12 @@ impl BackgroundWriter {
         Self { shared }
     }
 
-    /// One for what a program shows on standard output.
     pub(crate) fn of_standard_output() -> Self {
         let tell_lost = |n_texts| format!("{n_texts} texts could not be printed\n").into_bytes();
         Self::spawn("screen", io::stdout(), Box::new(tell_lost))
     }
 
-    /// Takes a line on; never waits for it to be written.
+    /// Enqueues a line, or drops it if the queue is full. Never waits for the write.
     pub(crate) fn say(&self, line: Vec<u8>) {
         let mut waiting = self.shared.waiting.lock();
         if waiting.size_bytes + line.len() > WAITING_SIZE_BYTES_MAX {
@@ -86,17 +84,17 @@ impl BackgroundWriter {
         self.shared.changed.notify_all();
     }
 
-    /// Lines that were not written and never will be.
+    /// The number of dropped lines.
     pub(crate) fn n_lost(&self) -> u64 {
         self.shared.waiting.lock().n_lost
     }
 
-    /// Whether whoever read has gone.
+    /// Whether the reader has closed the pipe.
     pub(crate) fn is_closed(&self) -> bool {
         self.shared.waiting.lock().is_closed
     }
 
-    /// Waits until everything is written, for as long as that moves.
+    /// Waits until all lines are written or the writer stalls.
     pub(crate) fn flush(&self) {
         let mut waiting = self.shared.waiting.lock();
         loop {
@@ -144,7 +142,7 @@ impl Shared {
         }
     }
 
-    /// The next line; `None` when it is time to try whether lost ones can be told of.
+    /// Waits for the next line. Returns `None` when it is time to retry reporting dropped lines.
     fn next(&self) -> Option<Vec<u8>> {
         let mut waiting = self.waiting.lock();
         while waiting.lines.is_empty() {
@@ -176,10 +174,9 @@ impl Shared {
     }
 }
 
-/// Where the lines go.
 struct Sink<W> {
     out: W,
-    /// A line was written in part: the next one must not go on in it.
+    /// Whether a line was partially written, so that the next one needs a line break first.
     is_torn: bool,
 }
 

@@ -1,4 +1,4 @@
-//! `journeyd certs`: certificates for nodes, the authority behind them, and the first token.
+//! `journeyd certs`: creates a CA, node certificates and the admin token.
 
 use std::fmt::Write as _;
 use std::fs::{File, OpenOptions};
@@ -12,14 +12,14 @@ use journey_transport::{Authority, IssuedCertificate};
 
 use crate::arguments::CertsArguments;
 
-/// How long an authority holds: changing it means new certificates everywhere.
+/// The CA's validity period. It is long because a new CA requires new certificates on all nodes.
 const AUTHORITY_DAYS: u32 = 3_650;
 const OWNER_ONLY: u32 = 0o600;
 const READABLE: u32 = 0o644;
 
 pub(crate) fn run(arguments: &CertsArguments) -> anyhow::Result<()> {
     let dir = &arguments.dir;
-    // Told at the end: whoever reads no more of it has all files all the same.
+    // Print at the end, so that a closed pipe cannot prevent a file from being written.
     let mut out = String::new();
     std::fs::create_dir_all(dir).with_context(|| format!("making {}", dir.display()))?;
     let (certificate, key) = (dir.join("ca.crt"), dir.join("ca.key"));
@@ -72,7 +72,7 @@ pub(crate) fn run(arguments: &CertsArguments) -> anyhow::Result<()> {
     Ok(std::io::stdout().write_all(out.as_bytes())?)
 }
 
-/// Whether a name can be that of a file beside the others.
+/// Whether the name is a safe file name that does not collide with the CA's files.
 fn is_file_name(name: &str) -> bool {
     let is_plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | '_' | ':');
     !name.is_empty() && !name.starts_with('.') && name != "ca" && name.chars().all(is_plain)
@@ -82,7 +82,7 @@ fn absolute(path: &Path) -> std::path::PathBuf {
     std::path::absolute(path).unwrap_or_else(|_| path.to_owned())
 }
 
-/// Writes beside the file and puts it in its place: whoever reads it meanwhile has the old one whole.
+/// Replaces the file atomically, so that a concurrent reader never sees partial content.
 fn write(path: &Path, text: &str, mode: u32) -> anyhow::Result<()> {
     let written = || -> std::io::Result<()> {
         let new = path.with_extension("new");

@@ -1,6 +1,5 @@
-//! Files that the process may have open, connections among them: the limit is raised as far as it
-//! goes, and each port has a share of it, so that whoever connects to one takes nothing from the
-//! data, the log and the other nodes.
+//! The file descriptor budget. The open file limit is raised to its maximum, and each port gets a
+//! share, so that the clients of one port cannot starve storage, the log or peer connections.
 
 use std::sync::Arc;
 
@@ -8,16 +7,15 @@ use journey_server::Connections;
 use journey_transport::{Acceptor, NodeTls, Port};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
-/// Connections of the API however many files there are: idle ones take some ten KiB each.
+/// Caps API connections regardless of the file limit, because even an idle one uses tens of KiB.
 const API_CONNECTIONS_MAX: u64 = 16_384;
-/// Connections of other nodes: some for each of 256.
+/// Allows several connections from each of 256 nodes.
 const PEER_CONNECTIONS_MAX: u64 = 1_024;
-/// Connections of those who ask for health and metrics: probes and scrapers, each for a moment.
+/// Health probes and metrics scrapers connect only briefly.
 const HTTP_CONNECTIONS_MAX: u64 = 64;
 /// Connections of the public listener. Each can hold a read buffer of 32 KiB.
 const PUBLIC_CONNECTIONS_MAX: u64 = 4_096;
-/// Below it a node has little room beside its own files: data, log, threads, and connections to
-/// other nodes.
+/// A lower limit leaves few descriptors beyond those for data, the log, threads and peers.
 const FILES_LOW: u64 = 1_024;
 
 /// The connections of each port.
@@ -28,14 +26,12 @@ pub(crate) struct Ports {
     pub(crate) http: Arc<Connections>,
     /// `None` without a public listener.
     pub(crate) public: Option<Arc<Connections>>,
-    /// What they are secured with.
     pub(crate) tls: Option<Arc<NodeTls>>,
 }
 
 impl Ports {
-    /// Shares out the files that there may be: half to the API, an eighth to other nodes, a
-    /// sixteenth to probes; what is left is the node's own. A public listener, given by its
-    /// acceptor, gets half of the API's share.
+    /// Divides the file limit: half for the API, an eighth for peers and a sixteenth for HTTP. The
+    /// node keeps the rest. If `public` is set, the public listener gets half of the API's share.
     pub(crate) fn sharing(
         n_files: u64,
         tls: Option<&Arc<NodeTls>>,
@@ -65,15 +61,14 @@ impl Ports {
         }
     }
 
-    /// All of them.
     pub(crate) fn all(&self) -> Vec<&Connections> {
         let all = [&self.api, &self.http, &self.peers].into_iter();
         all.chain(&self.public).map(Arc::as_ref).collect()
     }
 }
 
-/// Raises the soft limit to the hard one, which nobody but an old `select` needs lower, and answers
-/// how many files there may be now.
+/// Raises the soft open file limit to the hard limit, and returns the limit in effect. Only
+/// programs that use `select` need a lower limit.
 pub(crate) fn raise_limit() -> u64 {
     let Rlimit { current, maximum } = getrlimit(Resource::Nofile);
     if current != maximum {
@@ -95,15 +90,15 @@ pub(crate) fn raise_limit() -> u64 {
     n_files
 }
 
-/// How many files may be open.
+/// The soft limit on open files.
 pub(crate) fn limit() -> u64 {
     getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX)
 }
 
-/// How many are, as Linux tells it; `None` elsewhere, and where there is none left to ask with.
+/// The number of open files. `None` outside Linux, or if no descriptor is free to read `/proc`.
 pub(crate) fn n_open() -> Option<u64> {
     let files = std::fs::read_dir("/proc/self/fd").ok()?;
-    // One of them is the directory itself.
+    // Exclude the descriptor that reads this directory.
     Some((files.count() as u64).saturating_sub(1))
 }
 

@@ -1,4 +1,4 @@
-//! What is logged: as the configuration says, until an operator says otherwise.
+//! The log level, which comes from the configuration and can be overridden at runtime.
 
 use std::sync::OnceLock;
 use std::time::Duration;
@@ -10,23 +10,23 @@ use tracing_subscriber::{EnvFilter, Registry, reload};
 use crate::config::{LogConfig, log_level_problem};
 use crate::log_targets::with_moved_targets;
 
-/// The libraries of sources log what they send and receive, logins and records too, at any level
-/// that is asked for. What fails is told by the sources themselves.
+/// These client libraries log their traffic, including credentials and records, so they are always
+/// silenced. The sources report failures themselves.
 const SILENCED: &str = "async_nats=off,tokio_postgres=off";
 
-/// The level of the process's log, however many nodes run in it.
+/// Shared by all nodes in the process.
 static LEVEL: OnceLock<LogLevel> = OnceLock::new();
 
 #[derive(Debug)]
 struct LogLevel {
     configured: String,
     filter: reload::Handle<EnvFilter, Registry>,
-    /// What is in effect, and how often it was set: whoever takes it back looks whether it is still
-    /// his.
+    /// The active level and a change counter. An expiring override checks the counter, so that it
+    /// does not revert a later change.
     active: Mutex<(String, u64)>,
 }
 
-/// The filter of the log, which can be changed later.
+/// Creates the reloadable log filter.
 pub(crate) fn of(config: &LogConfig) -> reload::Layer<EnvFilter, Registry> {
     let (layer, filter) = reload::Layer::new(filter_of(&config.level));
     LEVEL.get_or_init(|| LogLevel {
@@ -37,18 +37,18 @@ pub(crate) fn of(config: &LogConfig) -> reload::Layer<EnvFilter, Registry> {
     layer
 }
 
-/// The filter of a level that was checked; what is refused counts as `info`.
+/// Builds the filter for a validated level. Falls back to `info` if parsing fails.
 pub(crate) fn filter_of(level: &str) -> EnvFilter {
     let level = with_moved_targets(level);
     EnvFilter::try_new(format!("{LOG_FILTER},{level},{SILENCED}"))
         .unwrap_or_else(|_| EnvFilter::new(format!("{LOG_FILTER},info,{SILENCED}")))
 }
 
-/// Logs by another level from now on, or for so long; an empty one is that of the configuration.
-/// Answers what is in effect.
+/// Sets the log level, temporarily if `span` is given, and returns the level in effect. An empty
+/// `level` selects the configured level.
 ///
 /// # Errors
-/// When it is none, with what to write.
+/// If logging is not enabled, or the level is invalid. The latter error lists the valid forms.
 pub(crate) fn set(level: &str, span: Option<Duration>) -> Result<String, String> {
     let Some(own) = LEVEL.get() else {
         return Err("logging is not enabled in this process".to_owned());
@@ -74,7 +74,7 @@ pub(crate) fn set(level: &str, span: Option<Duration>) -> Result<String, String>
 }
 
 impl LogLevel {
-    /// Puts a level in effect; answers how many were set by now.
+    /// Activates a level and returns the new value of the change counter.
     fn put(&self, level: &str) -> u64 {
         let mut active = self.active.lock();
         if let Err(error) = self.filter.reload(filter_of(level)) {

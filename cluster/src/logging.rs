@@ -1,5 +1,5 @@
-//! Logs on standard error: text for people, JSON for collectors. What cannot be written is lost and
-//! counted; nobody who logs waits for it or fails with it.
+//! Logs to standard error, as text or JSON. Lines that cannot be written are dropped and counted,
+//! so logging never blocks or fails.
 
 use std::io::Write;
 use std::sync::{Arc, LazyLock, OnceLock};
@@ -18,13 +18,13 @@ use crate::config::{Config, LogFormat};
 use crate::log_level::{self, filter_of};
 use crate::recent_lines::RecentLines;
 
-/// Standard error, of which a process has one, however many nodes run in it.
+/// Shared by all nodes in the process.
 static STANDARD_ERROR: OnceLock<BackgroundWriter> = OnceLock::new();
-/// Where traces go.
+/// The trace exporter.
 static EXPORTER: OnceLock<Exporter> = OnceLock::new();
-/// What was written there last.
+/// The most recent log lines, for diagnostics.
 static RECENT: LazyLock<RecentLines> = LazyLock::new(RecentLines::default);
-/// What is kept of the log, whatever its level is: below it customers are named.
+/// The fixed level of the recent lines. More verbose levels can identify customers.
 const RECENT_LEVEL: &str = "info";
 
 /// Starts logging for the process; a second call changes nothing (two nodes may run in one
@@ -52,7 +52,7 @@ fn subscriber(
     tracing_subscriber::registry().with(layers)
 }
 
-/// What sends traces, where that is switched on.
+/// Creates the layer that exports traces, if tracing is enabled.
 fn exporter_of<S>(config: &Config) -> Option<impl Layer<S> + Send + Sync + use<S>>
 where
     S: Subscriber + for<'s> LookupSpan<'s> + Send + Sync,
@@ -79,17 +79,17 @@ where
     }
 }
 
-/// Spans that no collector took; `None` where none is to.
+/// The number of spans that did not reach the collector, or `None` if tracing is disabled.
 pub(crate) fn n_spans_lost() -> Option<u64> {
     EXPORTER.get().map(Exporter::n_lost)
 }
 
-/// Writes a text of the program itself to standard error, as it is, with a line break.
+/// Prints a line to standard error, without log formatting.
 pub(crate) fn say(text: &str) {
     standard_error(LogFormat::Text).say(format!("{text}\n").into_bytes());
 }
 
-/// The latest lines from `info` up, the oldest first.
+/// The recent lines at `info` level and above, oldest first.
 pub(crate) fn recent() -> String {
     RECENT.text()
 }
@@ -99,7 +99,7 @@ pub(crate) fn n_lines_lost() -> u64 {
     STANDARD_ERROR.get().map_or(0, BackgroundWriter::n_lost)
 }
 
-/// Waits until what was said is written, unless nobody reads it: for the end of the process.
+/// Flushes traces and log lines before the process exits. Gives up if the reader stalls.
 pub(crate) fn flush() {
     if let Some(exporter) = EXPORTER.get() {
         exporter.shutdown();
@@ -109,7 +109,7 @@ pub(crate) fn flush() {
     }
 }
 
-/// The format is that of whoever comes first.
+/// The first caller determines the format of the dropped-lines warning.
 fn standard_error(format: LogFormat) -> &'static BackgroundWriter {
     STANDARD_ERROR.get_or_init(|| {
         let tell_lost = Box::new(move |n_lines| lost_line(format, n_lines));
@@ -117,7 +117,7 @@ fn standard_error(format: LogFormat) -> &'static BackgroundWriter {
     })
 }
 
-/// Writes what is logged line by line.
+/// Creates a layer that writes one line per event.
 fn lines<S, W>(format: LogFormat, writer: W) -> Box<dyn Layer<S> + Send + Sync>
 where
     S: Subscriber + for<'s> LookupSpan<'s>,
@@ -125,7 +125,7 @@ where
 {
     let layer = tracing_subscriber::fmt::layer()
         .with_writer(writer)
-        // It would tell of a line that cannot be written by writing another one.
+        // Otherwise, the layer would report a failed write with another write.
         .log_internal_errors(false);
     match format {
         LogFormat::Text => layer.with_ansi(false).boxed(),
@@ -133,7 +133,7 @@ where
     }
 }
 
-/// The line that says how many are missing, in the log's own format.
+/// Formats the dropped-lines warning as a log line.
 fn lost_line(format: LogFormat, n_lines: u64) -> Vec<u8> {
     let line = Arc::new(Mutex::new(Vec::new()));
     let written = Arc::clone(&line);
@@ -146,7 +146,7 @@ fn lost_line(format: LogFormat, n_lines: u64) -> Vec<u8> {
     std::mem::take(&mut line.lock())
 }
 
-/// Keeps what is written to it.
+/// An in-memory writer.
 struct Collected(Arc<Mutex<Vec<u8>>>);
 
 impl Write for Collected {
@@ -160,7 +160,7 @@ impl Write for Collected {
     }
 }
 
-/// One line for a panic instead of a trace. What catches it tells what became of it.
+/// Logs a panic as one line, without a backtrace. The code that catches it reports the outcome.
 fn log_panic(panic: &std::panic::PanicHookInfo<'_>) {
     let thread = std::thread::current();
     let thread = thread.name().unwrap_or("unnamed");
@@ -178,7 +178,7 @@ fn log_panic(panic: &std::panic::PanicHookInfo<'_>) {
             "storage engine panicked during a write; exiting: restart the node, acknowledged data \
              is intact"
         );
-        // Nothing can be stopped in order: whatever writes waits for that thread.
+        // A graceful shutdown is impossible, because all writes wait for the panicked thread.
         flush();
         std::process::exit(1);
     }

@@ -1,21 +1,20 @@
-//! The latest lines of the log, kept for whoever asks what happened before something went wrong.
+//! Keeps the most recent log lines in memory, for diagnostics.
 
 use std::collections::VecDeque;
 use std::io::{self, Write};
 
 use parking_lot::Mutex;
 
-/// Bytes that are kept: a few thousand lines.
+/// Enough for a few thousand lines.
 const SIZE_BYTES_MAX: usize = 256 * 1024;
 
-/// The lines.
 #[derive(Debug, Default)]
 pub(crate) struct RecentLines {
     kept: Mutex<Kept>,
 }
 
 /// # Invariants
-/// `size_bytes` is the sum of `lines`.
+/// `size_bytes` is the total size of `lines`.
 #[derive(Debug, Default)]
 struct Kept {
     lines: VecDeque<Vec<u8>>,
@@ -23,7 +22,7 @@ struct Kept {
 }
 
 impl RecentLines {
-    /// All of them, the oldest first.
+    /// All retained lines, oldest first.
     pub(crate) fn text(&self) -> String {
         let kept = self.kept.lock();
         let lines = kept.lines.iter().map(|line| String::from_utf8_lossy(line));
@@ -32,7 +31,7 @@ impl RecentLines {
 }
 
 impl Write for &RecentLines {
-    /// Takes a whole line.
+    /// Expects one complete line per call.
     fn write(&mut self, line: &[u8]) -> io::Result<usize> {
         let mut kept = self.kept.lock();
         kept.size_bytes += line.len();

@@ -1,4 +1,4 @@
-//! From arguments to an exit code.
+//! Parses the command line and runs the command.
 
 use std::ffi::OsString;
 use std::io::Write as _;
@@ -13,17 +13,17 @@ use crate::config::{Config, Layers, load};
 use crate::test_hooks::TestHooks;
 use crate::{certs, demo, dev, logging, recover, restore, start};
 
-/// Threads of the node's main runtime (partitions and everything small); the API and Raft have
-/// their own.
+/// Minimum number of threads of the main runtime, which runs partitions and small tasks. The API
+/// and Raft have their own runtimes.
 const WORKER_THREADS_MIN: usize = 2;
 
-/// Parses the arguments (the first is the program's name), runs the command, and says how it went:
-/// 0 fine, 1 failed, 2 wrong usage.
+/// Parses the arguments, which start with the program name, and runs the command. The exit code is
+/// 0 for success, 1 for a failure and 2 for a usage error.
 pub fn run(arguments: Vec<OsString>) -> ExitCode {
     run_with(arguments, &TestHooks::default())
 }
 
-/// The same with what a test puts between the parts of the node.
+/// Runs the program with test hooks.
 pub fn run_with(arguments: Vec<OsString>, test_hooks: &TestHooks) -> ExitCode {
     let arguments = match Arguments::try_parse_from(arguments) {
         Ok(arguments) => arguments,
@@ -32,7 +32,7 @@ pub fn run_with(arguments: Vec<OsString>, test_hooks: &TestHooks) -> ExitCode {
                 logging::say(error.render().to_string().trim_end());
                 logging::flush();
             } else {
-                // Whether all of the help was read (`| head`) is no part of how it went.
+                // A closed pipe (`| head`) must not change the exit code.
                 drop(error.print());
             }
             return ExitCode::from(u8::try_from(error.exit_code()).unwrap_or(2));
@@ -97,8 +97,7 @@ fn carry_out(arguments: Arguments, test_hooks: &TestHooks) -> anyhow::Result<()>
     }
 }
 
-/// Runs to the end, and waits for nothing that is still under way then: what was to be waited for,
-/// was.
+/// Runs `main` to completion and abandons the remaining tasks. `main` awaits all that must finish.
 fn run_async(main: impl Future<Output = anyhow::Result<()>>) -> anyhow::Result<()> {
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(n_cores().max(WORKER_THREADS_MIN))

@@ -1,9 +1,8 @@
-//! What the system tells a process: to stop, and once more when that takes too long.
+//! The signals that stop the process.
 
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
-/// Ctrl-C, SIGTERM, and the end of the terminal, listened to from the moment that this is made:
-/// none is missed between two looks.
+/// Listens for SIGINT, SIGTERM and SIGHUP from its creation, so no signal is missed between polls.
 #[derive(Debug)]
 pub(crate) struct StopSignals {
     interrupt: Signal,
@@ -12,7 +11,7 @@ pub(crate) struct StopSignals {
 }
 
 impl StopSignals {
-    /// Begins to listen.
+    /// Installs the signal handlers.
     pub(crate) fn listen() -> std::io::Result<Self> {
         Ok(Self {
             interrupt: signal(SignalKind::interrupt())?,
@@ -21,7 +20,7 @@ impl StopSignals {
         })
     }
 
-    /// Waits for the next one.
+    /// Waits for the next signal.
     ///
     /// # Cancel safety
     /// Safe.

@@ -1,4 +1,4 @@
-//! `journeyd start`: a node until it is told to stop.
+//! `journeyd start`: runs one node.
 
 use std::convert::Infallible;
 use std::os::unix::process::CommandExt as _;
@@ -16,8 +16,8 @@ use crate::node::{RunningNode, console_url, rebuild};
 use crate::signals::StopSignals;
 use crate::test_hooks::TestHooks;
 
-/// Runs the node until Ctrl-C or SIGTERM, or, where that is asked for, until standard input closes.
-/// A second signal ends the process at once.
+/// Runs the node until a stop signal or, with `stops_with_stdin`, until standard input closes. A
+/// second signal exits immediately.
 pub(crate) async fn run(
     config: &Config,
     test_hooks: &TestHooks,
@@ -31,9 +31,8 @@ pub(crate) async fn run(
     let is_second_attempt = RebuildFiles::of(&config.data_dir).is_requested();
     let started = tokio::select! {
         biased;
-        // Whoever starts may wait for others that never come. It is listened to from the beginning,
-        // so that no signal finds nobody there; what a start leaves behind is what a killed process
-        // leaves.
+        // Startup can wait for other nodes indefinitely, so handle signals from the beginning. A
+        // cancelled startup leaves the same state as a killed process.
         why = stop_told(&mut signals, &mut closed) => {
             tracing::info!(reason = why, "stopped during startup");
             return Ok(());
@@ -104,8 +103,7 @@ pub(crate) fn restart() -> std::io::Error {
     }
 }
 
-/// Ends the process as `kill -9` would, when somebody does not want to wait for an orderly end:
-/// what was acknowledged is durable.
+/// Exits immediately on the next signal, like `kill -9`. Acknowledged data is already durable.
 async fn end_when_told_again(signals: &mut StopSignals) -> Infallible {
     signals.next().await;
     tracing::warn!(
@@ -115,7 +113,7 @@ async fn end_when_told_again(signals: &mut StopSignals) -> Infallible {
     std::process::exit(0)
 }
 
-/// Completes on a signal, or when standard input has closed; says which.
+/// Waits for a stop signal or for standard input to close, and returns the reason.
 async fn stop_told(
     signals: &mut StopSignals,
     closed: &mut Option<oneshot::Receiver<()>>,
@@ -133,7 +131,7 @@ async fn stop_told(
     }
 }
 
-/// Told when standard input closes, by a thread that nothing waits for.
+/// Returns a receiver that completes when standard input closes. A detached thread reads the input.
 fn stdin_closed() -> anyhow::Result<oneshot::Receiver<()>> {
     let (tell, closed) = oneshot::channel::<()>();
     let thread = std::thread::Builder::new().name("stdin".to_owned());

@@ -1,4 +1,4 @@
-//! Where tests and the demo reach into a node. `journeyd start` sets none of these hooks.
+//! Hooks for tests and the demo. `journeyd start` sets none of them.
 
 use std::ffi::OsString;
 use std::fmt;
@@ -11,7 +11,7 @@ use journey_storage::Engine;
 use journey_transport::Dialer;
 use journey_types::StoredFormat;
 
-/// Puts an engine in front of another one.
+/// Wraps a storage engine.
 pub type WrapEngine = Arc<dyn Fn(Arc<dyn Engine>) -> Arc<dyn Engine> + Send + Sync>;
 
 /// The environment of a simulated node.
@@ -26,25 +26,24 @@ pub trait Simulation: Send + Sync {
     fn flush_latency(&self) -> Duration;
 }
 
-/// What a test puts between the parts of a node.
+/// Overrides and faults to inject into a node.
 #[derive(Clone, Default)]
 pub struct TestHooks {
-    /// In front of the log's database, to let a flush hang or fail.
+    /// Wraps the log's storage engine, to make a flush hang or fail.
     pub log_engine: Option<WrapEngine>,
-    /// How far the machine's clock is ahead of what it says, in milliseconds.
+    /// An offset that is added to the machine's clock, in milliseconds.
     pub clock_ahead_ms: i64,
     /// Replaces the clock for timestamps and timers. The demo generates its history with it.
     pub clock: Option<Arc<dyn Clock>>,
-    /// Makes the console say that the data is generated.
+    /// Makes the console show that the data is generated.
     pub is_demo: bool,
-    /// The newest stored format that it says it reads, in the place of this release's own.
+    /// Overrides the newest stored format that the node reports as supported.
     pub newest_format: Option<StoredFormat>,
-    /// In the place of `journey_customer::decide`, to put a fault around it.
+    /// Replaces `journey_customer::decide`, to inject faults.
     pub decide: Option<Decide>,
     /// The jobs that panic once, when they start.
     pub panicking_jobs: Vec<&'static str>,
-    /// Before the arguments of a node that this one starts, where the executable is several
-    /// programs.
+    /// Arguments to prepend when spawning a node, if the executable contains several programs.
     pub leading: Vec<OsString>,
     /// Runs consensus, the API and the health checks on the caller's runtime, so that they follow
     /// its virtual time.

@@ -1,4 +1,4 @@
-//! A writer whose other end stands still, is full, or tears lines.
+//! Output that stalls, is full, or accepts only part of a line.
 
 use std::io::{self, Write};
 use std::sync::Arc;
@@ -7,17 +7,17 @@ use parking_lot::{Condvar, Mutex};
 
 use super::{BackgroundWriter, WAITING_SIZE_BYTES_MAX};
 
-/// What the other end does with what comes.
+/// How the mock output handles writes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Mood {
     Takes,
     StandsStill,
     IsFull,
-    /// Takes so many bytes and is full then.
+    /// Accepts this many bytes, and is then full.
     TakesOnly(usize),
 }
 
-/// How it takes what comes, and what has come.
+/// The mock's behavior and the bytes that it has received.
 type Taken = Mutex<(Mood, Vec<u8>)>;
 
 #[derive(Clone)]
@@ -33,7 +33,7 @@ impl Reader {
         self.0.1.notify_all();
     }
 
-    /// Waits until it has read that, and returns everything.
+    /// Waits until `wanted` has been written, and returns the whole output.
     fn has_read(&self, wanted: &str) -> String {
         let mut state = self.0.0.lock();
         loop {
@@ -85,7 +85,7 @@ fn a_reader_that_stands_still_holds_nobody_up_and_what_it_missed_is_told() {
     for _ in 0..10 {
         writer.say(line.clone());
     }
-    // Four wait, and a fifth may be in the thread's hands.
+    // Four lines are queued, and the thread may hold a fifth.
     let n_lost = writer.n_lost();
     assert!((5..=6).contains(&n_lost), "{n_lost}");
     writer.flush();

@@ -1,4 +1,4 @@
-//! Whatever the limit, something is left for the node itself.
+//! Every file limit leaves descriptors for the node itself.
 
 use super::{Acceptor, Ports, limit, n_open, raise_limit};
 

@@ -1,4 +1,4 @@
-//! What is kept has a bound.
+//! The buffer's size is bounded.
 
 use std::io::Write as _;
 

@@ -1,4 +1,4 @@
-//! What nodes are deployed by says what this release understands.
+//! The deployment files are valid for this release.
 
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
@@ -19,7 +19,7 @@ fn read(path: &str) -> String {
     std::fs::read_to_string(deployed(path)).unwrap()
 }
 
-/// What a node is configured to when it is started so, its file being that one of ours.
+/// The configuration that a deployed node gets, using a configuration file from this repository.
 fn started<'a>(
     words: impl IntoIterator<Item = &'a str>,
     file: &str,
@@ -65,7 +65,7 @@ fn the_unit_starts_a_node_with_the_file_that_is_packaged() {
     assert_eq!(config.listen, Config::default().listen);
 }
 
-/// One file of the manifests with the documents in it.
+/// Parses the documents of one manifest file.
 fn manifests(name: &str) -> Vec<Value> {
     let text = read(&format!("kubernetes/{name}"));
     let documents = text.split("\n---\n");
@@ -79,7 +79,6 @@ fn texts<'a>(values: &'a Value, key: &str) -> Vec<&'a str> {
     values.map(|value| value[key].as_str().unwrap()).collect()
 }
 
-/// The port of that name.
 fn port_of(ports: &Value, name: &str, key: &str) -> u64 {
     let mut ports = ports.as_array().unwrap().iter();
     let port = ports.find(|port| port["name"] == name).unwrap();
