@@ -152,10 +152,10 @@ async fn serve(
     ended
 }
 
-/// Pause before a connection that broke is made again.
+/// Delay before reconnecting.
 const CONNECT_PAUSE: Duration = Duration::from_secs(1);
 
-/// Begins again when a connection breaks, as on a machine that has too much to do.
+/// Restarts `work` after a connection failure, which can happen on an overloaded machine.
 async fn keep_on(work: impl AsyncFn() -> Result<(), ClientError>) -> Result<(), ClientError> {
     loop {
         match work().await {
@@ -168,7 +168,7 @@ async fn keep_on(work: impl AsyncFn() -> Result<(), ClientError>) -> Result<(), 
     }
 }
 
-/// Mails that the catcher has taken.
+/// The number of emails that the mail catcher has accepted.
 fn n_mails(node: &RunningNode) -> u64 {
     let connectors = node.connectors();
     let taken = connectors
@@ -177,7 +177,7 @@ fn n_mails(node: &RunningNode) -> u64 {
     taken.sum()
 }
 
-/// An address of the console at which changes are allowed; `None` where the node has no console.
+/// A console URL that grants write access, or `None` if the node has no console.
 pub(crate) async fn console_url(client: &Client) -> Option<String> {
     let opened = client.open_console(wire::OpenConsoleRequest {}).await;
     opened.ok().map(|opened| opened.url)
@@ -238,8 +238,8 @@ async fn keep_timers_running(node: &RunningNode) -> Infallible {
     }
 }
 
-/// Draws once a second: a table on a terminal, a line elsewhere. Ends when nobody looks any more
-/// (`| head`).
+/// Prints the status every second: a table on a terminal, otherwise one line. Returns when standard
+/// output closes (`| head`).
 async fn show(node: &RunningNode, client: &Client, traffic: &Traffic) -> anyhow::Result<()> {
     let mut screen = Screen::new(std::io::stdout().is_terminal());
     let mut ticks = tokio::time::interval(Duration::from_secs(1));

@@ -1,12 +1,11 @@
-//! `journeyd dev`: a cluster on one machine, one process for each node, started, watched and
-//! stopped by one command.
+//! `journeyd dev`: starts, supervises and stops a local cluster, with one process per node.
 //!
 //! ```text
-//!   plan (directories, ports) ─► process for each node ─► ready ─► ends and commands are told ─► Ctrl-C stops all
+//!   plan directories and ports ─► spawn nodes ─► ready ─► supervise ─► Ctrl-C stops all
 //! ```
 //!
-//! The nodes are what `journeyd start` starts, over loopback. Each ends when its standard input
-//! does, so none outlives this process, however that one ends.
+//! Each node runs `journeyd start` on loopback addresses. A node exits when its standard input
+//! closes, so no node outlives this process, even after a crash.
 
 mod console;
 mod plan;
@@ -35,11 +34,11 @@ use crate::signals::StopSignals;
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// Timeout of one status poll.
 const POLL_TIMEOUT: Duration = Duration::from_secs(5);
-/// How long the nodes may take to be one healthy cluster: a replay of much data included.
+/// Timeout for the cluster to become healthy. It allows for a long log replay.
 const READY_MAX: Duration = Duration::from_secs(300);
-/// How often it is said what is waited for.
+/// Interval between progress messages during startup.
 const TELL_INTERVAL: Duration = Duration::from_secs(10);
-/// How long a node may take to stop in order; then it is killed. What was acknowledged is durable.
+/// Timeout of a graceful shutdown, after which the node is killed. Acknowledged data is durable.
 const STOP_MAX: Duration = Duration::from_secs(15);
 
 /// One node, running or not.
@@ -47,11 +46,10 @@ const STOP_MAX: Duration = Duration::from_secs(15);
 struct DevNode {
     plan: NodePlan,
     process: Option<Process>,
-    /// A command told it to end.
+    /// Whether the user stopped or killed the node with a command.
     is_told: bool,
 }
 
-/// All of them.
 #[derive(Debug)]
 struct DevCluster {
     nodes: Vec<DevNode>,
@@ -60,8 +58,8 @@ struct DevCluster {
     ended_sender: mpsc::Sender<ProcessExit>,
 }
 
-/// Runs the cluster until Ctrl-C or SIGTERM. `leading` is what makes this executable `journeyd`,
-/// before its arguments.
+/// Runs the cluster until Ctrl-C or SIGTERM. `leading` holds the initial arguments that make this
+/// executable run as `journeyd`.
 pub(crate) async fn run(arguments: &DevArguments, leading: &[OsString]) -> anyhow::Result<()> {
     if let Some(catcher) = &arguments.mail {
         catcher.expect_listening().await?;
@@ -112,7 +110,7 @@ pub(crate) async fn run(arguments: &DevArguments, leading: &[OsString]) -> anyho
     Ok(())
 }
 
-/// Where the nodes' data lies, and what removes it at the end where it is temporary.
+/// Returns the directory for the nodes' data and, if it is temporary, a guard that deletes it.
 fn directory(arguments: &DevArguments) -> anyhow::Result<(PathBuf, Option<tempfile::TempDir>)> {
     if let Some(directory) = &arguments.data_dir {
         std::fs::create_dir_all(directory)
@@ -129,7 +127,7 @@ impl DevCluster {
     async fn run(&mut self, is_new: bool) -> anyhow::Result<()> {
         self.start(0)?;
         if is_new {
-            // The first one founds the cluster that the others join.
+            // The first node creates the cluster that the others join.
             self.wait_until_serving(0).await?;
         }
         for at in 1..self.nodes.len() {
@@ -210,7 +208,7 @@ impl DevCluster {
         }
     }
 
-    /// Waits a moment; a node that ends meanwhile will not be there.
+    /// Waits for one poll interval. Fails if a node exits in the meantime.
     async fn pause(&mut self) -> anyhow::Result<()> {
         let ended = tokio::time::timeout(POLL_INTERVAL, self.ended.recv()).await;
         let Ok(Some(ended)) = ended else {
@@ -226,13 +224,13 @@ impl DevCluster {
         )
     }
 
-    /// The sample journeys, where nothing is published yet.
+    /// Publishes the sample journeys if the cluster has no journey yet.
     async fn publish_samples(&self) -> anyhow::Result<()> {
         let client = Client::connect(&self.nodes[0].plan.api.to_string()).await?;
         demo::publish_samples(&client).await
     }
 
-    /// Tells of ends and carries commands out, for ever.
+    /// Reports node exits and executes the user's commands until it is cancelled.
     async fn supervise(&mut self) -> anyhow::Result<()> {
         let mut console = console::read_from_stdin()?;
         loop {
@@ -305,7 +303,7 @@ impl DevCluster {
                             "{} has not stopped in {seconds} s and is killed",
                             node.plan.name
                         ));
-                        // Dropping it kills it.
+                        // Dropping the handle kills the process.
                         node.process = None;
                     }
                 }

@@ -1,5 +1,5 @@
-//! `--mail HOST:PORT` of `journeyd demo` and `dev`: mails go to a program that shows them and sends
-//! none on.
+//! `--mail HOST:PORT` of `journeyd demo` and `dev`: sends emails to a mail catcher, which displays
+//! them without relaying them.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -8,15 +8,15 @@ use anyhow::Context as _;
 use tokio::net::TcpStream;
 use toml::{Table, Value};
 
-/// How long a catcher may take to accept a connection: it runs on this machine.
+/// The connect timeout. It is short because the catcher runs on this machine.
 const ANSWER_MAX: Duration = Duration::from_secs(3);
 
-/// Where the catcher listens.
+/// The address of a mail catcher.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct MailCatcher(String);
 
 impl MailCatcher {
-    /// Reads `host:port`.
+    /// Parses `host:port`.
     pub(crate) fn parse(text: &str) -> Result<Self, String> {
         let port = text.rsplit_once(':').filter(|(host, _)| !host.is_empty());
         let port = port.and_then(|(_, port)| port.parse::<u16>().ok());
@@ -28,7 +28,7 @@ impl MailCatcher {
         }
     }
 
-    /// Finds out whether somebody listens there, before anything else begins.
+    /// Checks before startup that the catcher accepts connections.
     pub(crate) async fn expect_listening(&self) -> anyhow::Result<()> {
         let address = &self.0;
         let connected = tokio::time::timeout(ANSWER_MAX, TcpStream::connect(address)).await;
@@ -42,7 +42,7 @@ impl MailCatcher {
         })
     }
 
-    /// `[connectors.mail]` for it.
+    /// The `[connectors.mail]` table for this catcher.
     pub(crate) fn connector(&self) -> Table {
         let keys = [
             ("kind", "smtp"),
@@ -54,7 +54,7 @@ impl MailCatcher {
         keys.into_iter().collect()
     }
 
-    /// The same as a configuration file, for a connector with this name.
+    /// A configuration file that declares the catcher's connector under `name`.
     pub(crate) fn config_file(&self, name: &str) -> String {
         format!("[connectors.{name}]\n{}", self.connector())
     }

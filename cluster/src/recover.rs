@@ -1,13 +1,13 @@
-//! `journeyd recover`: lets groups that have lost most of their voters for good go on with what one
-//! data directory has of them.
+//! `journeyd recover`: recovers groups that have permanently lost their quorum, from the replicas
+//! in one data directory.
 //!
 //! ```text
-//!   directory of a stopped node ─► each group: who votes? ─► most of them lost ─► its log says: this replica alone
-//!                            └► what was done, for the cluster to hear when the node starts
+//!   stopped node's directory ─► find groups without a quorum ─► make this replica the only voter
+//!                            └► record the recovery, which the node reports at startup
 //! ```
 //!
-//! What the lost nodes had acknowledged and this one lacks is lost: nothing is changed before the
-//! operator has said so.
+//! Acknowledged data that only the lost nodes had is lost. Nothing is changed until the operator
+//! accepts that loss.
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -31,14 +31,14 @@ use crate::logging;
 /// The local replica of a group that this directory has no data of. No voter has this ID.
 const NO_REPLICA: ReplicaId = ReplicaId::new(u64::MAX);
 
-/// What to recover, and from what.
+/// The options of `journeyd recover`.
 #[derive(Debug, Clone)]
 pub(crate) struct Recover {
     pub(crate) data_dir: PathBuf,
     pub(crate) lost: BTreeSet<NodeId>,
     /// The survivor whose metadata continues, if the operator has chosen one.
     pub(crate) metadata_from: Option<NodeId>,
-    /// The operator has said that what only the lost nodes had may be lost.
+    /// Whether the operator accepts losing data that only the lost nodes had.
     pub(crate) accepts_loss: bool,
 }
 
@@ -49,31 +49,31 @@ struct StoppedNode {
     member: NodeMembership,
     metadata: MetadataState,
     layout: Layout,
-    /// What the metadata group keeps for consensus.
+    /// The encoded Raft position in the metadata group's checkpoint.
     metadata_kept: Option<Bytes>,
 }
 
 /// A group that has no majority without the lost nodes.
 struct LostGroup {
     group: GroupId,
-    /// The one in this directory.
+    /// The replica in this directory, or [`NO_REPLICA`].
     replica: ReplicaId,
     claim: Claim,
 }
 
-/// Who goes on with a group that has no majority.
+/// The replica from which a group without a quorum is recovered.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Claim {
     /// The replica in this directory.
     Here,
-    /// That one: two that go on would decide against each other.
+    /// A replica on another node. Recovering two replicas would cause a split brain.
     There(ReplicaId),
-    /// Nobody: whoever voted is lost, and what is left may lack anything.
+    /// No replica: all voters are lost, and any remaining replica may be incomplete.
     Nobody,
 }
 
-/// Who goes on with a group: the first of the voters that are left, and where there is none the
-/// first of those that have a whole copy; `None` where it has its majority.
+/// Selects the replica to recover: the surviving voter with the lowest ID, or else the surviving
+/// full copy with the lowest ID. Returns `None` if the group still has a quorum.
 fn claim(
     own: ReplicaId,
     voters: &[BTreeSet<ReplicaId>],
@@ -85,7 +85,7 @@ fn claim(
         let n_left = set.iter().filter(is_left).count();
         n_left * 2 > set.len()
     };
-    // While the voters change, both sets decide.
+    // Joint consensus needs a majority of both voter sets.
     if voters.iter().all(has_majority) {
         return None;
     }
@@ -98,7 +98,8 @@ fn claim(
     })
 }
 
-/// Says what is lost, and with the operator's word lets this directory's replicas go on alone.
+/// Reports the groups without a quorum. If the operator accepts the loss, makes each selected local
+/// replica the only voter of its group.
 pub(crate) async fn run(recover: Recover) -> anyhow::Result<()> {
     let Recover {
         data_dir,
@@ -185,7 +186,7 @@ impl StoppedNode {
         })
     }
 
-    /// The lost nodes must be others of this cluster.
+    /// Checks that `lost` is not empty and names only other nodes of this cluster.
     fn check_lost(&self, lost: &BTreeSet<NodeId>) -> anyhow::Result<()> {
         let own = self.member.node;
         let others = self.metadata.nodes();
@@ -259,7 +260,7 @@ impl StoppedNode {
                 let node = self.metadata.node_of_replica(group, replica);
                 node.is_some_and(|node| lost.contains(&node.id))
             };
-            // Every node has a copy of the metadata, with a vote or without.
+            // Every node has a copy of the metadata, as a voter or a learner.
             let copies = match group.partition() {
                 None => self.metadata.replicas_of(group),
                 Some(_) => Vec::new(),
@@ -301,7 +302,7 @@ impl StoppedNode {
         Ok(self.log.voters(group, replica, kept).await?)
     }
 
-    /// What a partition's state keeps for consensus.
+    /// The encoded Raft position in a partition's checkpoint.
     fn kept_of(&self, partition: PartitionId) -> anyhow::Result<Option<Bytes>> {
         let cluster = self
             .metadata
@@ -318,7 +319,7 @@ impl StoppedNode {
         Ok(replica.consensus_blob())
     }
 
-    /// What is said of a group without a majority.
+    /// The report line for a group without a quorum.
     fn line_of(&self, group: &LostGroup) -> String {
         let name = described(group.group);
         match group.claim {
@@ -344,7 +345,7 @@ impl StoppedNode {
         }
     }
 
-    /// Whether an earlier recovery of this directory has not come to its end.
+    /// Whether an earlier recovery of this directory was interrupted.
     fn was_cut_off(&self) -> anyhow::Result<bool> {
         let before = MajorityLoss::read(&self.state)?;
         Ok(before.is_some_and(|before| !before.is_done))
@@ -358,7 +359,7 @@ impl StoppedNode {
             self.member.node,
             named(lost)
         );
-        // Written first: a directory in which it was cut off is no node's until it is done.
+        // Write the record first, so that no node can start on a partially recovered directory.
         let before = MajorityLoss::read(&self.state)?;
         let mut told = before.unwrap_or_else(|| MajorityLoss {
             lost: Vec::new(),
@@ -436,7 +437,7 @@ mod tests {
         assert_eq!(judge(1, &four, &[], &[3, 4]), Some(Claim::Here));
         let other = Some(Claim::There(replica(1)));
         assert_eq!(judge(2, &four, &[], &[3, 4]), other);
-        // While 4 takes the place of 3, 1 and 2 are most of both sets.
+        // While 4 replaces 3, replicas 1 and 2 are a majority of both sets.
         let joint = [&[1, 2, 3][..], &[1, 2, 4]];
         assert_eq!(judge(1, &joint, &[], &[3, 4]), None);
         assert_eq!(judge(1, &joint, &[], &[2, 3]), Some(Claim::Here));

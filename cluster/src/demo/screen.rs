@@ -1,4 +1,4 @@
-//! What the demo shows: a table on a terminal, one line a second elsewhere.
+//! The demo's status display: a table on a terminal, otherwise one line per second.
 
 use journey_client::wire;
 
@@ -25,7 +25,7 @@ impl Screen {
         }
     }
 
-    /// Whether nobody looks any more.
+    /// Whether the reader has closed standard output.
     pub(crate) fn is_closed(&self) -> bool {
         self.out.is_closed()
     }

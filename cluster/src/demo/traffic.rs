@@ -1,4 +1,4 @@
-//! What the shop and the worker have done, for the screen.
+//! Traffic statistics of the shop and the worker, for the status display.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -6,7 +6,7 @@ use std::time::Duration;
 use hdrhistogram::Histogram;
 use parking_lot::Mutex;
 
-/// Latencies above this are counted as this.
+/// Higher latencies are clamped to this value.
 const LATENCY_MAX_US: u64 = 60_000_000;
 
 /// Counters shared by shop, worker and screen.
@@ -31,9 +31,9 @@ pub(crate) struct Window {
     pub(crate) events_per_second: f64,
     /// Median time from send to ack.
     pub(crate) ack_p50: Duration,
-    /// 99th percentile of it.
+    /// 99th percentile of the time from send to ack.
     pub(crate) ack_p99: Duration,
-    /// Messages handed to the worker, in all.
+    /// Total number of messages dispatched to the worker.
     pub(crate) n_delivered: u64,
 }
 
@@ -69,7 +69,7 @@ impl Traffic {
         self.n_delivered.fetch_add(1, Ordering::Relaxed);
     }
 
-    /// What came since the last call.
+    /// Returns the traffic since the previous call.
     pub(crate) fn take_window(&self, elapsed: Duration) -> Window {
         let mut window = self.window.lock();
         #[expect(clippy::cast_precision_loss, reason = "a rate for people")]

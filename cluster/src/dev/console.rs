@@ -1,25 +1,23 @@
-//! What can be typed while the cluster runs.
+//! Interactive commands for the running cluster.
 
 use std::io::BufRead as _;
 
 use anyhow::Context as _;
 use tokio::sync::mpsc;
 
-/// Lines that wait; whoever types more waits.
+/// Capacity of the input queue. Reading pauses while it is full.
 const LINES_QUEUED_MAX: usize = 8;
 
-/// What is to be done with a node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum NodeAction {
-    /// Start it again.
+    /// Restarts a stopped node.
     Start,
-    /// Let it end in order.
+    /// Shuts the node down gracefully.
     Stop,
     /// `kill -9`.
     Kill,
 }
 
-/// A command typed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct ConsoleCommand {
     pub(super) action: NodeAction,
@@ -27,7 +25,7 @@ pub(super) struct ConsoleCommand {
     pub(super) name: String,
 }
 
-/// Reads a line; an empty one is no command.
+/// Parses a command. Returns `None` for an empty line.
 pub(super) fn parse(line: &str) -> Result<Option<ConsoleCommand>, String> {
     let usage = "type `start n2`, `stop n2` (graceful) or `kill n2` (kill -9); Ctrl-C stops all";
     let words: Vec<&str> = line.split_whitespace().collect();
@@ -42,8 +40,8 @@ pub(super) fn parse(line: &str) -> Result<Option<ConsoleCommand>, String> {
     Ok(Some(ConsoleCommand { action, name }))
 }
 
-/// Lines of standard input, from a thread that nothing waits for: a read of a terminal cannot be
-/// given up.
+/// Reads lines from standard input on a detached thread, because a terminal read cannot be
+/// cancelled.
 pub(super) fn read_from_stdin() -> anyhow::Result<mpsc::Receiver<String>> {
     let (sender, lines) = mpsc::channel(LINES_QUEUED_MAX);
     std::thread::Builder::new()

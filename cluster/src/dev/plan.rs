@@ -1,4 +1,4 @@
-//! Where each node of a cluster on this machine has its data, its ports and its log.
+//! Assigns a data directory, ports and a log file to each node of a local cluster.
 
 use std::ffi::OsString;
 use std::net::{Ipv4Addr, Shutdown, SocketAddr, TcpListener, TcpStream};
@@ -10,17 +10,16 @@ use journey_jobs::connectors::DEV_INBOX;
 use crate::arguments::DevArguments;
 use crate::mail_catcher::MailCatcher;
 
-/// Ports from one node to the next, as the README has them: 7701, 7711, 7721.
+/// The port offset between consecutive nodes: 7701, 7711, 7721.
 const PORTS_PER_NODE: u16 = 10;
-/// Lines of a log that are shown when a node ended before it served.
+/// The number of log lines to show if a node exits during startup.
 const LOG_LINES_SHOWN: usize = 15;
 
 /// The inbox's distance from the first port. The port before it is the public listener's by convention.
 const INBOX_PORT_OFFSET: u16 = 4;
-/// The file that tells the nodes where emails go and where their links lead.
+/// The file that configures the nodes' email connector and the base URL of links.
 const CONFIG_FILE: &str = "mail.toml";
 
-/// One node.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct NodePlan {
     /// `n1`, `n2` …
@@ -32,12 +31,12 @@ pub(super) struct NodePlan {
     pub(super) peers: SocketAddr,
     /// The SMTP address of the inbox, if this node has it.
     pub(super) inbox: Option<SocketAddr>,
-    /// Of `journeyd start`.
+    /// The arguments for `journeyd start`.
     pub(super) arguments: Vec<OsString>,
 }
 
 impl NodePlan {
-    /// What to type to start this node by hand.
+    /// The shell command that starts this node manually.
     pub(super) fn command(&self) -> String {
         let words = self.arguments.iter().map(|word| {
             let word = word.to_string_lossy();
@@ -134,7 +133,7 @@ fn words(plan: &NodePlan, arguments: &DevArguments, seed: Option<SocketAddr>) ->
     words
 }
 
-/// API, HTTP and peers of each node from that port on.
+/// Assigns each node's API, HTTP and peer ports, starting at `first`.
 fn fixed_ports(first: u16, n_nodes: u16) -> anyhow::Result<Vec<[u16; 3]>> {
     let of = |at: u16| {
         let base = first.checked_add(PORTS_PER_NODE.checked_mul(at)?)?;

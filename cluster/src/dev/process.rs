@@ -1,4 +1,4 @@
-//! A node as a process of its own.
+//! Runs a node as a child process.
 
 use std::ffi::OsString;
 use std::fs::OpenOptions;
@@ -11,27 +11,26 @@ use tokio::sync::{mpsc, oneshot};
 
 use crate::dev::plan::NodePlan;
 
-/// How this program is started as a node.
+/// The executable and leading arguments that start a node.
 #[derive(Debug)]
 pub(super) struct Launch {
     program: PathBuf,
     leading: Vec<OsString>,
 }
 
-/// A node has ended.
 #[derive(Debug)]
 pub(super) struct ProcessExit {
-    /// Which, by its place in the crew.
+    /// The node's index in the cluster's list of nodes.
     pub(super) at: usize,
     /// `signal: 9 (SIGKILL)`, `exit status: 1` …
     pub(super) how: String,
 }
 
-/// A node that runs. Dropping it kills it.
+/// A running node. Dropping this handle kills the process.
 #[derive(Debug)]
 pub(super) struct Process {
     id: u32,
-    /// It ends in order when this closes.
+    /// Closing this pipe shuts the node down gracefully.
     input: Option<ChildStdin>,
     kill: Option<oneshot::Sender<()>>,
 }
@@ -46,7 +45,7 @@ impl Launch {
         })
     }
 
-    /// Starts a node; its end is told once.
+    /// Starts a node. Its exit is reported once on `ended`.
     pub(super) fn start(
         &self,
         plan: &NodePlan,
@@ -82,7 +81,7 @@ impl Process {
         self.id
     }
 
-    /// Lets it end in order.
+    /// Requests a graceful shutdown.
     pub(super) fn stop(&mut self) {
         self.input = None;
     }
@@ -97,7 +96,8 @@ impl Process {
     }
 }
 
-/// Waits for its end, which a word of whoever holds it, or their own end, brings about.
+/// Waits for the child to exit and reports it. Kills the child if `killed` fires or its sender is
+/// dropped.
 async fn watch(
     mut child: Child,
     killed: oneshot::Receiver<()>,

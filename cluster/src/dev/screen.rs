@@ -1,4 +1,4 @@
-//! What `journeyd dev` prints. The cluster goes on where nobody reads it.
+//! The output of `journeyd dev`. A stalled or closed reader does not affect the cluster.
 
 use std::path::Path;
 use std::sync::LazyLock;
@@ -9,7 +9,7 @@ use crate::background_writer::BackgroundWriter;
 use crate::dev::plan::NodePlan;
 use crate::mail_catcher::MailCatcher;
 
-/// Standard output, of which a process has one.
+/// The process-wide writer for standard output.
 static OUT: LazyLock<BackgroundWriter> = LazyLock::new(BackgroundWriter::of_standard_output);
 
 /// Prints a text and a line break.
@@ -17,7 +17,7 @@ pub(super) fn say(text: &str) {
     OUT.say(format!("{text}\n").into_bytes());
 }
 
-/// Waits until all of it is printed, unless nobody reads it.
+/// Waits until all output is written or the reader stalls.
 pub(super) fn flush() {
     OUT.flush();
 }

@@ -1,4 +1,4 @@
-//! What `--mail` takes, and the connector that it declares.
+//! Parsing of `--mail`, and the connector that it declares.
 
 use std::io::Write as _;
 

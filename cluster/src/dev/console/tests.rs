@@ -1,4 +1,4 @@
-//! What is typed, understood or not.
+//! Parsing of valid and invalid commands.
 
 use super::{ConsoleCommand, NodeAction, parse};
 
