@@ -70,10 +70,10 @@ use crate::files;
 use crate::files::Ports;
 use crate::test_hooks::TestHooks;
 
-/// How long streams may go on after a stop was asked for; then they are cut. What was acknowledged
-/// is durable.
+/// How long streams may continue during shutdown before they are aborted. Acknowledged data is
+/// already durable.
 const DRAIN_MAX: Duration = Duration::from_secs(2);
-/// Timers due that are counted for the metrics of one partition.
+/// Maximum number of due timers to count per partition.
 const TIMERS_COUNTED_MAX: usize = 10_000;
 
 /// A running node.
@@ -95,10 +95,10 @@ pub struct RunningNode {
     observer: Observer,
 }
 
-/// Metrics of a node at a glance.
+/// Summary metrics of a node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct NodeStats {
-    /// Customers ever heard of.
+    /// The number of known customers.
     pub n_customers: u64,
     /// Customers whose earliest timer is due and has not fired.
     pub n_timers_due: usize,
@@ -111,12 +111,12 @@ impl RunningNode {
     /// [`NodeError`] naming what could not start: the data directory, the address, a group.
     ///
     /// # Cancel safety
-    /// Not safe: parts of the node may go on until the process ends.
+    /// Not safe: parts of the node may keep running until the process exits.
     pub async fn start(config: &Config) -> Result<Self, NodeError> {
         Self::start_with(config, &TestHooks::default()).await
     }
 
-    /// [`Self::start`] with what a test puts between the parts.
+    /// [`Self::start`] with test hooks.
     ///
     /// # Errors
     /// As [`Self::start`].
@@ -124,7 +124,7 @@ impl RunningNode {
     /// # Cancel safety
     /// As [`Self::start`].
     pub async fn start_with(config: &Config, test_hooks: &TestHooks) -> Result<Self, NodeError> {
-        // The address first: a port in use is found before anything is written.
+        // Bind first, to detect a port conflict before anything is written.
         let listener = bind(config.listen).await?;
         let address = listener.local_addr().map_err(NodeError::LocalAddress)?;
         let (failed, failure) = watch::channel(None);
@@ -193,19 +193,19 @@ impl RunningNode {
         })
     }
 
-    /// The runtime below the API.
+    /// The node that backs the API.
     #[must_use]
     pub fn inner(&self) -> &Node {
         &self.node
     }
 
-    /// Where the API listens.
+    /// The API's listen address.
     #[must_use]
     pub const fn address(&self) -> SocketAddr {
         self.address
     }
 
-    /// Where health and metrics are answered over HTTP, unless that is off.
+    /// The HTTP address for health and metrics, unless that listener is off.
     #[must_use]
     pub const fn http_address(&self) -> Option<SocketAddr> {
         self.observer.address()
@@ -217,7 +217,7 @@ impl RunningNode {
         self.public_address
     }
 
-    /// Metrics at a glance.
+    /// Returns summary metrics.
     #[must_use]
     pub fn stats(&self) -> NodeStats {
         let now = SystemClock.now();
@@ -240,7 +240,7 @@ impl RunningNode {
         self.connectors.iter().map(|it| it.status.read()).collect()
     }
 
-    /// Completes when a part of the node has failed for good.
+    /// Completes when a component of the node has failed permanently.
     ///
     /// # Cancel safety
     /// Safe.
@@ -248,14 +248,14 @@ impl RunningNode {
         failure_of(&self.failure).await
     }
 
-    /// Stops in order: others take over what it leads, calls under way end, partitions stop, state
-    /// is written, consensus closes its log.
+    /// Shuts down gracefully: transfers leadership, drains calls, stops the partitions, writes
+    /// checkpoints and closes the log.
     ///
     /// # Errors
-    /// When the last checkpoint fails; what was acknowledged lies in the log all the same.
+    /// If the final checkpoint fails. Acknowledged data is still in the log.
     ///
     /// # Cancel safety
-    /// Not safe: call it again is not possible; the process should end.
+    /// Not safe: the call cannot be repeated, so the process should exit.
     pub async fn stop(mut self) -> Result<(), NodeError> {
         self.health.set_phase(Phase::Draining);
         self.partitions.engine().defer_slot_compaction();

@@ -1,6 +1,6 @@
-//! The public API on threads of its own: partitions decide batches for milliseconds at a time, and
-//! neither a refusal nor a control call should wait behind them. The system shares the cores
-//! between both.
+//! Runs the public API on dedicated threads. A partition can spend milliseconds on a batch, which
+//! must not delay rejections or control calls. The operating system shares the cores between the
+//! API and the partitions.
 
 use std::sync::Arc;
 
@@ -19,10 +19,10 @@ use tokio::task::JoinHandle;
 use super::DRAIN_MAX;
 use crate::test_hooks::TestHooks;
 
-/// Threads at least, so that one that converts a large batch does not keep all others waiting.
+/// With a single thread, converting a large batch would block all other calls.
 const THREADS_MIN: usize = 2;
 
-/// The API while it is served. Dropping it closes every connection.
+/// The running API server. Dropping it closes every connection.
 #[derive(Debug)]
 pub(super) struct Api {
     node: Arc<Node>,
@@ -47,7 +47,7 @@ impl Api {
         let own_runtime = test_hooks.simulation.is_none().then(build_runtime);
         let own_runtime = own_runtime.transpose()?;
         let runtime = (own_runtime.as_ref()).map_or_else(Handle::current, |it| it.handle().clone());
-        // It was bound where the node starts; its connections belong here.
+        // Move the listener from the runtime that bound it to the API's runtime.
         let listener = listener.into_std().map_err(NodeError::LocalAddress)?;
         let (shutdown, stop) = oneshot::channel();
         let stopped = Box::pin(async move { drop(stop.await) });
@@ -84,11 +84,11 @@ impl Api {
         http.attach(node, services, self.runtime.clone(), serving);
     }
 
-    /// Takes in no more calls and waits a while for those under way.
+    /// Stops accepting calls, and waits up to [`DRAIN_MAX`] for calls in flight.
     pub(super) async fn stop(&mut self) {
         self.node.end_streams();
         self.connections.close_unused();
-        // A dropped sender ends the wait just as well.
+        // Dropping the sender signals the shutdown.
         drop(self.shutdown.take());
         if tokio::time::timeout(DRAIN_MAX, &mut self.server)
             .await

@@ -230,7 +230,7 @@ impl Assembly<'_> {
     }
 }
 
-/// What the configuration lets each workspace send.
+/// The configured rate limits of workspaces.
 fn rates_of(config: &Config) -> WorkspaceRates {
     let general = config.limits.workspace_events_per_second;
     WorkspaceRates {

@@ -122,8 +122,8 @@ fn destinations(name: &str, config: &ConnectorConfig) -> Result<Vec<Destination>
     Ok(destinations)
 }
 
-/// What journeys may name: a `call` to a webhook that this node does not have is refused when it is
-/// published.
+/// The connectors that journeys may reference. A `call` to a webhook that this node lacks is
+/// rejected at publish time.
 pub(crate) fn surroundings(configs: &ConnectorConfigs) -> Result<Surroundings, NodeError> {
     let (mut connectors, mut http_connectors) = (BTreeSet::new(), BTreeSet::new());
     for (name, config) in configs
@@ -145,8 +145,8 @@ pub(crate) fn surroundings(configs: &ConnectorConfigs) -> Result<Surroundings, N
     })
 }
 
-/// The retry budgets of channels and connectors, for the partitions; a connector's own counts for
-/// what it delivers.
+/// The retry budgets of channels and connectors, for the partitions. A connector's budget takes
+/// precedence for the destinations that it serves.
 pub(crate) fn delivery_settings(config: &Config) -> Result<DeliverySettings, NodeError> {
     let mut by_destination = BTreeMap::new();
     for (name, channel) in &config.channels {

@@ -1,4 +1,4 @@
-//! The web console of this node: beside health and metrics, over the node's own API.
+//! The web console, which shares the HTTP port with health and metrics and calls the node's API.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::sync::Arc;
@@ -11,7 +11,7 @@ use journey_transport::Dialer;
 
 use super::observer::Observer;
 
-/// Shows the console where health and metrics are answered; `None` where they are not.
+/// Serves the console on the HTTP port. Returns `None` if that listener is off.
 pub(super) fn start(
     observer: &Observer,
     (api, public_url): (SocketAddr, Option<String>),
@@ -49,7 +49,7 @@ pub(crate) fn console_url(http: SocketAddr, has_tls: bool) -> String {
     format!("{scheme}://{}/console", reachable(http))
 }
 
-/// The console and where it is.
+/// The console and its address.
 #[derive(Debug)]
 struct OwnConsole {
     console: Console,
@@ -64,7 +64,7 @@ impl ConsoleLinks for OwnConsole {
     }
 }
 
-/// Where this machine reaches a listener that may listen at all of its addresses.
+/// Replaces a wildcard address with a loopback address.
 fn reachable(address: SocketAddr) -> SocketAddr {
     let ip = match address.ip() {
         IpAddr::V4(ip) if ip.is_unspecified() => Ipv4Addr::LOCALHOST.into(),

@@ -1,5 +1,5 @@
-//! What the parts of a node share: its data directory, consensus, the metadata group, and its place
-//! in the cluster.
+//! The state that a node's components share: the data directory, consensus, the metadata group and
+//! the cluster membership.
 
 #[cfg(test)]
 mod tests;
@@ -37,10 +37,10 @@ use super::{archiving, duplicate_cluster, peer_server};
 use crate::config::Config;
 use crate::test_hooks::TestHooks;
 
-/// Threads of consensus: 2 serve 16 groups.
+/// Two threads are enough for 16 groups.
 const CONSENSUS_THREADS: usize = 2;
 
-/// What the parts of a node share.
+/// The state that a node's components share.
 pub(crate) struct NodeContext {
     pub(crate) data_directory: DataDirectory,
     pub(crate) archives: Arc<Archives>,
@@ -48,22 +48,21 @@ pub(crate) struct NodeContext {
     pub(crate) metadata: MetadataHandle,
     pub(crate) identity: ClusterIdentity,
     pub(crate) layout: CurrentLayout,
-    /// This node.
     pub(crate) node: NodeId,
     pub(crate) catalog: Arc<Catalog>,
     pub(crate) log: LogStorage,
-    /// What this node says of itself.
+    /// The state that this node reports to its peers.
     pub(crate) local_member: Arc<LocalMember>,
     pub(crate) proposal_us: Arc<Histogram>,
-    /// What partitions stamp by.
+    /// The source of the partitions' timestamps.
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) is_demo: bool,
 }
 
-/// Where this node is reached, bound before anything is written.
+/// This node's listen addresses, which are bound before anything is written.
 pub(crate) struct Listening {
     pub(crate) api: SocketAddr,
-    /// What opens connections to other nodes.
+    /// Opens connections to other nodes.
     pub(crate) dialer: Dialer,
     pub(crate) peers: Option<TcpListener>,
     pub(crate) peer_connections: Arc<Connections>,
@@ -72,7 +71,7 @@ pub(crate) struct Listening {
 }
 
 impl Listening {
-    /// Binds the address for other nodes, if there is to be one.
+    /// Binds the peer address, if one is configured.
     pub(crate) fn beside(
         api: SocketAddr,
         dialer: Dialer,
@@ -93,7 +92,7 @@ impl Listening {
 }
 
 impl NodeContext {
-    /// Opens the data directory, starts consensus and the metadata group, founds or joins the
+    /// Opens the data directory, starts consensus and the metadata group, and creates or joins the
     /// cluster.
     pub(crate) async fn open(
         config: &Config,
@@ -243,14 +242,14 @@ async fn open_storage(
         .map_err(|error| NodeError::Task(error.to_string()))?
 }
 
-/// Starts the metadata group and finds this node's place in the cluster.
+/// Starts the metadata group and establishes this node's membership.
 async fn enter(
     mut join: ClusterJoin<'_>,
     listening: Listening,
 ) -> Result<(MetadataHandle, ClusterIdentity, NodeId), NodeError> {
     let local_member = Arc::clone(&join.local_member);
     join.recall()?;
-    // A node that was let in is called by the leader at once.
+    // The leader contacts a node as soon as it is admitted.
     if let Some(listener) = listening.peers {
         let server = PeerServer {
             own: Arc::clone(&local_member),
@@ -279,7 +278,7 @@ async fn enter(
     Ok((metadata, identity, member.node))
 }
 
-/// Where this node is reached and what it takes.
+/// This node's advertised addresses, zone and weight.
 pub(crate) fn own_place(config: &Config, api: SocketAddr, peers: Option<SocketAddr>) -> NodePlace {
     let cluster = &config.cluster;
     let peer_address = || peers.map(|address| address.to_string()).unwrap_or_default();

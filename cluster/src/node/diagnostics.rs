@@ -1,4 +1,4 @@
-//! What this node tells of itself to those who run it, wherever in the cluster they ask.
+//! This node's diagnostics, which operators can request through any node of the cluster.
 
 use std::fmt;
 use std::sync::{Arc, Weak};
@@ -11,7 +11,6 @@ use super::{http, metrics};
 use crate::config::{Config, without_logins};
 use crate::{log_level, logging};
 
-/// Of this process.
 pub(crate) struct OwnDiagnostics {
     observed: Weak<ObserverState>,
     configuration: String,

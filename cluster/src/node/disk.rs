@@ -1,13 +1,13 @@
-//! Watches the room that is left for the data directory, and says what may still be written.
+//! Monitors the free space for the data directory, and restricts writes when it runs low.
 //!
-//! | level | what goes on |
+//! | Level | Effect |
 //! |---|---|
-//! | low | everything; a warning, logs are purged earlier |
-//! | high | no new events and no publishes; workers settle, timers fire: they end what is under way |
-//! | critical | nothing that writes but checkpoints and purges: the room that is left is theirs |
+//! | low | The node warns and purges logs earlier. |
+//! | high | New events and publishes are rejected. Workers and timers finish work in progress. |
+//! | critical | The remaining space is reserved for checkpoints and purges. |
 //!
-//! The node comes back by itself when there is room again, a little above each mark so that it does
-//! not flap.
+//! The node recovers automatically. To avoid flapping, a level ends only when the free space is
+//! slightly above its watermark.
 
 use std::io;
 use std::os::unix::fs::MetadataExt as _;
@@ -18,22 +18,21 @@ use journey_node::disk::{DiskLevel, Space};
 
 use crate::config::{DiskConfig, Watermark};
 
-/// Pause between two looks: at 500 MB/s the disk fills by as much as the critical mark keeps in ten
-/// of them.
+/// Interval between disk checks. At 500 MB/s, the default critical reserve of a large disk (1 GiB)
+/// lasts for about four checks.
 pub(crate) const LOOK_INTERVAL: Duration = Duration::from_millis(500);
-/// How far above a mark the room must be before its level ends, in percent of the mark.
+/// The free space at which a level ends, as a percentage of its watermark.
 const COMING_BACK_PERCENT: u64 = 110;
-/// A share is one of the disk, but of a larger disk only of so much of it: a tenth of a TiB is no
-/// emergency for a node.
+/// Caps the disk size to which percentages apply, because 10% of 1 TiB is still plenty of space.
 const SHARE_OF_BYTES_MAX: u64 = 20 << 30;
-/// Directories inside directories that are looked into: the data directory has two of them.
+/// Maximum recursion depth of the walk, well above the nesting of the data directory.
 const DEPTH_MAX: usize = 8;
 
-/// The real one.
+/// Measures the data directory and its file system.
 #[derive(Debug, Clone)]
 pub(crate) struct DirectoryProbe {
     directory: PathBuf,
-    /// What the directory may take in all; `None` for whatever the disk has.
+    /// The directory's size limit, or `None` for the whole disk.
     budget_bytes: Option<u64>,
     /// The sizes from the last walk, with the last free space of the file system.
     last: Space,
@@ -139,7 +138,7 @@ impl DirectoryProbe {
     }
 }
 
-/// Bytes that a directory really takes on disk; files that go away meanwhile take none.
+/// The disk space allocated to a directory's files. Files deleted during the walk are skipped.
 fn taken(path: &Path, depth: usize) -> io::Result<u64> {
     let not_there = |error: &io::Error| error.kind() == io::ErrorKind::NotFound;
     let entries = match std::fs::read_dir(path) {
@@ -162,7 +161,6 @@ fn taken(path: &Path, depth: usize) -> io::Result<u64> {
     Ok(bytes)
 }
 
-/// The marks.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Watermarks {
     low: Watermark,
@@ -179,7 +177,7 @@ impl Watermarks {
         }
     }
 
-    /// The level, given the one before: one that holds ends only when there is clearly more room.
+    /// Returns the new level, with hysteresis: an active level ends only above its watermark.
     pub(crate) fn level(&self, before: DiskLevel, space: &Space) -> DiskLevel {
         let marks = [
             (DiskLevel::Critical, self.critical),

@@ -1,8 +1,7 @@
-//! Metrics as the text that Prometheus reads (format 0.0.4).
+//! The Prometheus text exposition format, version 0.0.4.
 //!
-//! Written here rather than by a library: what is exported are plain numbers of the crates, taken
-//! when asked for, and the common library writes OpenMetrics, which `promtool check metrics` does
-//! not take.
+//! No library is used: the metrics are plain numbers that are read at scrape time, and the usual
+//! library writes OpenMetrics, which `promtool check metrics` rejects.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -26,7 +25,7 @@ struct Family {
 }
 
 impl Exposition {
-    /// The text, metrics sorted by name.
+    /// Renders the metrics, sorted by name.
     pub(crate) fn into_text(self) -> String {
         let mut text = String::new();
         for (name, family) in self.families {

@@ -1,5 +1,4 @@
-//! Health and metrics over HTTP: what probes, scrapers and people without a gRPC client ask, and the
-//! console beside them.
+//! The HTTP server for health probes, metrics and the console, which needs no gRPC client.
 
 use std::net::{SocketAddr, TcpListener};
 use std::sync::Arc;
@@ -28,7 +27,7 @@ pub(crate) fn bind(address: SocketAddr) -> Result<TcpListener, NodeError> {
     bind().map_err(|reason| NodeError::BindHttp { address, reason })
 }
 
-/// Answers for ever; without a listener it only waits.
+/// Serves HTTP requests. Never returns, even without a listener.
 pub(crate) async fn serve(listener: Option<TcpListener>, observed: Arc<ObserverState>) {
     let listener = listener.map(tokio::net::TcpListener::from_std).transpose();
     match listener {
@@ -45,7 +44,7 @@ pub(crate) async fn serve(listener: Option<TcpListener>, observed: Arc<ObserverS
     std::future::pending().await
 }
 
-/// The listener as axum takes it.
+/// Adapts the connection-limited listener to axum.
 struct Bounded(Incoming);
 
 impl Listener for Bounded {
@@ -78,7 +77,7 @@ async fn console(State(observed): State<Arc<ObserverState>>, request: Request) -
         return observed.tracking.respond(request).await;
     }
     match observed.console.get() {
-        // It is always ready for a call.
+        // A router is always ready, so `poll_ready` is not needed.
         Some(console) => match console.clone().call(request).await {
             Ok(response) => response,
             Err(never) => match never {},
@@ -87,7 +86,7 @@ async fn console(State(observed): State<Arc<ObserverState>>, request: Request) -
     }
 }
 
-/// Whether this node can serve, with every reason why not.
+/// Reports readiness, with all reasons if the node is not ready.
 async fn readyz(State(observed): State<Arc<ObserverState>>) -> impl IntoResponse {
     let problems = observed.health.problems();
     if problems.is_empty() {
@@ -101,7 +100,7 @@ async fn readyz(State(observed): State<Arc<ObserverState>>) -> impl IntoResponse
     (StatusCode::SERVICE_UNAVAILABLE, text)
 }
 
-/// The same; `?verbose` names every check.
+/// Reports health. `?verbose` lists every check.
 async fn healthz(
     State(observed): State<Arc<ObserverState>>,
     RawQuery(query): RawQuery,
@@ -123,7 +122,8 @@ async fn healthz(
     (code, text)
 }
 
-/// Whether the node is healthy, and every check with what it found; the last line is the verdict.
+/// Returns whether the node is healthy, and a report of all checks that ends with the overall
+/// result.
 pub(crate) fn health_text(observed: &ObserverState) -> (bool, String) {
     let problems = observed.health.problems();
     let word = if problems.is_empty() {

@@ -1,4 +1,4 @@
-//! Keeps the keys of the identity provider as it publishes them.
+//! Keeps the identity provider's signing keys up to date.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -11,11 +11,12 @@ use tokio_util::sync::CancellationToken;
 
 use crate::config::{JwtConfig, without_logins};
 
-/// How often they are read: providers publish a new key days before they use it.
+/// The refresh interval. Providers publish a new key days before they use it.
 const READ_INTERVAL: Duration = Duration::from_secs(600);
-/// The shortest pause: tokens with made-up keys make nobody ask the provider more often.
+/// Minimum interval between refreshes, so that tokens with forged key IDs cannot flood the
+/// provider.
 const READ_PAUSE_MIN: Duration = Duration::from_secs(60);
-/// The first pause while there are none.
+/// The initial retry delay while no keys are loaded.
 const RETRY_PAUSE: Duration = Duration::from_secs(2);
 
 /// Reloads the keys periodically, and early after a token with an unknown key.

@@ -5,24 +5,24 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use journey_consensus::{GroupId, ReplicaId};
 
-/// What was counted, for whoever exports it.
+/// Counters for the leader change metrics.
 #[derive(Debug, Default)]
 pub(crate) struct LeaderChanges {
-    /// Of partitions.
+    /// Leader changes in partition groups.
     pub(crate) n_partitions: AtomicU64,
-    /// Of the metadata.
+    /// Leader changes in the metadata group.
     pub(crate) n_metadata: AtomicU64,
 }
 
-/// Remembers who led each group last.
+/// Tracks the last known leader of each group.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct LeaderWatch {
     leaders: BTreeMap<GroupId, ReplicaId>,
 }
 
 impl LeaderWatch {
-    /// Takes one look at a group in. Its first leader is no change, and neither is one that comes
-    /// back after a while without any.
+    /// Records a group's current leader. The first leader does not count as a change, and neither
+    /// does the same leader returning after a leaderless period.
     pub(crate) fn look(
         &mut self,
         group: GroupId,

@@ -1,4 +1,4 @@
-//! Puts the metrics of the whole node together for one scrape.
+//! Collects the node's metrics for one scrape.
 
 mod cluster;
 mod journeys;
@@ -25,10 +25,10 @@ use super::observed_node::{ObservedNode, ObserverState};
 use crate::files::Ports;
 use crate::{files, logging, metric_names as names};
 
-/// Milliseconds of a second.
+/// Milliseconds per second.
 const MILLISECONDS: f64 = 1_000.0;
 
-/// The text of `/metrics`. Never waits for a partition: what one said last counts.
+/// Renders `/metrics`. Uses each partition's last reported status, so it never waits for one.
 pub(crate) fn text(observed: &ObserverState) -> String {
     let mut text = Exposition::default();
     process(&mut text, observed);
@@ -157,7 +157,7 @@ fn runtime(text: &mut Exposition, watched: &ObservedNode, observed: &ObserverSta
     gauge(text, &names::RUNTIME_WORKERS, n_workers as u64);
 }
 
-/// Resident memory as Linux tells it; `None` elsewhere.
+/// The resident memory size, or `None` outside Linux.
 fn resident_bytes() -> Option<u64> {
     let status = std::fs::read_to_string("/proc/self/status").ok()?;
     let line = status.lines().find(|line| line.starts_with("VmRSS:"))?;
@@ -258,7 +258,7 @@ fn partitions(text: &mut Exposition, watched: &ObservedNode) {
     gauge(text, &names::ACTOR_PANICS, n_failures);
 }
 
-/// Lateness of what fired, and how long what did not fire has been due.
+/// Exports the delay of fired timers and the age of overdue timers.
 fn timers(text: &mut Exposition, statuses: &[PartitionStatus]) {
     let mut late = HistogramCounts::new(LATENESS_BOUNDS_MS);
     let mut overdue = HistogramCounts::new(LATENESS_BOUNDS_MS);

@@ -1,4 +1,4 @@
-//! What the observer's thread looks at, and what it shares with those who ask over HTTP.
+//! The state that the observer thread monitors and shares with the HTTP handlers.
 
 use std::sync::{Arc, OnceLock};
 
@@ -16,7 +16,7 @@ use tokio::runtime::Handle;
 use super::leader_watch::LeaderChanges;
 use crate::files::Ports;
 
-/// The parts of a running node that are looked at.
+/// The monitored components of a running node.
 pub(crate) struct ObservedNode {
     pub(crate) node: Arc<Node>,
     pub(crate) partitions: Arc<LocalPartitions>,
@@ -24,12 +24,12 @@ pub(crate) struct ObservedNode {
     pub(crate) log: LogStorage,
     pub(crate) proposal_us: Arc<Histogram>,
     pub(crate) shared: journey_jobs::Shared,
-    /// Of the runtime that everything but appliers, log and checkpoints runs on.
+    /// The node's main runtime, which runs the partitions.
     pub(crate) runtime: Handle,
 }
 
 impl ObservedNode {
-    /// The latest that each partition said of itself.
+    /// The last reported status of each partition.
     pub(crate) fn statuses(&self) -> Vec<PartitionStatus> {
         let all = self.partitions.all();
         all.values()
@@ -46,15 +46,15 @@ impl ObservedNode {
     }
 }
 
-/// What the thread and those who ask share.
+/// State shared by the health checks and the HTTP handlers.
 pub(crate) struct ObserverState {
     pub(crate) health: Arc<Health>,
     pub(crate) ports: Ports,
     pub(crate) watched: ArcSwapOption<ObservedNode>,
-    /// When the process began.
+    /// The process start time.
     pub(crate) started: Timestamp,
     pub(crate) leader_changes: LeaderChanges,
-    /// How long tasks of the node's runtime wait until they run.
+    /// The scheduling delay of tasks on the node's runtime.
     pub(crate) runtime_delay_us: Arc<Histogram>,
     /// The pages of the console, once the node has opened its data.
     pub(crate) console: OnceLock<Router>,

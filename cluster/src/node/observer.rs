@@ -1,5 +1,5 @@
-//! Looks at the node from a thread of its own, so that nothing that hangs elsewhere hangs what
-//! tells of it: disk, progress, and the answers over HTTP.
+//! Monitors disk space and progress, and serves HTTP, on a dedicated thread. A hang elsewhere in
+//! the node therefore cannot block the health report.
 
 mod heartbeat_load;
 mod samples;
@@ -41,7 +41,7 @@ use crate::config::Config;
 use crate::files::Ports;
 use crate::test_hooks::TestHooks;
 
-/// The thread. Dropping it ends it.
+/// The handle of the observer thread. Dropping it stops the thread.
 #[derive(Debug)]
 pub(crate) struct Observer {
     shared: Arc<ObserverState>,
@@ -52,7 +52,7 @@ pub(crate) struct Observer {
 }
 
 impl Observer {
-    /// Starts the thread; before the node runs it answers that it is starting.
+    /// Starts the thread. Until the node runs, health checks report that it is starting.
     pub(crate) fn spawn(
         config: &Config,
         health: Arc<Health>,
@@ -122,12 +122,12 @@ impl Observer {
         }
     }
 
-    /// Where health and metrics are answered.
+    /// The HTTP address for health and metrics.
     pub(crate) const fn address(&self) -> Option<SocketAddr> {
         self.address
     }
 
-    /// What the node tells of itself over its API.
+    /// Creates the diagnostics that the API returns.
     pub(crate) fn diagnostics(&self, config: &Config) -> OwnDiagnostics {
         OwnDiagnostics::new(&self.shared, config)
     }
@@ -139,17 +139,17 @@ impl Observer {
         create()
     }
 
-    /// From now on the console is shown.
+    /// Starts serving the console.
     pub(crate) fn show(&self, console: &Console) {
         self.shared.console.get_or_init(|| console.router());
     }
 
-    /// From now on these parts are looked at.
+    /// Starts monitoring these components.
     pub(crate) fn watch(&self, watched: ObservedNode) {
         self.shared.watched.store(Some(Arc::new(watched)));
     }
 
-    /// Looks no more at parts that are being stopped.
+    /// Stops monitoring the components before they shut down.
     pub(crate) fn watch_nothing(&self) {
         self.shared.watched.store(None);
     }
@@ -241,8 +241,8 @@ impl Rounds {
         let measured = disk.and_then(|disk| self.probe.update(disk, must_walk, level_of));
         let space = match measured {
             Ok(space) => space,
-            // The directory is made when the node starts; a disk that cannot be measured says so by
-            // its writes.
+            // The directory may not exist yet during startup. A failing disk is reported by its
+            // failed writes.
             Err(error) => {
                 tracing::debug!(%error, "failed to measure disk space");
                 return;
@@ -337,7 +337,7 @@ impl Rounds {
     }
 }
 
-/// Notes how long a task that is ready waits until the node's runtime has a worker for it.
+/// Records the scheduling delay of a task on the node's runtime.
 fn measure_delay(runtime: &Handle, delay_us: &Arc<Histogram>) {
     let (begun, delay_us) = (monotonic_now(), Arc::clone(delay_us));
     runtime.spawn(async move {
@@ -441,7 +441,7 @@ async fn look_at_dead_letters(local: Arc<LocalPartition>) {
     let found = tokio::task::spawn_blocking(move || {
         match local.handle.oldest_dead_letter() {
             Ok(since) => local.probe.set_oldest_dead_letter(since),
-            // A failing disk stops the partition, which says so.
+            // A failing disk stops the partition, which reports it.
             Err(error) => tracing::debug!(%error, "failed to find the oldest dead letter"),
         }
     });

@@ -1,4 +1,4 @@
-//! What callers of this node are asked for, and how it calls others and itself.
+//! Access rules for incoming calls, and credentials for outgoing calls.
 
 use std::sync::Arc;
 
@@ -13,24 +13,24 @@ use super::renewal::CertificateReload;
 use crate::config::Config;
 use crate::test_hooks::TestHooks;
 
-/// Certificates, tokens, and what goes out with them.
+/// Certificates, access rules and authenticated dialers.
 #[derive(Debug)]
 pub(super) struct Security {
     pub(super) tls: Option<Arc<NodeTls>>,
     /// The certificate of the public listener.
     pub(super) public_tls: Option<Arc<NodeTls>>,
     pub(super) access: AccessRules,
-    /// Consensus and membership: nodes know each other by their certificates.
+    /// For consensus and membership calls, which are authenticated by node certificates.
     pub(super) to_peers: Dialer,
-    /// The API of other nodes.
+    /// For the API of other nodes. Sends the admin token, if there is one.
     pub(super) to_others: Dialer,
     /// How the console calls this node's API, with each user's own token, and how users sign in.
     pub(super) console: (Dialer, SignInOptions),
 }
 
 impl Security {
-    /// Reads the files that the configuration names, and takes over what is new in them from then
-    /// on.
+    /// Reads the certificates and tokens, and starts the jobs that reload the certificates and the
+    /// identity provider's keys.
     pub(super) fn load(
         config: &Config,
         jobs: &Supervisor,

@@ -1,4 +1,4 @@
-//! The partitions of a node when it starts: opened, and waited for where nobody else has them.
+//! Opens a node's partitions at startup, and waits for those that have no other replica.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -23,7 +23,7 @@ const SHORT_REPLAY_ENTRIES_MAX: u64 = 4;
 /// Maximum number of replicas that are opened concurrently, which lets them share log flushes.
 const OPENED_AT_ONCE_MAX: usize = 32;
 
-/// Opens the partitions, and returns when each that is here alone can decide.
+/// Opens the partitions, and waits until each single-replica partition can process commands.
 pub(crate) async fn open_partitions(
     partitions: &LocalPartitions,
     context: &NodeContext,
@@ -38,13 +38,13 @@ pub(crate) async fn open_partitions(
     check_rows_against_log(partitions, context)
 }
 
-/// Opens the partitions whose replicas the table places on this node; those that it places there
-/// later are opened by whoever follows it.
+/// Opens the replicas that the partition table assigns to this node. The job that watches the table
+/// opens later assignments.
 ///
-/// What is here alone leads as soon as it has replayed its log, and the API opens when all of it
-/// does. One more of those replays at a time than there are cores: all together would press each
-/// other's pages out of the database's cache. While replays are short, the number of replicas
-/// that are opened together doubles.
+/// A single-replica partition leads once it has replayed its log, and the API opens when all such
+/// partitions lead. Concurrent replays are limited to the number of cores plus one, because more
+/// would thrash the database cache. While replays are short, the number of replicas that are opened
+/// together doubles.
 async fn open_placed(partitions: &LocalPartitions, context: &NodeContext) -> Result<(), NodeError> {
     let metadata = context.metadata.current();
     let (mut replaying, n_replaying_max) = (VecDeque::new(), n_cores());
@@ -86,7 +86,7 @@ async fn open_placed(partitions: &LocalPartitions, context: &NodeContext) -> Res
     Ok(())
 }
 
-/// The partitions of this node that nobody else has: they lead as soon as they have replayed.
+/// The local partitions that have no other replica. They lead as soon as their log is replayed.
 fn sole(partitions: &LocalPartitions, context: &NodeContext) -> Vec<Arc<LocalPartition>> {
     let all = partitions.all();
     let sole = all.values().filter(|local| is_sole(local, context));
@@ -104,10 +104,9 @@ fn has_long_replay(local: &LocalPartition) -> bool {
     metrics.last_index.saturating_sub(metrics.applied_index) > SHORT_REPLAY_ENTRIES_MAX
 }
 
-/// Waits until a partition that is here alone can prove that it leads, after replaying what a
-/// restart left to replay. Others have a leader elsewhere, or get one while this node serves
-/// already; one that has stopped never leads, says why (its callers hear it, and so does
-/// `/readyz`), and keeps nobody else waiting.
+/// Waits until a single-replica partition has replayed its log and can prove its leadership.
+/// Replicated partitions need no wait, because they can elect a leader while this node serves. A
+/// stopped partition never leads, so it ends the wait. Its callers and `/readyz` get the reason.
 ///
 /// The wait has no deadline, because a restart would only repeat a slow replay.
 async fn wait_for_leader(local: &LocalPartition, context: &NodeContext) {
@@ -128,8 +127,8 @@ async fn wait_for_leader(local: &LocalPartition, context: &NodeContext) {
     }
 }
 
-/// Checks that no row reflects an entry that the log does not have: everything in the log is
-/// applied by now, so rows beyond it mean that entries which were durable once are gone.
+/// Checks that no single-replica partition has rows ahead of its log. The whole log is applied by
+/// now, so such rows mean that durable entries were lost.
 fn check_rows_against_log(
     partitions: &LocalPartitions,
     context: &NodeContext,

@@ -1,5 +1,5 @@
-//! The API's port while the node starts: whoever calls hears what the start waits for, which may be
-//! nodes that never come.
+//! Serves the API port during startup. Callers get the reason for the delay, because a node can
+//! wait for its peers indefinitely.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,7 +11,7 @@ use tokio::net::TcpListener;
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 
-/// How long callers may take to leave before the API begins: nothing of theirs is under way.
+/// How long clients get to disconnect before the API starts. They have no work in progress.
 const LEAVE_MAX: Duration = Duration::from_millis(200);
 
 /// Answers callers until the node serves.
@@ -23,7 +23,7 @@ pub(super) struct UnreadyApi {
 }
 
 impl UnreadyApi {
-    /// Answers on another handle of the socket, which stays open for the API.
+    /// Serves on a duplicate of the socket, so that the original stays open for the API.
     pub(super) fn start(
         listener: TcpListener,
         connections: &Arc<Connections>,
@@ -55,7 +55,7 @@ impl UnreadyApi {
         })
     }
 
-    /// Lets the callers go, and gives the socket to the API.
+    /// Disconnects the clients and returns the listener for the API.
     pub(super) async fn stop(mut self) -> TcpListener {
         drop(self.shutdown);
         let left = tokio::time::timeout(LEAVE_MAX, &mut self.server).await;

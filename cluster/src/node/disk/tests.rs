@@ -1,4 +1,4 @@
-//! Marks, hysteresis, and what a directory takes.
+//! Watermarks, hysteresis and directory sizes.
 
 use journey_node::disk::{DiskLevel, Space};
 

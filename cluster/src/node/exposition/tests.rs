@@ -1,4 +1,4 @@
-//! The text form.
+//! The Prometheus text format.
 
 use journey_node::metric_names::{MetricName, MetricSink as _};
 use journey_types::HistogramCounts;

@@ -1,4 +1,4 @@
-//! What counts as a change.
+//! Counting of leader changes.
 
 use std::sync::atomic::Ordering;
 

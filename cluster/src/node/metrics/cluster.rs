@@ -1,4 +1,4 @@
-//! Metrics of the whole cluster: what the metadata say, and what this node sees of the others.
+//! Cluster-wide metrics, from the metadata and this node's view of its peers.
 
 use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
@@ -70,8 +70,8 @@ fn export_resize(text: &mut Exposition, watched: &ObservedNode) {
     gauge(text, &names::RESIZE_STEP_AGE, age_seconds);
 }
 
-/// Partitions led here with fewer replicas in order than wanted: placed, on a node that answers,
-/// and not standing still.
+/// Counts the partitions that this node leads and that have too few healthy replicas. A healthy
+/// replica is placed on a responsive node and is not stalled.
 fn n_under_replicated(
     watched: &ObservedNode,
     metadata: &MetadataState,

@@ -1,5 +1,5 @@
-//! Metrics of what instances came to and of what is set aside. Only of partitions that this node
-//! leads, so that the sum over nodes counts everything once.
+//! Metrics of journey instances and of dead-lettered or quarantined work. They cover only the
+//! partitions that this node leads, so that the sum over all nodes counts everything once.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -16,8 +16,8 @@ use crate::metric_names as names;
 use crate::node::exposition::{Exposition, as_f64};
 use crate::node::observed_node::ObservedNode;
 
-/// Journeys with series of their own, those with most instances; the others share the label
-/// `other`, so that the number of series has a bound whatever is published.
+/// Limits label cardinality. The journeys with the most instances get their own series, and the
+/// rest share the label `other`.
 pub(super) const DEFINITIONS_MAX: usize = 200;
 
 pub(super) fn export(text: &mut Exposition, watched: &ObservedNode) {
@@ -127,7 +127,7 @@ fn safety_brakes(text: &mut Exposition, watched: &ObservedNode) {
     }
 }
 
-/// Those with most instances by name, and the sum of the others.
+/// Keeps the journeys with the most instances, and sums the rest.
 pub(super) fn bounded(
     metrics: BTreeMap<JourneyId, InstanceMetrics>,
     n_max: usize,

@@ -1,4 +1,4 @@
-//! What the metrics rest on.
+//! The helper functions behind the metrics.
 
 use std::collections::BTreeMap;
 
