@@ -83,6 +83,6 @@ pub(crate) const CLUSTER_REPLICAS: usize = 3;
 /// a few seconds, and longer on a busy machine. After the timeout, the run fails.
 pub(crate) const CLUSTER_WAIT_MAX: Duration = Duration::from_secs(180);
 
-/// How long an idle HTTP connection is reused. The node closes one after 10 s, and a request that is
-/// sent at that moment would fail.
+/// How long an idle HTTP connection is reused. The node closes one after 10 s, and a request that
+/// is sent at that moment would fail.
 pub(crate) const HTTP_IDLE_MAX: Duration = Duration::from_secs(5);

@@ -44,7 +44,7 @@ pub(crate) struct Sample {
     pub(crate) written_bytes: Option<u64>,
     /// Growth of the data directories in this interval, per acknowledged event.
     pub(crate) disk_bytes_per_event: Option<f64>,
-    /// Commands queued in mailboxes, plus requests in flight.
+    /// Commands queued in mailboxes, plus ingest requests queued at the partitions.
     pub(crate) backlog: Option<f64>,
     /// Upper bound on the p99 lateness of the timers that fired in this interval.
     pub(crate) timer_lateness_p99_ms: Option<f64>,

@@ -1,4 +1,5 @@
-//! The time from a transactional send until its message reaches a worker that is busy with a campaign.
+//! The time from a transactional send until its message reaches a worker that is busy with a
+//! campaign.
 
 use std::collections::{HashMap, VecDeque};
 use std::ffi::OsString;
@@ -171,8 +172,8 @@ fn request(recipients: Recipients) -> wire::SendMessageRequest {
     }
 }
 
-/// Settles each message after [`PROVIDER_TIME`], and counts those of the campaign. Ends only with an
-/// error.
+/// Settles each message after [`PROVIDER_TIME`], and counts those of the campaign. Ends only with
+/// an error.
 async fn work(
     mut session: WorkerSession,
     awaited: &Awaited,
