@@ -1,7 +1,7 @@
 //! The paused, single-threaded runtime of one simulated process.
 //!
-//! A driver advances all runtimes in turn, one tick at a time. A crash drops a runtime, and a frozen
-//! process misses its turns.
+//! A driver advances all runtimes in turn, one tick at a time. A crash drops a runtime, and a
+//! frozen process misses its turns.
 
 use std::sync::{Arc, mpsc};
 use std::time::Duration;

@@ -311,7 +311,8 @@ fn pick(customers: &[CustomerKey], rng: &mut SmallRng) -> CustomerKey {
     customers[rng.random_range(0..n_customers) as usize].clone()
 }
 
-/// A worker knows only the effect's ID, so the outcome goes to the customer that emitted the effect.
+/// A worker knows only the effect's ID, so the outcome goes to the customer that emitted the
+/// effect.
 fn settle(dispatch: &Dispatch, outcome: Outcome) -> (CustomerKey, Command) {
     let (emitter, sequence) = effect_id(dispatch);
     let command = Command::Settle {

@@ -1,5 +1,6 @@
-//! Every effect was dispatched at least once, or withdrawn with a journaled reason. Its ID is stable:
-//! every attempt has the ID of the fact that emitted the effect, also after a merge or a split.
+//! Every effect was dispatched at least once, or withdrawn with a journaled reason. Its ID is
+//! stable: every attempt has the ID of the fact that emitted the effect, also after a merge or a
+//! split.
 
 use std::collections::{BTreeMap, BTreeSet};
 

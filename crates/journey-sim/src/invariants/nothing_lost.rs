@@ -10,7 +10,7 @@ pub(super) fn check(_: &World, oracle: &Oracle) -> Result<(), String> {
     let enroll_calls: BTreeSet<_> = oracle.enrollments.values().collect();
     for id in oracle.accepted.union(&oracle.duplicates) {
         let customer = &oracle.sent_for[id];
-        // An erasure drops forwarded events, and the entry rules can refuse a forwarded enroll call.
+        // An erasure drops forwarded events, and entry rules can reject a forwarded enroll call.
         let may_be_dropped = oracle.forwarded.contains(id)
             && (oracle.erased.contains(customer) || enroll_calls.contains(id));
         if !oracle.ingested.contains(id) && !may_be_dropped {

@@ -5,7 +5,8 @@ use journey_client::{Client, wire};
 
 use super::api::Api;
 
-/// Each identifier places one order in each round. An identity change follows each round but the last.
+/// Each identifier places one order in each round. An identity change follows each round but the
+/// last.
 pub(super) const N_ROUNDS: u32 = 3;
 
 /// What happens to a pair of identifiers.

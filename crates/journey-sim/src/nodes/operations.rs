@@ -1,4 +1,5 @@
-//! The operator's tasks. Each starts at a random time, and returns when the cluster has finished it.
+//! The operator's tasks. Each starts at a random time, and returns when the cluster has finished
+//! it.
 
 use anyhow::{Context as _, ensure};
 use journey_client::wire::directive::{Launch, Pause, Verb};

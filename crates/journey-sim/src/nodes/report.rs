@@ -111,7 +111,8 @@ impl Report {
     }
 
     /// No fault of the run damages data, so every error is a violation, except a stall during a
-    /// long outage. Nodes log an error for a panicked job, a stopped partition and a diverged replica.
+    /// long outage. Nodes log an error for a panicked job, a stopped partition and a diverged
+    /// replica.
     fn forbids(&self, event: &Metadata<'_>) -> bool {
         let state = self.0.lock();
         let is_stall =

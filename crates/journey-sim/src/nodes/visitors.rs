@@ -41,7 +41,8 @@ content: digest
 variants: [ { channel: push, body: '{% for it in messages %}{{ it.body }} {% endfor %}' } ]
 "#;
 
-/// Only this version of `edited` sends a message, so an instance that misses the migration sends none.
+/// Only this version of `edited` sends a message, so an instance that misses the migration sends
+/// none.
 pub(super) const EDIT: &str = "
 journey: edited
 entry: [ { event: viewed } ]
@@ -78,7 +79,8 @@ fn views(visitor: &str, visit: u32) -> Vec<wire::CustomerEvent> {
     (0..N_VIEWS_PER_VISIT).map(view).collect()
 }
 
-/// Sends the views of each visit together, and repeats one after a pause with faults and slot moves.
+/// Sends the views of each visit together, and repeats one after a pause with faults and slot
+/// moves.
 pub(super) async fn browse(api: &Api, visitor: String) -> anyhow::Result<()> {
     for visit in 0..N_VISITS {
         let views = views(&visitor, visit);

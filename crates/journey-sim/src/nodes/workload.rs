@@ -130,7 +130,8 @@ async fn have_journeys_ended(node: Client) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// These messages outlive their instances, so the journey counts do not show whether they were sent.
+/// These messages outlive their instances, so the journey counts do not show whether they were
+/// sent.
 fn have_views_arrived(inbox: &Inbox) -> anyhow::Result<()> {
     for journey in UNCAPPED_JOURNEYS {
         let (counts, mut missing) = (inbox.counts(journey), view_ids());

@@ -94,7 +94,8 @@ impl Run {
         self.machines[node].runs_from = until;
     }
 
-    /// Writes a piece of a checkpoint, or purges the log, so that a lagging replica needs a snapshot.
+    /// Writes a piece of a checkpoint, or purges the log, so that a lagging replica needs a
+    /// snapshot.
     fn maintain(&self, node: usize, partition: PartitionId, purges: bool) {
         let (machine, ledger) = (&self.machines[node], Arc::clone(&self.ledger));
         let Some(local) = machine.local(partition) else {

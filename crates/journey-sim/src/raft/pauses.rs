@@ -1,4 +1,5 @@
-//! Pauses of the traffic. A group becomes quiescent in each, and a fault then hits the idle cluster.
+//! Pauses of the traffic. A group becomes quiescent in each, and a fault then hits the idle
+//! cluster.
 
 use std::time::Duration;
 

@@ -80,8 +80,9 @@ fn a_leader_that_receives_nothing_is_replaced() {
     assert!(leader(&run).is_some_and(|new| new != old));
 }
 
-/// The first late acknowledgment commits an entry, so the leader sends the commit index to the other
-/// follower. openraft then takes that follower's late acknowledgment for a response to this request.
+/// The first late acknowledgment commits an entry, so the leader sends the commit index to the
+/// other follower. openraft then takes that follower's late acknowledgment for a response to this
+/// request.
 #[test]
 fn late_acknowledgments_neither_renew_a_lease_nor_confirm_a_read() {
     let mut run = Run::new(&SimOptions::of_seed(0));

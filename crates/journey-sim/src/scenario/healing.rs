@@ -13,8 +13,8 @@ use crate::traffic::Traffic;
 /// Maximum rounds for the cluster to drain: far more than the timers that a run can leave, but few
 /// enough to detect a busy loop.
 const HEAL_ROUNDS_MAX: u32 = 20_000;
-/// The clock jump toward a distant timer. An idle leader wakes every hour, so waiting would be slow.
-/// Several jumps are needed, and the timer index has work between them.
+/// The clock jump toward a distant timer. An idle leader wakes every hour, so waiting would be
+/// slow. Several jumps are needed, and the timer index has work between them.
 const IDLE_JUMP: TimeSpan = TimeSpan::from_days(5);
 /// The clocks jump only if no timer is due within this time, so that near timers fire on time.
 const IDLE_AHEAD_MIN: TimeSpan = TimeSpan::from_hours(12);

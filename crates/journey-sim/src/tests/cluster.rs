@@ -79,7 +79,8 @@ fn a_version_is_not_retired_while_its_instance_is_forwarded() {
     run(&SimOptions::of_cluster(439_807_312));
 }
 
-/// A rescheduled instance arrives by a merge. Then an activation repeats the sweep of the reschedule.
+/// A rescheduled instance arrives by a merge. Then an activation repeats the sweep of the
+/// reschedule.
 #[test]
 fn a_repeated_sweep_does_not_reschedule_a_merged_instance_twice() {
     run(&SimOptions::of_cluster(2_645_664_968));
