@@ -1,5 +1,5 @@
-//! What the log store takes for what Raft appends: without a disk, which is its own cost, and with
-//! one fsync for all appends in flight, which is what an acknowledgement waits for.
+//! Measures the cost of Raft log appends. The in-memory case shows the log store's own overhead.
+//! The disk case adds one fsync for all appends in flight, which an acknowledgment waits for.
 //!
 //! `cargo bench -p journey-consensus` runs these benchmarks.
 
@@ -18,7 +18,7 @@ use journey_storage::limits::LOG_VALUE_SIZE_BYTES_MAX;
 use journey_storage::{Engine, MemoryEngine, WalEngine, WalOptions};
 use sha2::{Digest as _, Sha256};
 
-/// Appends in flight, and bytes of an entry.
+/// The number of appends in flight, and the entry size in bytes.
 const APPENDS: [(u64, usize); 5] = [
     (1, 256),
     (1, 10_000),
@@ -31,7 +31,7 @@ fn main() {
     divan::main();
 }
 
-/// Into memory: rows, checksums, the commit thread and back.
+/// Measures row encoding, checksums and the round trip to the commit thread.
 #[divan::bench(args = APPENDS, max_time = 3)]
 fn append_without_disk(bencher: Bencher<'_, '_>, appends: (u64, usize)) {
     let (n_appends, size_bytes) = appends;
@@ -43,7 +43,7 @@ fn append_without_disk(bencher: Bencher<'_, '_>, appends: (u64, usize)) {
     );
 }
 
-/// Onto the disk, flushed and synced.
+/// Includes the disk write and the fsync.
 #[divan::bench(args = APPENDS, max_time = 3)]
 fn append_durably(bencher: Bencher<'_, '_>, appends: (u64, usize)) {
     let (n_appends, size_bytes) = appends;
@@ -54,7 +54,7 @@ fn append_durably(bencher: Bencher<'_, '_>, appends: (u64, usize)) {
 
 fn measure(bencher: Bencher<'_, '_>, n_appends: u64, size_bytes: usize, engine: Arc<dyn Engine>) {
     let mut log = LogAppends::open(engine).unwrap();
-    // Without repeats, so that all of it is written.
+    // Incompressible data, so that the full size is written.
     let digests = (0..size_bytes).map(|n| Sha256::digest(n.to_be_bytes()));
     let payload: Bytes = digests.flatten().take(size_bytes).collect();
     bencher

@@ -23,7 +23,7 @@ use journey_storage::{EncryptionKeys, WalEngine, WalOptions};
 use tonic::transport::Server;
 use tonic::transport::server::TcpIncoming;
 
-/// Applies nothing, remembers where it is.
+/// A state machine that only tracks its log position.
 #[derive(Default)]
 struct Nothing {
     last: u64,
@@ -64,7 +64,7 @@ impl StateMachine for Nothing {
     }
 }
 
-/// What all callers share.
+/// State shared by all proposers.
 struct Run {
     payload: Payload,
     is_over: AtomicBool,
@@ -155,7 +155,7 @@ async fn main() -> anyhow::Result<()> {
     Ok(())
 }
 
-/// A node on a disk of its own.
+/// A node with its own storage.
 struct Node {
     consensus: Consensus,
     storage: LogStorage,

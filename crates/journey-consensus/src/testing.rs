@@ -1,5 +1,5 @@
-//! What the tests of this crate share: an engine whose flushes can be held and counted, and a state
-//! machine that only remembers.
+//! Shared test fixtures: an engine whose flushes can be blocked and counted, and a state machine
+//! that records its entries.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -22,7 +22,7 @@ mod test_cluster;
 
 pub(crate) use test_cluster::{Disk, TestCluster, applied, timings, until};
 
-/// Timings that elect quickly.
+/// Short timeouts, for fast elections.
 pub(crate) fn options() -> ConsensusOptions {
     ConsensusOptions {
         heartbeat: Duration::from_millis(20),
@@ -43,7 +43,7 @@ pub(crate) fn memory() -> MemoryEngine {
     MemoryEngine::new(LOG_VALUE_SIZE_BYTES_MAX)
 }
 
-/// Memory, with a gate in front of its flushes.
+/// An in-memory engine whose flushes can be blocked.
 #[derive(Debug, Clone)]
 pub(crate) struct GatedEngine {
     pub(crate) memory: MemoryEngine,
@@ -65,7 +65,7 @@ impl GatedEngine {
         }
     }
 
-    /// Lets no flush finish until it is opened again.
+    /// Blocks all flushes until the gate is opened.
     pub(crate) fn close_gate(&self) {
         *self.gate.0.lock() = 0;
     }
@@ -84,7 +84,7 @@ impl GatedEngine {
         self.gate.1.notify_all();
     }
 
-    /// Waits until a flush stands at the gate.
+    /// Waits until a flush is blocked at the gate.
     pub(crate) async fn flush_waits(&self) {
         while self.n_waiting.load(Ordering::SeqCst) == 0 {
             tokio::task::yield_now().await;
@@ -126,8 +126,8 @@ impl Engine for GatedEngine {
     }
 }
 
-/// What a state machine that only remembers has seen, shared with its test and kept over restarts:
-/// the part below `checkpoint_index` as if it were on disk.
+/// A recording state machine, whose state is shared with the test. Entries up to `checkpoint_index`
+/// survive a restart, as if they were on disk.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct TestMachine(pub(crate) Arc<Mutex<TestMachineState>>);
 
@@ -141,9 +141,9 @@ pub(crate) struct TestMachineState {
     pub(crate) checkpoint_blob: Option<Bytes>,
     last: u64,
     blob: Option<Bytes>,
-    /// Up to where it lets the log be purged.
+    /// The highest index that may be purged.
     pub(crate) purge_limit: Option<u64>,
-    /// Refuses the next entry with this text.
+    /// Fails on the next entry with this text.
     pub(crate) fail_on: Option<Bytes>,
     pub(crate) panics: bool,
     pub(crate) fails_checkpoints: bool,
@@ -156,7 +156,7 @@ pub(crate) struct TestMachineState {
     pub(crate) on_step: Option<StepHook>,
 }
 
-/// Called with the name of a step, while nothing of the machine is locked.
+/// Called with the name of a step, without holding the state machine's lock.
 #[derive(Clone)]
 pub(crate) struct StepHook(pub(crate) Arc<dyn Fn(&'static str) + Send + Sync>);
 
@@ -166,7 +166,7 @@ impl std::fmt::Debug for StepHook {
     }
 }
 
-/// The machine's snapshot: what it has applied, one entry a piece.
+/// A snapshot of the applied entries, with one entry per piece.
 struct TestSnapshotSource {
     pieces: std::vec::IntoIter<SnapshotPiece>,
 }
@@ -177,7 +177,6 @@ impl SnapshotSource for TestSnapshotSource {
     }
 }
 
-/// What a machine receives.
 struct TestSnapshotSink {
     machine: TestMachine,
     n_bytes: u64,
@@ -213,7 +212,7 @@ impl SnapshotSink for TestSnapshotSink {
 }
 
 impl TestMachine {
-    /// What a restart finds: everything above the checkpoint index is gone from memory.
+    /// Simulates a restart, which discards all entries above the checkpoint index.
     pub(crate) fn restarted(&self) -> Self {
         let state = self.0.lock();
         let checkpoint_index = state.checkpoint_index;
@@ -369,7 +368,7 @@ pub(crate) async fn propose(group: &GroupHandle, bytes: impl Into<Bytes>) -> Pro
     proposed(group, bytes).await.unwrap()
 }
 
-/// Proposes; the outcome comes later, and exactly once since a second send would panic.
+/// Proposes without waiting. The receiver gets the outcome exactly once.
 pub(crate) fn proposed(
     group: &GroupHandle,
     bytes: impl Into<Bytes>,

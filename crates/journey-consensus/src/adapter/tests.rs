@@ -1,5 +1,4 @@
-//! The adapter alone: openraft may hand it entries that others have committed and this disk does
-//! not hold yet.
+//! Tests the adapter with entries that a quorum has committed but that are not yet durable locally.
 
 use std::sync::Arc;
 
@@ -29,7 +28,7 @@ fn entry(index: u64) -> Entry {
     }
 }
 
-/// An adapter over a log that holds entry 1 in memory only, with the flush standing at the gate.
+/// An adapter whose log has entry 1 only in memory, because the flush is blocked.
 async fn ahead_of_the_log(engine: &GatedEngine, machine: &TestMachine) -> (Adapter, Arc<GroupLog>) {
     let storage = LogStorage::open(
         Arc::new(engine.clone()) as Arc<dyn Engine>,

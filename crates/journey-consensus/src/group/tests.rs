@@ -1,5 +1,5 @@
-//! One group in memory and on disk: what is acknowledged is there, what fails is seen, nothing
-//! runs ahead.
+//! A single group, in memory and on disk: acknowledged entries are durable, failures are reported,
+//! and the state is never ahead of the log.
 
 use std::sync::Arc;
 
@@ -49,7 +49,7 @@ async fn restart_on_disk_replays_from_the_checkpoint_and_nothing_else() {
         propose(&group, "void").await,
         ProposeOutcome::Superseded { index: first + 2 }
     );
-    // The checkpoint index covers "one" and the big one, and lies below what follows.
+    // The checkpoint covers "one" and the large entry, but no later entries.
     let purged = group.purge_if_above(0).await.unwrap();
     let PurgeOutcome::Purged { purged_index, .. } = purged else {
         panic!("{purged:?}");
@@ -285,7 +285,7 @@ async fn leader_carries_the_decoded_form_and_a_replay_does_not() {
     consensus.shutdown().await;
 }
 
-/// Refuses and loses by what the proposal says.
+/// Rejects or loses a proposal, depending on its text.
 #[derive(Debug)]
 struct ByText;
 
@@ -347,7 +347,7 @@ async fn every_proposal_is_answered_exactly_once_whatever_happens_to_it() {
         matches!(too_large, ProposeOutcome::Refused(reason) if reason.contains("above the limit"))
     );
     assert!(matches!(passed, ProposeOutcome::Applied { .. }));
-    // A lost proposal is in the log all the same: unknown means unknown.
+    // A proposal that is reported as lost can still be in the log.
     let values = machine.values();
     assert!(values.contains(&"lose".into()) && !values.contains(&"refuse".into()));
     assert_eq!(group.metrics().n_proposals_in_flight, 0);
@@ -419,7 +419,7 @@ async fn purge_goes_by_bytes_and_only_up_to_the_checkpoint() {
     applied_index(&more);
     consensus.shutdown().await;
 
-    // A state older than the purge cannot be brought forward.
+    // A state older than the purge point cannot be recovered by replay.
     let (consensus, _) = consensus_on(Arc::new(engine));
     let behind = consensus
         .start_group(GROUP, REPLICA, Box::new(TestMachine::default()))
@@ -510,7 +510,7 @@ async fn log_is_kept_as_far_as_the_state_machine_wants() {
         "{purged:?}"
     );
     assert!(group.metrics().checkpoint_index > 20);
-    // Nothing more until the limit moves.
+    // Nothing more is purged until the limit advances.
     let again = group.purge_if_above(1_000).await.unwrap();
     assert!(
         matches!(again, PurgeOutcome::NothingToPurge { .. }),
@@ -525,8 +525,7 @@ async fn log_is_kept_as_far_as_the_state_machine_wants() {
     consensus.shutdown().await;
 }
 
-/// openraft drops a request for a checkpoint in silence while it has not yet heard that the last
-/// one is finished.
+/// openraft silently drops a checkpoint request until it has registered the previous checkpoint.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn checkpoints_asked_for_in_close_succession_all_end() {
     let (consensus, _) = consensus_on(Arc::new(memory()));

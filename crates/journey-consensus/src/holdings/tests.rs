@@ -1,4 +1,4 @@
-//! Which of two states of one replica is the older one.
+//! The ordering of a replica's log positions.
 
 use super::{Holding, Holdings};
 use crate::ReplicaId;
@@ -19,7 +19,7 @@ fn held(following: u64, term: u64, index: u64) -> Holding {
 #[test]
 fn a_log_cut_off_by_a_newer_leader_is_not_older() {
     let acknowledged = held(3, 3, 100);
-    // The newer leader does not have the last ten entries, and was voted for before they went.
+    // The newer leader lacks the last ten entries. The vote for it preceded their truncation.
     assert!(held(4, 3, 90) > acknowledged);
     assert!(held(3, 3, 99) < acknowledged);
     assert!(held(2, 2, 400) < acknowledged);

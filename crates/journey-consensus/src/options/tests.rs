@@ -1,4 +1,4 @@
-//! Options that fit pass, and every one that does not is named.
+//! Valid options are accepted, and every invalid option is reported.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Callbacks run exactly once and room is given back.
+//! Callbacks run exactly once, and permits are released.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};

@@ -1,4 +1,4 @@
-//! Several replicas over real connections: what is acknowledged stays, whoever goes and comes.
+//! Replication over real connections: acknowledged entries survive failures and membership changes.
 
 use std::collections::BTreeSet;
 
@@ -45,12 +45,12 @@ async fn learner_is_promoted_and_another_retired() {
     cluster.start(4, GroupStart::Join).await;
     let group = cluster.group(leader).clone();
     group.add_learner(ReplicaId::new(4)).await.unwrap();
-    // Every step may be repeated.
+    // Every step is idempotent.
     group.add_learner(ReplicaId::new(4)).await.unwrap();
     assert_eq!(group.membership().learners, replicas([4]));
     let index = applied(&group, "learned").await;
     cluster.applied_on(4, index).await;
-    // The leader hears of it a moment later.
+    // The acknowledgment reaches the leader slightly later.
     until(|| (group.lag_of(ReplicaId::new(4)) == Some(0)).then_some(())).await;
     assert_eq!(cluster.group(4).lag_of(ReplicaId::new(1)), None);
 
@@ -95,7 +95,7 @@ async fn a_new_voter_counts_once_the_old_majority_is_needed_no_more() {
     cluster.applied_on(3, index).await;
 
     cluster.cut_off(&[3 - leader]);
-    // Begun, and never finished without the other one.
+    // The change starts, but cannot complete without the other replica.
     tokio::spawn(async move { group.change_voters(replicas(1..=3)).await });
     let half_way = until(|| Some(cluster.group(3).membership()).filter(|it| it.is_joint)).await;
     assert_eq!(half_way.voters, replicas(1..=3));
@@ -135,7 +135,7 @@ async fn minority_applies_nothing_and_follows_after_the_heal() {
     cluster.cut_off(&[old]);
     let majority: Vec<u64> = (1..=3).filter(|number| *number != old).collect();
     cluster.leader_among(&majority).await;
-    // The old leader may take a proposal until its lease has run out, and then refuses; none is
+    // The old leader may accept proposals until its lease expires, and then rejects them. None is
     // applied.
     let stale = proposed(cluster.group(old), "stale");
     until(|| {
@@ -145,7 +145,7 @@ async fn minority_applies_nothing_and_follows_after_the_heal() {
     .await;
     let index = cluster.applied_among(&majority, "two").await;
     assert_eq!(cluster.nodes[&old].machine.values(), ["one"]);
-    // It does not say any more that it leads, and knows nobody who does.
+    // The old leader no longer reports any leader, including itself.
     until(|| {
         let now = cluster.group(old).leadership().borrow().clone();
         (!now.is_leader && now.leader.is_none()).then_some(())
@@ -170,7 +170,7 @@ async fn replica_that_was_cut_off_disturbs_nobody_when_it_returns() {
     let term = cluster.group(leader).leadership().borrow().term;
     let lonely = leader % 3 + 1;
     cluster.cut_off(&[lonely]);
-    // It stands for election again and again, and asks first.
+    // The isolated replica keeps attempting elections, each with a pre-vote.
     tokio::time::sleep(timings().election_max * 5).await;
     let known = || cluster.group(lonely).leadership().borrow().leader;
     until(|| known().is_none().then_some(())).await;
@@ -209,7 +209,7 @@ async fn proposal_and_proof_reach_the_leader_from_anywhere() {
         let ProposeOutcome::Applied { index } = outcome else {
             panic!("{outcome:?}");
         };
-        // It is in the proposer's own state, not only in the leader's.
+        // The entry is applied on the proposer, not only on the leader.
         assert!(group.applied_index() >= index);
         assert!(group.catch_up().await.unwrap() >= index);
         let void = group.propose_anywhere(payload("void")).await;
@@ -258,7 +258,7 @@ async fn node_of_another_cluster_at_a_known_address_is_not_taken_for_a_replica()
     let leader = cluster.leader_among(&[1, 2, 3]).await;
     let gone = leader % 3 + 1;
     cluster.kill(gone);
-    // It took the address over, and even the replica's number.
+    // A node of another cluster reuses both the address and the replica ID.
     let stranger = cluster
         .node_on(
             gone,
@@ -277,7 +277,7 @@ async fn node_of_another_cluster_at_a_known_address_is_not_taken_for_a_replica()
     stranger.consensus.shutdown().await;
 }
 
-/// Three voters, one of them gone, and the log purged beyond what it has.
+/// Three voters, of which one is down and needs entries that were purged.
 async fn one_beyond_the_purged_log() -> (TestCluster, u64, u64, Disk) {
     let mut cluster = TestCluster::with_voters(3).await;
     let leader = cluster.leader_among(&[1, 2, 3]).await;
@@ -287,7 +287,7 @@ async fn one_beyond_the_purged_log() -> (TestCluster, u64, u64, Disk) {
     for _ in 0..30 {
         applied(cluster.group(leader), vec![1; 1_000]).await;
     }
-    // It is gone too long: the log is not kept for it beyond its bound.
+    // The log is not retained beyond its limit for a replica that is down.
     let purged = cluster.group(leader).purge_if_above(1_000).await.unwrap();
     assert!(
         matches!(purged, crate::PurgeOutcome::Purged { .. }),
@@ -306,7 +306,7 @@ async fn replica_beyond_the_purged_log_gets_a_snapshot_and_what_follows() {
     assert_eq!(values.len(), 32);
     let machine = &cluster.nodes[&behind].machine;
     assert_eq!(machine.0.lock().n_installed, 1);
-    // And it comes back once more from what it has then, once the leader has heard that it has it.
+    // Restart the replica from its new state, once the leader knows that it has caught up.
     let own = ReplicaId::new(behind);
     until(|| (cluster.group(leader).lag_of(own) == Some(0)).then_some(())).await;
     let disk = cluster.kill(behind);
@@ -335,7 +335,7 @@ async fn crash_at_any_step_of_a_snapshot_leaves_a_replica_that_comes_back() {
             let Some(tell) = tell.lock().take_if(|_| step == crash_at) else {
                 return;
             };
-            // What the disk holds if the power fails right now; nothing goes on after it.
+            // Capture the disk as a power failure at this step would leave it.
             let own = TestMachine(weak.upgrade().unwrap());
             let disk = Disk {
                 engine: disk.crash(journey_storage::CrashPoint::Seeded(3)),
@@ -348,15 +348,15 @@ async fn crash_at_any_step_of_a_snapshot_leaves_a_replica_that_comes_back() {
         cluster.come_back(behind, Disk { engine, machine }).await;
         let disk = crashed.await.unwrap();
         cluster.nodes.remove(&behind);
-        // The thread that stands in the hook stays there: what it would do next never happened.
+        // Block the thread in the hook forever, so that its later steps never run.
         std::mem::forget(release);
 
         cluster.come_back(behind, disk).await;
         let index = applied(cluster.group(leader), "after").await;
         assert_eq!(cluster.same_everywhere(index).await.len(), 32);
         let n_installed = cluster.nodes[&behind].machine.0.lock().n_installed;
-        // What was switched to is there; a leader that did not hear of it may send another all the
-        // same.
+        // An installed snapshot survives, but a leader that missed the response may send another
+        // one.
         let has_it = crash_at == "after the switch";
         assert!(n_installed == 1 || has_it, "{crash_at}");
     }
@@ -368,7 +368,7 @@ async fn log_is_kept_for_a_replica_that_is_a_little_behind() {
     let leader = cluster.leader_among(&[1, 2, 3]).await;
     let behind = leader % 3 + 1;
     applied(cluster.group(leader), "shared").await;
-    // The log is kept for who was heard of.
+    // The log is retained only for replicas that have responded.
     let is_here =
         |cluster: &TestCluster| cluster.group(leader).lag_of(ReplicaId::new(behind)) == Some(0);
     until(|| is_here(&cluster).then_some(())).await;
@@ -382,7 +382,7 @@ async fn log_is_kept_for_a_replica_that_is_a_little_behind() {
         cluster.group(leader).metrics().purged_index < 20,
         "{purged:?}"
     );
-    // The others do not know who is behind, and keep some all the same.
+    // Followers do not know which replica lags, but still retain some entries.
     let other = (1..=3).find(|number| *number != leader && *number != behind);
     let other = cluster.group(other.unwrap());
     other.purge_if_above(20_000).await.unwrap();
@@ -391,7 +391,7 @@ async fn log_is_kept_for_a_replica_that_is_a_little_behind() {
     cluster.come_back(behind, disk).await;
     let index = applied(cluster.group(leader), "after").await;
     cluster.same_everywhere(index).await;
-    // A leader that is elected anew has heard of nobody yet; on a busy machine that happens.
+    // A busy machine can cause an election, and a new leader knows no follower's progress.
     if cluster.group(leader).leadership().borrow().term == term {
         assert_eq!(cluster.nodes[&leader].machine.0.lock().n_opened, 0);
     }
@@ -437,8 +437,8 @@ async fn nothing_is_read_by_lease_before_the_first_entry_of_the_term_is_applied(
     let next = old % 3 + 1;
     let index = applied(cluster.group(old), "one").await;
     cluster.applied_on(next, index).await;
-    // A state machine that is busy: the replica leads, and has not applied what leaders before it
-    // had committed.
+    // Block the state machine, so that the replica leads before it has applied the entries that
+    // earlier leaders committed.
     let machine = cluster.nodes[&next].machine.clone();
     let (hold, held) = std::sync::mpsc::channel::<()>();
     let (tell, holds) = tokio::sync::oneshot::channel();
@@ -451,7 +451,7 @@ async fn nothing_is_read_by_lease_before_the_first_entry_of_the_term_is_applied(
     let handed = cluster.group(old).transfer_leadership(ReplicaId::new(next));
     handed.await.unwrap();
     cluster.leader_among(&[1, 2, 3]).await;
-    // Its first entry is committed by then, as the others show.
+    // Once another replica applies the new leader's first entry, that entry is committed.
     cluster.applied_on(old, index + 1).await;
     assert!(!cluster.group(next).holds_lease());
     drop(hold);
@@ -470,12 +470,12 @@ async fn nothing_is_read_by_lease_while_the_leadership_is_transferred() {
     cluster.applied_on(to, index).await;
     until(|| group.holds_lease().then_some(())).await;
     let term = group.leadership().borrow().term;
-    // The one that is to take over does not hear of it: the others may elect it all the same.
+    // The target misses the transfer request, but the other replicas may still elect it.
     cluster.cut_off(&[to]);
     let (handing, handed_to) = (group.clone(), ReplicaId::new(to));
     let handing = tokio::spawn(async move { handing.transfer_leadership(handed_to).await });
     until(|| {
-        // It takes no proposals any more.
+        // The leader rejects proposals during the transfer.
         let mut outcome = proposed(&group, "two");
         matches!(outcome.try_recv(), Ok(ProposeOutcome::Refused(_))).then_some(())
     })
@@ -483,7 +483,7 @@ async fn nothing_is_read_by_lease_while_the_leadership_is_transferred() {
     assert!(!group.holds_lease());
     cluster.heal();
     drop(handing.await.unwrap());
-    // The next leader reads by its lease again. It may be quiescent by now, so a write wakes it.
+    // The next leader gets a lease again. It may be quiescent by now, so a write wakes it.
     cluster.applied_among(&[1, 2, 3], "three").await;
     let next = cluster.leader_among(&[1, 2, 3]).await;
     until(|| cluster.group(next).holds_lease().then_some(())).await;
@@ -499,7 +499,7 @@ async fn a_log_that_is_purged_while_its_entries_wait_to_be_applied_stops_nobody(
     let mut index = applied(&group, "first").await;
     for round in 0..5 {
         cluster.applied_on(follower, index).await;
-        // Its state machine is busy: what it gets now lies in its log, committed and not applied.
+        // Block the follower's state machine, so that new entries are committed but not applied.
         let machine = cluster.nodes[&follower].machine.clone();
         let (hold, held) = std::sync::mpsc::channel::<()>();
         let (tell, holds) = tokio::sync::oneshot::channel();
@@ -513,7 +513,7 @@ async fn a_log_that_is_purged_while_its_entries_wait_to_be_applied_stops_nobody(
             index = applied(&group, format!("{round} waits {number}")).await;
         }
         until(|| (cluster.group(follower).durable_index() >= index).then_some(())).await;
-        // What follows it gets as a snapshot, since the others' logs are purged meanwhile.
+        // The follower gets later entries as a snapshot, because the other logs are purged.
         cluster.cut_off(&[follower]);
         for number in 0..10 {
             index = applied(&group, format!("{round} missed {number}")).await;

@@ -1,4 +1,4 @@
-//! What is written reads back the same, and what is not known is refused.
+//! Records survive a round trip, and unknown encodings are rejected.
 
 use std::collections::BTreeSet;
 

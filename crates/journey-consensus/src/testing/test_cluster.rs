@@ -18,10 +18,10 @@ use crate::{
 };
 
 const GROUP: GroupId = GroupId::new(1);
-/// Far above what anything here takes: a test that waits so long has failed.
+/// Far above any expected wait, so reaching it fails the test.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// As they are by default: several nodes on two busy cores need that much.
+/// The default timings, which several nodes on two busy cores need.
 pub(crate) fn timings() -> ConsensusOptions {
     ConsensusOptions {
         heartbeat: Duration::from_millis(50),
@@ -31,14 +31,14 @@ pub(crate) fn timings() -> ConsensusOptions {
     }
 }
 
-/// Where everybody is, and which ways are cut.
+/// The nodes' addresses and the blocked links.
 #[derive(Debug, Default)]
 pub(crate) struct TestNetwork {
     addresses: Mutex<BTreeMap<ReplicaId, PeerAddress>>,
     cut: Mutex<BTreeSet<(ReplicaId, ReplicaId)>>,
 }
 
-/// The net as one node sees it.
+/// One node's view of the network.
 #[derive(Debug)]
 struct View {
     net: Arc<TestNetwork>,
@@ -59,13 +59,13 @@ impl ReplicaDirectory for View {
     }
 }
 
-/// One node that runs.
+/// A running node.
 pub(crate) struct Node {
     pub(crate) consensus: Consensus,
     pub(crate) group: GroupHandle,
     pub(crate) machine: TestMachine,
     pub(crate) engine: MemoryEngine,
-    /// Holds the flushes of `engine`.
+    /// Can block the flushes of `engine`.
     pub(crate) flushes: GatedEngine,
 }
 
@@ -83,13 +83,13 @@ pub(crate) struct Disk {
 }
 
 impl TestCluster {
-    /// One that founds the group, and others that join it and vote.
+    /// Bootstraps the group on one node, and adds the other nodes as voters.
     pub(crate) async fn with_voters(n_voters: u64) -> Self {
         let mut cluster = Self::default();
         cluster.start(1, GroupStart::Found).await;
         let founder = &cluster.nodes[&1].group;
         super::led(founder).await;
-        // Members change only after the founding entry, which names the first one, is committed.
+        // The membership can change only after the bootstrap entry is committed.
         founder.catch_up().await.unwrap();
         for number in 2..=n_voters {
             cluster.start(number, GroupStart::Join).await;
@@ -121,7 +121,7 @@ impl TestCluster {
         self.nodes.insert(number, node);
     }
 
-    /// A node of that cluster, not yet one of `nodes`.
+    /// Starts a node with the given cluster ID, without adding it to `nodes`.
     pub(crate) async fn node_on(
         &self,
         number: u64,
@@ -170,11 +170,11 @@ impl TestCluster {
         }
     }
 
-    /// Ends a node as `kill -9` and a power cut together do; what it holds then.
+    /// Simulates `kill -9` with a power failure, and returns the node's durable state.
     pub(crate) fn kill(&mut self, number: u64) -> Disk {
         let node = self.nodes.remove(&number).unwrap();
         let (engine, machine) = (node.engine.clone(), node.machine.clone());
-        // Nothing may be acknowledged after the disk is looked at.
+        // Nothing may be acknowledged after the disk is captured.
         drop(node);
         Disk {
             engine: engine.crash(CrashPoint::Seeded(number)),
@@ -187,7 +187,7 @@ impl TestCluster {
             .await;
     }
 
-    /// Lets nothing pass between these and all others, either way.
+    /// Isolates these nodes from all others, in both directions.
     pub(crate) fn cut_off(&self, numbers: &[u64]) {
         let all: Vec<ReplicaId> = self.net.addresses.lock().keys().copied().collect();
         let mut cut = self.net.cut.lock();
@@ -200,7 +200,7 @@ impl TestCluster {
         }
     }
 
-    /// Lets no request pass from one node to another.
+    /// Blocks requests in one direction.
     pub(crate) fn cut(&self, from: u64, to: u64) {
         let way = (ReplicaId::new(from), ReplicaId::new(to));
         self.net.cut.lock().insert(way);
@@ -210,7 +210,7 @@ impl TestCluster {
         self.net.cut.lock().clear();
     }
 
-    /// Waits until one of these leads as the others see it, and returns its number.
+    /// Waits until these nodes agree on one of them as the leader, and returns its number.
     pub(crate) async fn leader_among(&self, numbers: &[u64]) -> u64 {
         until(|| {
             let leaders: Vec<u64> = numbers
@@ -231,8 +231,8 @@ impl TestCluster {
         .await
     }
 
-    /// Proposes to whoever leads among these, until it is applied: on a busy machine another one may
-    /// come to lead at any time, and what was refused or superseded is in no log.
+    /// Proposes on the current leader among these nodes until the entry is applied. On a busy
+    /// machine, the leader can change at any time. A rejected or superseded entry is safe to retry.
     pub(crate) async fn applied_among(&self, numbers: &[u64], bytes: &'static str) -> u64 {
         loop {
             let leader = self.leader_among(numbers).await;
@@ -254,7 +254,7 @@ impl TestCluster {
         until(|| (group.applied_index() >= index).then_some(())).await;
     }
 
-    /// Waits until all nodes have applied the same; what that is.
+    /// Waits until all nodes have applied the same entries, and returns them.
     pub(crate) async fn same_everywhere(&self, index: u64) -> Vec<Bytes> {
         for number in self.nodes.keys() {
             self.applied_on(*number, index).await;

@@ -1,4 +1,4 @@
-//! Replicas that come back with an older copy of their disk.
+//! Replicas that restart from an older copy of their disk.
 
 use bytes::Bytes;
 use journey_proto::internal as wire;
@@ -8,7 +8,7 @@ use wire::peer_request;
 use crate::ReplicaId;
 use crate::testing::{Disk, TestCluster, applied, proposed, until};
 
-/// What a copy of that node's disk holds, taken while the node goes on.
+/// Copies the disk of a running node.
 fn copy_of(cluster: &TestCluster, number: u64) -> Disk {
     let node = &cluster.nodes[&number];
     let engine = node.engine.survivor(CrashPoint::Written);
@@ -18,7 +18,7 @@ fn copy_of(cluster: &TestCluster, number: u64) -> Disk {
     }
 }
 
-/// Whether that replica refuses to vote, and why.
+/// The reason why the replica rejects vote requests, if it does.
 async fn refusal_of(cluster: &TestCluster, number: u64) -> Option<String> {
     let far_ahead = wire::VoteQuestion {
         vote: Some(wire::Vote {
@@ -39,7 +39,7 @@ async fn refusal_of(cluster: &TestCluster, number: u64) -> Option<String> {
     asked.await.err()
 }
 
-/// A follower of three, and the leader.
+/// A follower and the leader of a group with three voters.
 async fn follower(cluster: &TestCluster) -> (u64, u64) {
     let leader = cluster.leader_among(&[1, 2, 3]).await;
     (leader % 3 + 1, leader)
@@ -58,7 +58,7 @@ async fn an_older_copy_catches_up_under_the_same_leader() {
     cluster.applied_on(follower, index).await;
     drop(cluster.kill(follower));
     cluster.come_back(follower, copy).await;
-    // It is found out without a single entry more.
+    // The loss is detected without any new entry.
     assert_eq!(cluster.same_everywhere(index).await.len(), 21);
     until(|| cluster.group(follower).lacks().is_none().then_some(())).await;
     until(|| (cluster.group(leader).lag_of(ReplicaId::new(follower)) == Some(0)).then_some(()))
@@ -81,7 +81,7 @@ async fn an_older_copy_does_not_vote_before_it_has_caught_up() {
     let copy = copy_of(&cluster, reverted);
     let new = applied(cluster.group(leader), "new").await;
     cluster.same_everywhere(new).await;
-    // The leader tells everybody what the others have.
+    // The leader sends each replica the log positions of the others.
     let (known, asking) = (cluster.group(other).clone(), reverted);
     until_async(|| knows(&known, asking, new)).await;
     drop(cluster.kill(reverted));
@@ -92,7 +92,7 @@ async fn an_older_copy_does_not_vote_before_it_has_caught_up() {
     assert!(reason.contains("is an older copy"), "{reason}");
     let refusal = refusal_of(&cluster, reverted).await;
     assert_eq!(refusal.as_deref(), Some(&*reason));
-    // So it is after another start, when nobody may be left who remembers.
+    // The marker survives a restart, after which no peer may remember the lost entries.
     let disk_again = cluster.kill(reverted);
     cluster.come_back(reverted, disk_again).await;
     until(|| cluster.group(reverted).lacks()).await;
@@ -182,7 +182,7 @@ async fn of_two_voters_the_other_one_brings_an_older_copy_up_to_date() {
     cluster.same_everywhere(index).await;
 }
 
-/// Whether that replica has heard how far the asking one had its log.
+/// Whether the replica knows the log position that `asking` had reached.
 async fn knows(group: &crate::GroupHandle, asking: u64, index: u64) -> bool {
     let recall = peer_request::Body::Recall(wire::Recall { replica: asking });
     let Ok(wire::peer_answer::Body::Recall(answer)) = group.answer_peer(recall).await else {
