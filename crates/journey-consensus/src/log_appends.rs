@@ -1,5 +1,4 @@
-//! Appends to a group's log exactly as openraft makes them, without the rest of Raft: what the
-//! bench measures.
+//! Appends to a group's log exactly as openraft does, but without Raft, for benchmarks.
 
 use std::collections::VecDeque;
 use std::io;
@@ -17,7 +16,7 @@ use crate::{ConsensusError, GroupId, Payload, ReplicaId};
 
 const GROUP: GroupId = GroupId::new(1);
 const REPLICA: ReplicaId = ReplicaId::new(1);
-/// Bytes of entries that are kept before the log is purged, as a partition's is.
+/// The log is purged at this size, to mimic a partition.
 const KEPT_SIZE_BYTES_MAX: usize = 16 * 1024 * 1024;
 
 /// One group's log in a storage of its own.
@@ -53,8 +52,7 @@ impl LogAppends {
         })
     }
 
-    /// Makes so many appends of one entry each, without waiting between them, and waits until all
-    /// are on disk.
+    /// Pipelines `n_appends` appends of one entry each, and waits until all are durable.
     ///
     /// # Errors
     /// The storage error of a failed append.

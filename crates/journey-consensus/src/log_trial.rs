@@ -44,10 +44,10 @@ pub struct TrialOutcome {
     pub n_torn: u32,
 }
 
-/// Runs the operations that the bytes stand for.
+/// Runs the operations that `script` encodes.
 ///
 /// # Panics
-/// When the log lost or made up anything, or a call failed that must not: a bug.
+/// If the log lost or invented data, or a call failed unexpectedly. Either is a bug.
 #[must_use]
 pub fn log_trial(script: &[u8]) -> TrialOutcome {
     let runtime = tokio::runtime::Builder::new_current_thread()
@@ -74,7 +74,7 @@ impl Script<'_> {
     }
 }
 
-/// What the log must hold.
+/// The expected content of the log.
 #[derive(Debug, Clone, Default)]
 struct Model {
     entries: BTreeMap<u64, (u64, usize)>,
@@ -104,8 +104,8 @@ impl Model {
     }
 }
 
-/// Memory whose flushes fail once the power is about to be cut, so that the last write stays half
-/// made.
+/// An in-memory engine whose flushes fail just before a power failure, which leaves the last write
+/// incomplete.
 #[derive(Debug, Clone)]
 struct CutEngine {
     memory: MemoryEngine,
@@ -300,7 +300,7 @@ impl<'a> Trial<'a> {
         }
     }
 
-    /// Cuts the power in the middle of an operation and opens what is left, damaged or not.
+    /// Simulates a power failure during an operation and reopens the log, with optional corruption.
     async fn cut(&mut self, operation: Option<Operation>) {
         self.engine.is_cut.store(true, Ordering::Release);
         let mut after = self.model.clone();
@@ -511,14 +511,14 @@ fn n_rows_torn(memory: &MemoryEngine, before: usize) -> bool {
 
 /// Deterministic, incompressible bytes.
 pub(crate) fn noise(seed: u64, size_bytes: usize) -> Vec<u8> {
-    // Knuth's multiplier, whose high bits are the good ones.
+    // Knuth's LCG multiplier. The high bits of the state are the most random.
     const MULTIPLIER: u64 = 6_364_136_223_846_793_005;
     let next = |state: &u64| Some(state.wrapping_mul(MULTIPLIER).wrapping_add(1));
     let states = std::iter::successors(Some(seed), next).take(size_bytes);
     states.map(|state| state.to_be_bytes()[0]).collect()
 }
 
-/// Every fourth entry is stored compressed; the others take all their room.
+/// Every fourth payload is compressible; the others are stored at full size.
 fn filling(index: u64, size_bytes: usize) -> Vec<u8> {
     if index.is_multiple_of(4) {
         vec![index.to_le_bytes()[0]; size_bytes]

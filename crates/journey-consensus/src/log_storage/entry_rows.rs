@@ -25,8 +25,8 @@ const _: () = assert!(
     "a head must tell the forms apart"
 );
 
-/// How large one entry is in the log; kept in memory for each entry, so that reads and purges know
-/// without reading.
+/// An entry's size in the log. It is kept in memory, so that reads and purges can be planned
+/// without I/O.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct EntrySize {
     bytes: u32,

@@ -29,20 +29,18 @@ pub(super) struct State {
     pub(super) tail: VecDeque<Entry>,
     /// Bytes of the tail's entries as they are encoded.
     tail_size_bytes: u64,
-    /// How many bytes of them are kept although they are applied, for replicas that are a little
-    /// behind.
+    /// Maximum size of the applied entries that stay in the tail for slightly lagging replicas.
     kept_size_bytes_max: u64,
-    /// Entries up to here carry no decoded form any more.
+    /// Entries through this index no longer have their decoded form.
     bare_through: u64,
-    /// Raised by each truncation, so that a flush that began before it does not vouch for the new
-    /// entries.
+    /// Incremented by each truncation, so that an earlier flush cannot mark new entries as durable.
     pub(super) generation: u64,
-    /// Index of the first entry that is there; meaningless while `sizes` is empty.
+    /// The index of the first retained entry; meaningless while `sizes` is empty.
     first: u64,
     sizes: VecDeque<EntrySize>,
 }
 
-/// What becomes durable with a write: everything below `end`, unless the log was truncated since.
+/// The entries that a write makes durable: all below `end`, unless the log was truncated since.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct DurableMark {
     pub(super) generation: u64,
@@ -50,7 +48,7 @@ pub(super) struct DurableMark {
     pub(super) last: Option<LogId>,
 }
 
-/// Purged entries whose rows are still there: `sizes` of the entries from `first` on.
+/// Purged entries whose rows await deletion. `sizes` starts at the entry `first`.
 #[derive(Debug)]
 pub(super) struct Removal {
     pub(super) group: GroupId,
@@ -250,7 +248,7 @@ impl State {
         })
     }
 
-    /// What a flush of everything so far makes durable.
+    /// The mark for a flush of all current entries.
     pub(super) fn durable_mark(&self) -> DurableMark {
         DurableMark {
             generation: self.generation,
@@ -259,7 +257,7 @@ impl State {
         }
     }
 
-    /// One more than the index of the newest entry that is there.
+    /// One past the index of the newest retained entry.
     fn end(&self) -> Option<u64> {
         (!self.sizes.is_empty()).then(|| self.first + self.sizes.len() as u64)
     }

@@ -1,5 +1,4 @@
-//! The log against openraft's own suite, and what the suite does not ask: order on disk, crashes,
-//! chunks, durability.
+//! Runs openraft's storage test suite, and also tests write order, crashes, chunks and durability.
 
 mod damage;
 
@@ -37,7 +36,7 @@ struct Groups {
     next: AtomicU32,
 }
 
-/// The least a state machine can be; the suite tests the two together.
+/// A minimal state machine, which the suite requires together with the log.
 #[derive(Debug, Default)]
 struct SuiteMachine {
     position: Position,
@@ -166,7 +165,7 @@ fn engine_of(memory: &MemoryEngine) -> Arc<dyn Engine> {
     Arc::new(memory.clone())
 }
 
-/// One small entry, one of exactly one row, and one of each size around the borders of its chunks.
+/// Entry sizes: a small one, exactly one row, and sizes around the chunk boundaries.
 fn sizes() -> [usize; 6] {
     let header = 32;
     [
@@ -232,7 +231,7 @@ async fn limited_read_is_bounded_by_bytes_but_never_empty() {
         "{}",
         many.len()
     );
-    // What is applied is read piece by piece, to the end.
+    // The stream of entries to apply reads the whole range in batches.
     let all: Vec<Entry> = raft_log
         .entries_stream(1..40)
         .await
@@ -244,8 +243,7 @@ async fn limited_read_is_bounded_by_bytes_but_never_empty() {
 
 #[tokio::test]
 async fn any_prefix_of_the_writes_is_a_log_without_holes_and_holds_what_was_flushed() {
-    // Appends of long entries, a truncation into them, other entries in their place, a purge; cut
-    // at every write.
+    // Append large entries, truncate some, replace them and purge, with a crash at every write.
     let mut n_cut = 0;
     for cut in 0.. {
         let memory = memory();
@@ -379,8 +377,7 @@ async fn purged_rows_leave_the_disk_and_come_back_after_no_crash() {
     log.purge(log_id(1, 150)).await.unwrap();
     assert_eq!(log.size_bytes() / 70_000, 50);
     assert_eq!(log.read(0..u64::MAX, u64::MAX).unwrap().len(), 50);
-    // A crash right after the mark: the rows are still there, and gone once the log has been
-    // opened.
+    // A crash right after the purge marker leaves rows, which the next open deletes.
     append(&log, vec![entry(1, 201, 1)]).await.unwrap();
     while n_rows() > empty + 1 + 3 * 50 + 1 {
         tokio::task::yield_now().await;

@@ -1,4 +1,4 @@
-//! Trials from seeds: few in an ordinary run, ten minutes of them in a long one.
+//! Seeded trials: a few in a normal test run, and ten minutes' worth in a long run.
 
 use std::time::{Duration, Instant};
 

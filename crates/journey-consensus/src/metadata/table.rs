@@ -237,7 +237,7 @@ impl PartitionPlacement {
     /// Asserts the placement's invariants.
     ///
     /// # Panics
-    /// When it does not: nothing goes on with such a table.
+    /// If an invariant is violated, because continuing with such a table is unsafe.
     fn validate(&self) {
         assert!(!self.replicas.is_empty(), "a partition has a replica");
         let is_ordered = self

@@ -1,5 +1,5 @@
-//! What issue and design promise of the planner, over random clusters: balance, few moves, zones,
-//! evenly spread leaders.
+//! Property tests of the planner on random clusters: replica balance, few moves, zone constraints
+//! and leader balance.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,7 +11,7 @@ use crate::{
     NodePlace, NodeRecord, NodeState, PartitionTable, PlacementChange, ReplicaId, ReplicaRole,
 };
 
-/// Rounds after which a plan that is still not empty never ends.
+/// A plan that still has steps after this many rounds is assumed not to converge.
 const ROUNDS_MAX: usize = 5_000;
 
 /// A cluster whose moves all succeed at once.
@@ -98,12 +98,12 @@ impl World {
         steps.into_iter().map(|step| step.change).collect()
     }
 
-    /// Everything that joins votes, everything that leaves is gone.
+    /// Promotes all joining replicas and removes all leaving ones.
     fn finish(&mut self) {
         self.finish_those(|_| true);
     }
 
-    /// The same, of those partitions only.
+    /// Completes the moves of the selected partitions only.
     fn finish_those(&mut self, is_meant: impl Fn(usize) -> bool) {
         for (position, row) in self.table.partitions.iter_mut().enumerate() {
             if !is_meant(position) {
@@ -123,13 +123,13 @@ impl World {
         }
     }
 
-    /// Until nothing is to be done; answers how many replicas were made.
+    /// Runs the planner until it converges. Returns the number of replicas created.
     fn settle(&mut self) -> usize {
         self.settle_by(|_, _| true)
     }
 
-    /// The same, with moves that take their time: which partition's are done in which round is
-    /// drawn from the seed, so that the plan is made again and again from what is half done.
+    /// Like `settle`, but the seed determines which moves complete in each round, so that the
+    /// planner repeatedly sees partially executed plans.
     fn settle_slowly(&mut self, seed: u64) -> usize {
         self.settle_by(|round, position| {
             let draw = (seed ^ (round * 31 + position) as u64).wrapping_mul(0x9e37_79b9_7f4a_7c15);
@@ -173,8 +173,8 @@ impl World {
         let loads = self.loads();
         let (n_replicas, n_nodes) = (self.n_replicas(), loads.len());
         for (node, load) in &loads {
-            // Within a tenth of the fair share, and one: all times 10 and the number of nodes,
-            // which makes them whole.
+            // The tolerance is a tenth of the fair share plus one. Both sides are multiplied by 10
+            // and by the number of nodes to avoid fractions.
             let is_fair =
                 (10 * load * n_nodes).abs_diff(10 * n_replicas) <= n_replicas + 10 * n_nodes;
             assert!(is_fair, "node {node} has {load} of {n_replicas}: {loads:?}");
@@ -226,7 +226,7 @@ proptest! {
         prop_assert!(n_moved <= n_replicas.div_ceil(n_nodes + 1) + 2, "{} moved", n_moved);
         world.assert_balanced();
         world.assert_leaders_are_spread();
-        // The order in which nodes are told changes nothing.
+        // The order of the input nodes does not affect the result.
         twin.join();
         twin.nodes.reverse();
         prop_assert_eq!(twin.settle_slowly(seed), n_moved);
@@ -262,8 +262,8 @@ proptest! {
     #[test]
     fn one_after_the_other_may_leave_and_nothing_else_moves(
         n_nodes in 4..14_usize,
-        // With fewer, a node may end with none where the bounds ask for one: then one replica more
-        // moves.
+        // With fewer partitions, a node can end up empty although its lower bound is one replica,
+        // which causes an extra move.
         n_partitions in 12..65_u32,
         lost in proptest::collection::vec(0..14_usize, 1..10),
     ) {
@@ -291,7 +291,7 @@ proptest! {
         for row in &world.table.partitions {
             prop_assert_eq!(world.zones_of(row).len(), 3, "{:?}", row);
         }
-        // Nodes that are left may all be in two zones: then each partition is in both.
+        // If only two zones remain, each partition must be in both.
         let lost = world.nodes[lost % places.len()].clone();
         world.set_state(lost.id, NodeState::Down);
         world.settle();
@@ -316,11 +316,11 @@ proptest! {
             let part = f64::from(node.place.weight) / f64::from(all);
             let fair = part * world.n_replicas() as f64;
             if fair > f64::from(n_partitions) * 0.8 {
-                // Near the most that a node can hold its share goes to others.
+                // Near a node's capacity, part of its share goes to other nodes.
                 continue;
             }
             let load = loads[&node.id] as f64;
-            // A tenth, one, and what the largest cannot hold.
+            // The tolerance is a tenth plus one, plus the overflow from the largest node.
             prop_assert!((load - fair).abs() <= fair * 0.2 + 2.0, "{} of {}", load, fair);
         }
     }
@@ -339,7 +339,7 @@ proptest! {
                 2 => world.set_state(node, NodeState::Draining),
                 _ => world.set_state(node, NodeState::Active),
             }
-            // Some moves are under way when the next thing happens.
+            // Some moves are still in progress at the next change.
             world.step();
         }
         if world.loads().is_empty() {
@@ -348,7 +348,7 @@ proptest! {
         for _ in 0..3 {
             world.step();
         }
-        // What was to be taken back is by now; the rest gets there.
+        // Impossible moves are cancelled by now. Complete the others.
         world.finish();
         world.settle();
         let wanted = world.loads().len().min(3);

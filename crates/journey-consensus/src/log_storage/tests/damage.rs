@@ -2,7 +2,7 @@
 
 use super::*;
 
-/// Entries 0 to 4, each in one row, closed again.
+/// A closed log with entries 0 to 4, each in one row.
 async fn written() -> Arc<dyn Engine> {
     let engine = engine_of(&memory());
     let (storage, log) = open(&engine).await;
@@ -31,7 +31,7 @@ fn change_row(engine: &Arc<dyn Engine>, key: &[u8], change: impl FnOnce(&mut Vec
 async fn torn_tail_is_dropped_and_written_over() {
     let engine = written().await;
     let tree = engine.tree("raft").unwrap();
-    // The chunks of an entry whose head never came.
+    // Chunks whose head row was never written.
     for chunk in [0, 1] {
         let key = keys::chunk(GROUP, 5, chunk);
         tree.put_ordered(&[Put::set(key, vec![5; 100])]).unwrap();

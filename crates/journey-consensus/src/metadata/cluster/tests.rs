@@ -1,4 +1,4 @@
-//! Every order of changes leaves a map that holds together; what is stale or does not fit is void.
+//! Any sequence of changes leaves a consistent map. Stale and invalid changes have no effect.
 
 use std::collections::BTreeSet;
 
@@ -157,7 +157,7 @@ fn node_that_drains_still_does_when_it_was_down_meanwhile() {
         (7, NodeState::Down, false),
         (8, NodeState::Draining, true),
         (9, NodeState::Down, true),
-        // Whoever asks for it ends it, also while the node is down.
+        // An explicit request cancels the drain, even while the node is down.
         (10, NodeState::Active, false),
     ] {
         assert!(map.change(&state(&map, 1, next), index));
@@ -179,7 +179,7 @@ fn any_step() -> impl Strategy<Value = PlacementChange> {
     ]
 }
 
-/// Which replica a random step means: the ids in it count through those of the row.
+/// Maps the IDs in a random step to the partition's replicas, by position.
 fn aimed(map: &ClusterMap, change: PlacementChange) -> PlacementChange {
     let replicas = &map.table.partitions[0].replicas;
     let at = |replica: ReplicaId| {
@@ -213,7 +213,7 @@ proptest! {
             prop_assert!(map.change(&state(&map, node, NodeState::Active), node + 6));
         }
         let mut seen = BTreeSet::from([ReplicaId::FIRST]);
-        // The placement checks itself at each step: a voter, one replica a node, one that joins.
+        // Each step asserts: at least one voter, at most one replica per node and one joining.
         for (index, change) in (20..).zip(steps) {
             let change = aimed(&map, change);
             let before = map.table.partitions[0].clone();

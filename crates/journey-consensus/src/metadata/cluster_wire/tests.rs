@@ -1,4 +1,4 @@
-//! What is written is what was read.
+//! Encoding round trips.
 
 use std::sync::Arc;
 

@@ -1,5 +1,5 @@
-//! Addresses survive a power cut, and those who have gone are forgotten; a log without a commit
-//! mark tells who there was.
+//! Addresses survive a power failure, and removed nodes are forgotten. Nodes can also be discovered
+//! from a log without a commit marker.
 
 use std::sync::Arc;
 

@@ -1,5 +1,5 @@
-//! A snapshot carries everything that a checkpoint holds, through pieces of any number, and nothing
-//! that is cut or changed.
+//! A snapshot transfers a whole checkpoint in any number of pieces. Truncated or corrupt snapshots
+//! are rejected.
 
 use std::sync::Arc;
 
@@ -150,8 +150,7 @@ fn snapshot_that_is_cut_is_refused_wherever_the_cut_is() {
         .iter()
         .flat_map(|piece| piece.bytes.to_vec())
         .collect();
-    // Only the end of a row can be taken for the end; what is missing behind it is named by the
-    // head.
+    // Only a cut at a row boundary looks complete, and the head then reveals the missing rows.
     for end in (1..all.len()).step_by(997) {
         let piece = SnapshotPiece {
             offset: 0,

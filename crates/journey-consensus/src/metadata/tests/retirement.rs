@@ -1,5 +1,4 @@
-//! Versions that nobody needs any more: a publish takes them along, numbers go on, and nothing is
-//! left of them, in memory, rows and snapshots.
+//! A publish removes unused versions from memory, rows and snapshots. Their numbers are not reused.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -22,7 +21,7 @@ fn retired(kind: &str, id: &str, versions: impl IntoIterator<Item = u32>) -> Ret
     }
 }
 
-/// A publish of one journey that retires versions of it, as it changes the state.
+/// Applies a publish of one journey that also retires some of its versions.
 fn change(state: &mut MetadataState, text: &str, versions: impl IntoIterator<Item = u32>) {
     let changed = publish::changes(state, 5, &[document("journey", "a", text)]);
     state.add_revision(changed, &[retired("journey", "a", versions)]);
@@ -59,7 +58,7 @@ async fn retired_versions_go_with_a_publish_and_their_numbers_are_not_given_agai
             retired("content", "b", [1]),
         ],
     };
-    // What changes nothing takes nothing along: a revision always has the same documents.
+    // A no-op publish retires nothing, because a revision's documents never change.
     let unchanged = metadata.publish(3, publication("3"), 6).await.unwrap();
     assert!(unchanged.versions[0].unchanged);
     assert_eq!(versions(&metadata.current()), [1, 2, 3]);
@@ -75,7 +74,7 @@ async fn retired_versions_go_with_a_publish_and_their_numbers_are_not_given_agai
     assert_eq!(kept, expected);
     consensus.shutdown().await;
 
-    // From the log, then from rows.
+    // Recover from the log first, then from the checkpoint.
     for _ in 0..2 {
         let (consensus, metadata) = node.start().await;
         assert_eq!(print(&metadata.latest().await.unwrap()), expected);
@@ -94,7 +93,7 @@ fn thousands_of_publishes_leave_as_much_as_ten() {
         let engine = MemoryEngine::new(STATE_VALUE_SIZE_BYTES_MAX);
         let (mut rows, mut taken) = Rows::open(Arc::new(engine.clone())).unwrap();
         for number in 1..=n_publishes {
-            // Somebody needs the fourth one for good.
+            // Version 4 stays in use.
             let unneeded = number.checked_sub(2).filter(|version| *version != 4);
             change(&mut taken.state, &format!("{number:06}"), unneeded);
             taken.index += 1;
@@ -124,7 +123,7 @@ fn a_crash_at_any_write_leaves_the_documents_of_one_revision() {
     change(&mut taken.state, "3", [1]);
     change(&mut taken.state, "4", [2]);
     let after = print(&taken.state);
-    // Before the head is durable, then while the rest is removed.
+    // Crash before the head is durable, then during the removal of old rows.
     engine.inject(Fault::NextFlush);
     rows.write(&taken).unwrap_err();
     assert_eq!(revisions_after_cuts(&engine, [&before, &after]), [2, 4]);
@@ -135,8 +134,8 @@ fn a_crash_at_any_write_leaves_the_documents_of_one_revision() {
     assert_eq!(revisions_after_cuts(&engine, [&before, &after]), [4]);
 }
 
-/// The revisions that are found after power cuts between any two writes, each with the documents
-/// that it should have; the next checkpoint goes on from there.
+/// Returns the revisions recovered after a power failure at each write. Checks their documents, and
+/// that the next checkpoint succeeds.
 fn revisions_after_cuts(engine: &MemoryEngine, expected: [&Vec<String>; 2]) -> Vec<u64> {
     let mut revisions = BTreeSet::new();
     for cut in 0..=engine.n_unflushed() {
@@ -152,7 +151,7 @@ fn revisions_after_cuts(engine: &MemoryEngine, expected: [&Vec<String>; 2]) -> V
     revisions.into_iter().collect()
 }
 
-/// What the head row was before there were lists: fields 1 to 3.
+/// The head row's format before document lists existed: fields 1 to 3.
 #[derive(Clone, PartialEq, Eq, Message)]
 struct FormerHead {
     #[prost(uint64, tag = "1")]
