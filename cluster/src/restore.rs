@@ -1,11 +1,11 @@
-//! `journeyd restore`: founds a cluster from a backup, in an empty data directory.
+//! `journeyd restore`: creates a cluster from a backup, in an empty data directory.
 //!
 //! ```text
-//!   backup ─► every partition into rows, its hash checked ─► logs that begin behind them ─► metadata with one node
+//!   backup ─► each partition: empty log, rows, hash check ─► metadata with one node
 //! ```
 //!
-//! The directory is that of a member then, the only one: started as ever it serves, and others join
-//! it. Unless the operator opts out, the metadata contains a [`RestoreHold`].
+//! The directory then belongs to the cluster's only member. That node starts normally, and other
+//! nodes can join it. Unless the operator opts out, the metadata contains a [`RestoreHold`].
 
 mod later_changes;
 
@@ -45,13 +45,13 @@ use crate::logging;
 /// Partitions that are restored at once. One thread decrypts for all of them, so more do not help.
 const PARALLEL_MAX: usize = 4;
 
-/// What a node weighs until it starts and says it itself.
+/// A placeholder until the node starts and reports its configured weight.
 const WEIGHT: u32 = 100;
 
-/// Memory for customers while their hash is checked: they are read one after the other.
+/// The customer cache size for the hash check, which reads customers sequentially.
 const CHECK_SIZE_BYTES: usize = 8 * 1024 * 1024;
-/// Ids that the former incarnation may have given to nodes and replicas behind the backup. The new
-/// ones are larger, so that a node which comes back from that incarnation is nobody here.
+/// The number of node and replica IDs that the former incarnation may have assigned after the
+/// backup. New IDs are larger, so that a returning node of that incarnation is not a member.
 const FORMER_IDS_MAX: u64 = 1_000_000;
 /// A restore takes its ids from a random one of this many blocks of [`FORMER_IDS_MAX`], so that the
 /// nodes of another restore of the same backup are unknown here too.
@@ -91,7 +91,7 @@ impl RestoreMode {
     }
 }
 
-/// What to restore, and where.
+/// The options of `journeyd restore`.
 #[derive(Debug, Clone)]
 pub(crate) struct Restore {
     pub(crate) mode: RestoreMode,
@@ -101,18 +101,18 @@ pub(crate) struct Restore {
     pub(crate) data_dir: PathBuf,
 }
 
-/// A backup on its way into a directory.
+/// A restore in progress.
 struct Restoring {
     mode: RestoreMode,
     backup: BackupReader,
     directory: DataDirectory,
     log: LogStorage,
     records: ClusterRecords,
-    /// Of the founder's node and replicas: larger than any that the former incarnation gave.
+    /// The ID of the first node and its replicas. It exceeds all IDs of the former incarnation.
     first_id: u64,
 }
 
-/// Restores and says what was restored.
+/// Restores the backup and prints a summary.
 pub(crate) async fn run(restore: Restore) -> anyhow::Result<()> {
     let key = BackupKey::read(&restore.key_file)?;
     let options = S3Options::from_environment(std::env::vars_os());
@@ -235,7 +235,7 @@ impl Restoring {
         let founder = NewNode {
             join_key: rand::rng().random(),
             place: NodePlace {
-                // It says where it is when it starts.
+                // A placeholder: the node reports its real address at startup.
                 api_address: "127.0.0.1:7701".to_owned(),
                 peer_address: String::new(),
                 zone: String::new(),
@@ -249,7 +249,7 @@ impl Restoring {
         Ok(incarnation)
     }
 
-    /// Fills the rows of a partition and begins its log; the last stamp of anything in it.
+    /// Restores a partition's rows and creates its log. Returns the partition's latest timestamp.
     async fn restore_partition(&self, partition: PartitionId) -> anyhow::Result<Timestamp> {
         let engine = self.directory.state();
         let cluster_key = ClusterKey::new(self.records.state.key);
@@ -282,7 +282,7 @@ impl Restoring {
                 })
                 .await??;
             }
-            // Behind the end stands what says that the file is whole.
+            // Read past the end record, which verifies that the file is complete.
             next = records.next_record().await?;
             ensure!(
                 !is_end || next.is_none(),
