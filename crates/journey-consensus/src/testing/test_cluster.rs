@@ -268,7 +268,7 @@ impl TestCluster {
     }
 }
 
-/// Looks again and again until there is something.
+/// Polls until `look` returns a value.
 pub(crate) async fn until<T>(mut look: impl FnMut() -> Option<T>) -> T {
     let found = async {
         loop {
@@ -282,8 +282,8 @@ pub(crate) async fn until<T>(mut look: impl FnMut() -> Option<T>) -> T {
     found.expect("it never happened")
 }
 
-/// Proposes on that group and waits; it must be applied. A refusal is in no log and may be tried
-/// again: on a busy machine a leader is sometimes not sure of itself.
+/// Proposes an entry and waits until it is applied. A leader on a busy machine can briefly reject
+/// proposals. A rejected entry is in no log, so it is retried.
 pub(crate) async fn applied(group: &GroupHandle, bytes: impl Into<Bytes>) -> u64 {
     let bytes = bytes.into();
     loop {
