@@ -1,6 +1,11 @@
 """Ids are made once, batches fit, and only what is safe is sent again."""
 
-from nodes import PATIENCE, Wire, wait_until
+from concurrent.futures import ThreadPoolExecutor
+
+import grpc
+import pytest
+from conftest import build
+from nodes import CLIENTS, PATIENCE, Wire, free_address, wait_until
 
 
 def timeline(node, workspace, customer_id):
@@ -59,6 +64,43 @@ def test_more_events_of_one_customer_than_its_mailbox_holds_need_no_pause(driver
     driver.do("connect", address=node.address, workspace=workspace, retry_for=0)
     results = driver.do("ingest", events=[{"customer_id": "ann", "name": "seen"}] * 200, history=True)
     assert [result["status"] for result in results] == ["accepted"] * 200
+
+
+@pytest.fixture
+def rejecting_node(monkeypatch):
+    """The address of a mock that rejects the events of `bot`, with the event's name as the reason code."""
+    build("python")
+    monkeypatch.syspath_prepend(CLIENTS / "python")
+    from journeyd import api
+
+    def result(event):
+        if event.customer_id != "bot":
+            return api.EventResult(status=api.EventResult.STATUS_ACCEPTED)
+        return api.EventResult(status=api.EventResult.STATUS_REJECTED, reason=event.name, retry=True)
+
+    def ingest(request, _):
+        events = api.IngestRequest.FromString(request).events
+        return api.IngestResponse(results=map(result, events)).SerializeToString()
+
+    methods: dict = {"Ingest": grpc.unary_unary_rpc_method_handler(ingest)}
+    service = grpc.method_handlers_generic_handler("journey.v1.IngestService", methods)
+    server, address = grpc.server(ThreadPoolExecutor(1), [service]), free_address()
+    server.add_insecure_port(address)
+    server.start()
+    yield address
+    server.stop(None).wait()
+
+
+@pytest.mark.parametrize(
+    ("reason", "later"), [("HOT_CUSTOMER", "accepted"), ("QUARANTINE_FULL", "accepted"), ("NODE_BUSY", "rejected")]
+)
+def test_only_a_short_rejection_blocks_later_events(driver, rejecting_node, reason, later):
+    driver.do("connect", address=rejecting_node, retry_for=0)
+    # The last event is in a second batch.
+    events = [{"customer_id": "bot", "name": reason}] + [{"customer_id": "ann", "name": "seen"}] * 1_000
+    first, *_, last = driver.do("ingest", events=events)
+    assert (first["error"]["reason"], first["error"]["retry"]) == (reason, True)
+    assert last["status"] == later
 
 
 def test_history_enters_no_journey(library, node, workspace):
