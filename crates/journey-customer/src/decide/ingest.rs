@@ -15,6 +15,10 @@ use crate::limits::IDENTIFIERS_MAX;
 use crate::rejection::Rejection;
 use crate::turn::{Incoming, Turn};
 
+/// The number of event ids up to which a customer accepts opt-outs. It still bounds a producer that
+/// sends opt-outs in a loop.
+const OPT_OUT_IDS_MAX: usize = DEDUPE_IDS_MAX / 4 * 5;
+
 /// A known id changes nothing; a new event takes effect at once.
 pub(super) fn decide(
     turn: &mut Turn<'_>,
@@ -54,7 +58,11 @@ pub(super) fn take(
     if !is_forwarded {
         refuse_unfit(turn, event)?;
     }
-    refuse_hot(turn)?;
+    match refuse_hot(turn) {
+        Err(Rejection::TooManyEventIds { n_ids })
+            if n_ids < OPT_OUT_IDS_MAX && turn.is_opt_out(event) => {}
+        checked => checked?,
+    }
     moved_receipt::forward(turn, event, mode)?;
     if let Some(person) = turn.state().merged_into().cloned() {
         browser::reject_trait_change(event)?;
@@ -122,7 +130,7 @@ pub(super) fn refuse_hot(turn: &Turn<'_>) -> Result<(), Rejection> {
 fn refuse_unfit(turn: &Turn<'_>, event: &CustomerEvent) -> Result<(), Rejection> {
     let reason = match event.validate(turn.stamp) {
         Err(refused) => refused.to_string(),
-        Ok(()) if turn.has_too_many_identifiers(event) => format!(
+        Ok(()) if turn.has_too_many_identifiers(event) && !turn.is_opt_out(event) => format!(
             "too_many_identifiers: this customer has {IDENTIFIERS_MAX} other identifiers, which is the limit; is one id shared by many people?"
         ),
         Ok(()) => match turn.device_change(event) {

@@ -4,7 +4,6 @@ use journey_types::limits::CUSTOMER_STATE_SIZE_BYTES_MAX;
 
 use super::decide_in;
 use crate::command::{Command, Reply};
-use crate::contact::ConsentStatement;
 use crate::decision::{DecideContext, Decision};
 use crate::identity::RelayBody;
 use crate::state_source::StateSource;
@@ -25,11 +24,9 @@ pub(super) fn decide_within(
         let decision = decide_in(turn, command).ok();
         decision.filter(|it| it.state.bounded_size_bytes() <= size_bytes_max)
     };
-    if is_opt_out(command, context) {
-        return within(
-            Turn::open(source, context).over_size(),
-            OPT_OUT_SIZE_BYTES_MAX,
-        );
+    let repeated = Turn::open(source, context);
+    if is_opt_out(&repeated, command) {
+        return within(repeated.over_size(), OPT_OUT_SIZE_BYTES_MAX);
     }
     // Otherwise every retry would park all of its instances again.
     let Reply::Retried { mut n_instances } = too_large.reply else {
@@ -46,7 +43,7 @@ pub(super) fn decide_within(
     None
 }
 
-fn is_opt_out(command: &Command, context: &DecideContext<'_>) -> bool {
+fn is_opt_out(turn: &Turn<'_>, command: &Command) -> bool {
     let event = if let Command::Receive(message) = command
         && let RelayBody::Event { event, .. } = &message.body
     {
@@ -54,6 +51,5 @@ fn is_opt_out(command: &Command, context: &DecideContext<'_>) -> bool {
     } else {
         command.event().map(|(event, _)| event)
     };
-    let statement = event.and_then(|it| ConsentStatement::of(it, context.catalog));
-    statement.is_some_and(|it| !it.is_granted)
+    event.is_some_and(|it| turn.is_opt_out(it))
 }

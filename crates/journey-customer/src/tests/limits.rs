@@ -5,7 +5,7 @@ use journey_types::limits::{CUSTOMER_STATE_SIZE_BYTES_MAX, INSTANCE_STEPS_PER_TU
 
 use super::run;
 use super::script::World;
-use crate::limits::INTERESTS_MAX;
+use crate::limits::{IDENTIFIERS_MAX, INTERESTS_MAX};
 use crate::{Command, IngestMode, Rejection};
 
 #[test]
@@ -169,6 +169,49 @@ fn a_customer_at_the_size_limit_can_opt_out() {
     assert!(world.state.bounded_size_bytes() > CUSTOMER_STATE_SIZE_BYTES_MAX);
     let stored = world.state.contact.answer("marketing", None);
     assert!(stored.is_some_and(|it| !it.is_granted));
+    assert_accepts_only_opt_outs(&mut world);
+}
+
+/// Sends an `identify` with a new anonymous id that refuses `ads`. Returns whether it was accepted.
+fn refuse_ads_in_context(world: &mut World) -> bool {
+    let nest = |inner: Value, name: &str| Value::Map([(name.to_owned(), inner)].into());
+    let path = ["ads", "categoryPreferences", "consent"].into_iter();
+    let mut event = world.new_event("identify");
+    event.properties = [
+        ("context".to_owned(), path.fold(Value::Bool(false), nest)),
+        ("anonymous_id".to_owned(), Value::text(event.id.as_str())),
+    ]
+    .into();
+    world
+        .decide(&Command::ingest(event, IngestMode::Live))
+        .is_ok()
+}
+
+fn assert_accepts_only_opt_outs(world: &mut World) {
+    assert!(refuse_ads_in_context(world));
+    assert!(!refuse_ads_in_context(world), "a repetition");
+    for (name, cause, is_accepted) in [
+        ("unsubscribed", "", true),
+        ("message_complained", "", true),
+        ("message_bounced", "opted_out", true),
+        ("message_bounced", "", false),
+    ] {
+        let mut event = world.new_event(name);
+        event.properties = [("cause".to_owned(), Value::text(cause))].into();
+        let reply = world.decide(&Command::ingest(event, IngestMode::Live));
+        assert_eq!(reply.is_ok(), is_accepted, "{name} {cause}: {reply:?}");
+    }
+}
+
+#[test]
+fn a_customer_at_the_identifier_limit_can_opt_out() {
+    let mut world = World::new(HOARD);
+    for n in 0..IDENTIFIERS_MAX {
+        world.script(&format!("event alias previous_id=c{n}"));
+    }
+    assert!(refuse_ads_in_context(&mut world));
+    assert!(!refuse_ads_in_context(&mut world), "a repetition");
+    assert_eq!(world.state.profile.also_known_as().len(), IDENTIFIERS_MAX);
 }
 
 #[test]
@@ -220,7 +263,7 @@ fn an_event_that_would_make_the_customer_too_large_is_refused_and_timers_park() 
 }
 
 #[test]
-fn a_customer_with_too_many_event_ids_is_refused() {
+fn a_customer_with_too_many_event_ids_accepts_only_opt_outs() {
     use journey_types::limits::DEDUPE_IDS_MAX;
     use journey_types::{Fingerprint, Timestamp};
     let mut world = World::new("journey: j\nentry: [{ event: x }]\nsteps: { a: { delay: 1h } }\n");
@@ -236,6 +279,7 @@ fn a_customer_with_too_many_event_ids_is_refused() {
         world.decide(&command),
         Err(Rejection::TooManyEventIds { n_ids })
     );
+    assert_accepts_only_opt_outs(&mut world);
     world.now = Timestamp::parse("2026-01-20T00:00:00Z").unwrap();
     assert!(world.decide(&command).is_ok());
 }

@@ -8,6 +8,7 @@ use journey_types::report::Metric;
 use journey_types::{CustomerEvent, Value};
 
 use super::Turn;
+use super::reports::reports_opt_out;
 use crate::contact::fact::ContactFact;
 use crate::contact::{ConsentAnswer, ConsentScope, ConsentStatement, Contact, spelling};
 use crate::limits::CONSENT_NAMES_MAX;
@@ -18,6 +19,19 @@ impl Turn<'_> {
         let statement = ConsentStatement::of(event, self.context.catalog);
         let is_new = statement.is_some_and(|it| self.record_statement(event, it));
         self.record_preferences(event) || is_new
+    }
+
+    /// Whether the event is an opt-out, which may exceed the customer's limits.
+    pub(crate) fn is_opt_out(&self, event: &CustomerEvent) -> bool {
+        // SDKs repeat the preferences on every event, which would use up the room for opt-outs. A
+        // merged identifier stores no answers, so it cannot detect a repetition.
+        let is_new_refusal = |(purpose, is_granted): (&str, bool)| {
+            let stored = self.state.contact.answer(purpose, None);
+            !is_granted && stored.is_none_or(|it| it.is_granted)
+        };
+        ConsentStatement::of(event, self.context.catalog).is_some_and(|it| !it.is_granted)
+            || reports_opt_out(event)
+            || (self.state.merged_into().is_none() && preferences(event).any(is_new_refusal))
     }
 
     /// Applies an opt-out to the addresses of a merged identifier that forwards the event. A merge
@@ -53,16 +67,9 @@ impl Turn<'_> {
 
     /// Reads `context.consent.categoryPreferences`, which consent platforms add to every event.
     fn record_preferences(&mut self, event: &CustomerEvent) -> bool {
-        let Some(preferences) = crate::contact::category_preferences(event) else {
-            return false;
-        };
         let mut is_new = false;
-        for (purpose, value) in preferences.iter().take(CONSENT_NAMES_MAX) {
-            if let Some(is_granted) = spelling::boolean(value)
-                && purpose.len() <= PURPOSE_SIZE_BYTES_MAX
-            {
-                is_new |= self.record_preference(purpose, self.answer_of(event, is_granted));
-            }
+        for (purpose, is_granted) in preferences(event) {
+            is_new |= self.record_preference(purpose, self.answer_of(event, is_granted));
         }
         is_new
     }
@@ -128,4 +135,14 @@ impl Turn<'_> {
         });
         granted.collect()
     }
+}
+
+/// The event's valid implicit answers: each purpose, and whether it is granted.
+fn preferences(event: &CustomerEvent) -> impl Iterator<Item = (&str, bool)> {
+    crate::contact::category_preferences(event)
+        .into_iter()
+        .flatten()
+        .take(CONSENT_NAMES_MAX)
+        .filter(|(purpose, _)| purpose.len() <= PURPOSE_SIZE_BYTES_MAX)
+        .filter_map(|(purpose, value)| Some((purpose.as_str(), spelling::boolean(value)?)))
 }

@@ -104,8 +104,7 @@ impl Turn<'_> {
     ) -> bool {
         let rule = self.context.catalog.policies.channels.get(&channel);
         // The provider knows of a STOP. An opt-out does not depend on the policy.
-        let is_opt_out = self.stores_messaging()
-            && text(event, "cause") == Some(SuppressionReason::OptedOut.as_str());
+        let is_opt_out = self.stores_messaging() && is_caused_by_stop(event);
         if !is_opt_out && !rule.is_some_and(|rule| rule.suppress_on.contains(&cause)) {
             return false;
         }
@@ -213,6 +212,17 @@ pub(crate) fn status_of_bounce(bounce: &CustomerEvent) -> MessageStatus {
         true => MessageStatus::Failed,
         false => MessageStatus::Bounced,
     }
+}
+
+/// Whether the event is a complaint, or a provider's report of a STOP.
+pub(super) fn reports_opt_out(event: &CustomerEvent) -> bool {
+    let report = report_of(event);
+    report == Some(Report::Complained)
+        || (report == Some(Report::Bounced) && is_caused_by_stop(event))
+}
+
+fn is_caused_by_stop(event: &CustomerEvent) -> bool {
+    text(event, "cause") == Some(SuppressionReason::OptedOut.as_str())
 }
 
 fn report_of(event: &CustomerEvent) -> Option<Report> {
