@@ -8,7 +8,7 @@ use crate::limits::{SILENCE_ELECTIONS, SILENCE_MIN};
 /// How consensus runs on this node.
 #[derive(Debug, Clone)]
 pub struct ConsensusOptions {
-    /// The heartbeat interval, 5 ms to 5 s. Start with 50 ms, or 100 ms on slow disks.
+    /// The heartbeat interval, 5 ms to 10 s. Start with 50 ms, or 100 ms on slow disks.
     pub heartbeat: Duration,
     /// Minimum election timeout; at least three heartbeats (200 ms; slow disks 400 ms).
     pub election_min: Duration,
@@ -31,8 +31,8 @@ impl ConsensusOptions {
             }
         };
         require(
-            (Duration::from_millis(5)..=Duration::from_secs(5)).contains(&self.heartbeat),
-            format!("heartbeat is {:?}, it must be 5 ms to 5 s", self.heartbeat),
+            (Duration::from_millis(5)..=Duration::from_secs(10)).contains(&self.heartbeat),
+            format!("heartbeat is {:?}, it must be 5 ms to 10 s", self.heartbeat),
         );
         require(
             self.election_min >= self.heartbeat.saturating_mul(3),

@@ -22,8 +22,8 @@ fn timings_of_the_design_fit() {
 
 #[test]
 fn openraft_accepts_all_valid_timings() {
-    for heartbeat_ms in 5..=5_000 {
-        for factor in 3..=8 {
+    for heartbeat_ms in 5..=10_000 {
+        for factor in (3..=8).filter(|factor| heartbeat_ms * factor < 60_000) {
             let options = ConsensusOptions {
                 heartbeat: Duration::from_millis(heartbeat_ms),
                 election_min: Duration::from_millis(heartbeat_ms * factor),
