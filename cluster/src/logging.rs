@@ -67,7 +67,8 @@ where
     };
     let origin = Origin {
         release: env!("CARGO_PKG_VERSION").to_owned(),
-        instance: config.listen.to_string(),
+        // All nodes may listen on the same wildcard address.
+        instance: (config.cluster.advertise.clone()).unwrap_or_else(|| config.listen.to_string()),
     };
     let per_million = config.traces.share.per_million();
     match Exporter::start(collector, origin, Sampling { per_million }) {

@@ -15,6 +15,7 @@ use opentelemetry_proto::tonic::collector::trace::v1::trace_service_server::{
 use opentelemetry_proto::tonic::collector::trace::v1::{
     ExportTraceServiceRequest, ExportTraceServiceResponse,
 };
+use opentelemetry_proto::tonic::common::v1::AnyValue;
 use opentelemetry_proto::tonic::common::v1::any_value::Value;
 use opentelemetry_proto::tonic::trace::v1::Span;
 use parking_lot::Mutex;
@@ -33,6 +34,8 @@ struct Collector {
     spans: Arc<Mutex<Vec<Span>>>,
     /// The headers of the latest request.
     headers: Arc<Mutex<MetadataMap>>,
+    /// The `service.instance.id` of the latest request.
+    instance: Arc<Mutex<Option<AnyValue>>>,
     refuses: Arc<AtomicBool>,
 }
 
@@ -46,8 +49,13 @@ impl TraceService for Collector {
             return Err(Status::unavailable("the collector is full"));
         }
         self.headers.lock().clone_from(request.metadata());
-        let parts = request.into_inner().resource_spans.into_iter();
+        let parts = request.into_inner().resource_spans;
+        let resources = parts.iter().flat_map(|part| &part.resource);
+        let mut attributes = resources.flat_map(|resource| &resource.attributes);
+        let instance = attributes.find(|it| it.key == "service.instance.id");
+        *self.instance.lock() = instance.and_then(|it| it.value.clone());
         let spans = parts
+            .into_iter()
             .flat_map(|part| part.scope_spans)
             .flat_map(|part| part.spans);
         self.spans.lock().extend(spans);
@@ -187,6 +195,26 @@ async fn the_path_of_an_event_arrives_in_the_trace_of_its_caller() -> anyhow::Re
     let all = format!("{:?}", collector.spans.lock());
     assert!(!all.contains("mail.example"), "{all}");
     world.expect_no_warnings();
+    Ok(())
+}
+
+#[tokio::test]
+async fn spans_name_the_advertised_address_of_their_node() -> anyhow::Result<()> {
+    let (collector, address) = Collector::start().await?;
+    // The collector's port is not the node's, and no other process owns it.
+    let advertised = address.trim_start_matches("http://");
+    let config = format!(
+        "[traces]\nendpoint = \"{address}\"\nshare = \"100%\"\n[cluster]\nadvertise = \"{advertised}\"\n"
+    );
+    let world = World::start_with(&config).await?;
+    let mut ingest = IngestServiceClient::connect(world.node.address().to_owned()).await?;
+    let events = vec![event("ann", "1", "seen")];
+    ingest
+        .ingest(wire::IngestRequest { events, mode: 0 })
+        .await?;
+    let instance = wait_until("a span", || async { collector.instance.lock().clone() }).await?;
+    let expected = Value::StringValue(advertised.to_owned());
+    assert_eq!(instance.value, Some(expected));
     Ok(())
 }
 
