@@ -28,7 +28,7 @@ pub(crate) type SourceConfigs = BTreeMap<String, SourceConfig>;
     expecting = "a table of its keys"
 )]
 pub struct SourceConfig {
-    /// `kafka`, `nats`, `postgres` or `directory`.
+    /// `kafka`, `nats`, `postgres` or `folder`.
     kind: Option<Kind>,
     /// The workspace of all its events, default `default`.
     workspace: Option<String>,
