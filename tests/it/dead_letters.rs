@@ -99,7 +99,7 @@ async fn a_dead_letter_is_listed_read_replayed_and_discarded() -> anyhow::Result
         .ctl
         .run(&["deadletter", "list", "--channel", "push"])?;
     assert!(
-        listed.stdout.contains("2 dead letters on this node"),
+        listed.stdout.contains("2 dead letters in the cluster"),
         "{}",
         listed.stdout
     );
@@ -162,7 +162,9 @@ async fn a_poison_event_is_quarantined_and_survives_a_crash() -> anyhow::Result<
     let ctl = Ctl::new(&programs(), node.address());
     let listed = ctl.run(&["quarantine", "list", "--customer", "ann"])?;
     assert!(
-        listed.stdout.contains("1 quarantined command on this node"),
+        listed
+            .stdout
+            .contains("1 quarantined command in the cluster"),
         "{}",
         listed.stdout
     );

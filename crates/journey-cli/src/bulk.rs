@@ -119,14 +119,14 @@ fn show_report(
     })
 }
 
-/// What the node holds, in a line.
+/// The totals of all partitions and workspaces, in one line.
 pub(crate) fn held_text(what: &str, held: wire::SetAsideSum) -> String {
     let what = match held.count {
         1 => what.trim_end_matches('s'),
         _ => what,
     };
     format!(
-        "{} {what} on this node, {} of {} KiB",
+        "{} {what} in the cluster, {} of {} KiB",
         held.count,
         held.size_bytes.div_ceil(1_024),
         held.size_bytes_max / 1_024
