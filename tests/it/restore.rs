@@ -296,6 +296,25 @@ async fn a_message_keeps_its_id_through_a_second_restore() -> anyhow::Result<()>
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_replay_by_filter_reports_the_original_id_of_a_dead_letter() -> anyhow::Result<()> {
+    let attempts = "JOURNEY__CHANNELS__PUSH__RETRY__ATTEMPTS_MAX";
+    let original = Original::start_as(|it| it.with_environment(attempts, "1")).await?;
+    original.ctl.run(&["worker", "--fail=now", "--limit=1"])?;
+    let letter = wait_until("a dead letter", async || {
+        let request = wire::ListSetAsideRequest::default();
+        let mut page = original.client.list_dead_letters(request).await.ok()?;
+        page.dead_letters.pop()
+    })
+    .await?;
+    original.back_up()?;
+    let (_node, _, ctl) = original.restored("restored", &["--no-hold"]).await?;
+    let replayed = ctl.run(&["deadletter", "replay", "--yes"])?;
+    assert!(replayed.stdout.contains(&letter.effect_id), "{replayed:?}");
+    assert!(replayed.stdout.contains("1 of 1 replayed"), "{replayed:?}");
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn restoring_on_every_node_leaves_one_cluster_that_the_others_can_join() -> anyhow::Result<()>
 {
     let original = Original::start().await?;

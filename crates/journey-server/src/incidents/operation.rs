@@ -66,17 +66,19 @@ impl IncidentOperation {
 
     /// The IDs of a customer's dead letters or quarantined commands.
     fn ids_of(self, node: &Node, filter: &Filter, state: &CustomerState) -> Vec<String> {
-        let origin = node.origin();
         match self {
             Self::ReplayDeadLetters { .. } | Self::DiscardDeadLetters => {
                 let rows = filter.dead_letters_of(state).map(|letter| &letter.row);
-                rows.map(|row| id_text(origin, &state.key, row.generation, row.effect))
-                    .collect()
+                rows.map(|row| {
+                    let origin = node.origin_at(row.created_at);
+                    id_text(origin, &state.key, row.generation, row.effect)
+                })
+                .collect()
             }
             Self::ReplayQuarantined | Self::DiscardQuarantined => {
                 let entries = state.incidents.quarantined.keys();
                 entries
-                    .map(|entry| id_text(origin, &state.key, state.generation, *entry))
+                    .map(|entry| id_text(node.origin(), &state.key, state.generation, *entry))
                     .collect()
             }
         }
