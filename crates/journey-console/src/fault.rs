@@ -7,6 +7,7 @@ use journey_edit::EditError;
 use maud::html;
 
 use crate::page::{Page, Section};
+use crate::prose::prose;
 
 /// What went wrong, in words that say what to do.
 #[derive(Debug)]
@@ -109,7 +110,7 @@ impl IntoResponse for Fault {
         let main = html! {
             h1 { (self.title) }
             p.trouble role="alert" {
-                (self.text)
+                (prose(&self.text))
                 @if let Some((label, address)) = &self.link { " " a href=(address) { (label) } }
             }
         };

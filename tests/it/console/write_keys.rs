@@ -33,6 +33,7 @@ async fn create_and_revoke_a_write_key() -> anyhow::Result<()> {
     let form = "name=a&scope=server";
     let created = http_post(world.node.http(), "/console/write-keys/create", form)?;
     assert_eq!(created.code, 403);
+    assert!(created.body.contains("<code>journeyctl console</code>"));
 
     follow(&tab, "All write keys", "New key").await?;
     follow(&tab, "Revoke web", "will drop their events").await?;
