@@ -272,6 +272,9 @@ impl Restoring {
 
         let mut assembler = SnapshotAssembler::default();
         let mut receiver = SnapshotReceiver::open(options)?;
+        if records.is_erased_from() {
+            receiver.recount();
+        }
         let mut next = Some(first);
         while let Some(record) = next {
             let is_end = matches!(record, SnapshotRecord::End(_));

@@ -1,5 +1,6 @@
 //! Backups taken under load, and restored elsewhere; what is no backup is refused by name.
 
+mod erased_counts;
 mod migration;
 mod released;
 mod resize;

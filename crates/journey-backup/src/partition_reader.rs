@@ -101,7 +101,9 @@ impl PartitionReader {
         Ok(record)
     }
 
-    fn is_erased_from(&self) -> bool {
+    /// Whether a customer was erased from any file. The totals and counts may still include them.
+    #[must_use]
+    pub fn is_erased_from(&self) -> bool {
         self.layers.iter().any(|it| it.file.is_erased_from())
     }
 

@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use journey_types::{DefinitionVersion, JourneyId};
 
 use super::{JourneyCounts, TransferCount, add_one};
+use crate::instance::Ending;
 use crate::state::CustomerState;
 
 impl JourneyCounts {
@@ -59,5 +60,22 @@ impl JourneyCounts {
             }
         }
         self.exited.retain(|_, n| *n > 0);
+    }
+
+    /// Ends the instances of customers who were erased from a backup, as a live erasure does.
+    /// `remaining` is the [arrival](Self::count_arrival) of all other customers of the partition.
+    pub fn end_erased_instances(&mut self, remaining: &Self) {
+        let n_erased = self.inside().saturating_sub(remaining.inside());
+        if n_erased > 0 {
+            *self.exited.entry(Ending::ERASED.to_owned()).or_default() += n_erased;
+        }
+        self.n_parked_ended += self.parked().saturating_sub(remaining.parked());
+        self.n_held_out_ended += self.held_out_now().saturating_sub(remaining.held_out);
+        // Only the difference has a meaning, summed over all versions.
+        self.n_beside = self.n_beside_ended + remaining.n_beside;
+        for (id, step) in &mut self.steps {
+            let n_remaining = remaining.steps.get(id).map_or(0, |it| it.entered);
+            step.left += step.now().saturating_sub(n_remaining);
+        }
     }
 }

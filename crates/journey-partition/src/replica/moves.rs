@@ -23,6 +23,7 @@ use journey_customer::{IdSegment, JourneyCounts};
 use journey_types::{CustomerKey, Lsn, N_SLOTS, SlotRange, slot_of};
 
 pub use self::export::SlotExport;
+pub(super) use self::export::Tally;
 pub(super) use self::released::{ReleasedRows, remove_released_rows};
 use super::Replica;
 use crate::body::Body;

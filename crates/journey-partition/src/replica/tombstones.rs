@@ -54,7 +54,7 @@ impl Replica {
         } else if let IdentityFact::Exhumed(remains) = fact
             && !remains.erasure.is_expiry
         {
-            // A restore does not count the tombstones that it finds in place of customers.
+            // A restore by an earlier release did not count the tombstones of later erasures.
             self.control.n_erased = self.control.n_erased.saturating_sub(1);
         }
         if matches!(

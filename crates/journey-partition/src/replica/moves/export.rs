@@ -6,10 +6,11 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use journey_codec::{
-    Census, Departure, ExportPosition, Handover, Import, MoveRecord, MoveStep, MovedCustomer,
+    Census, Control, Departure, ExportPosition, Handover, Import, MoveRecord, MoveStep,
+    MovedCustomer,
 };
 use journey_customer::{CustomerState, JourneyCounts};
-use journey_types::{ClusterKey, CustomerKey, Producers, SourcePartition};
+use journey_types::{ClusterKey, CustomerKey, Producers, Slot, SourcePartition};
 
 use crate::error::PartitionError;
 use crate::limits::{
@@ -168,7 +169,7 @@ impl SlotExport {
     fn next_customer(&mut self) -> Result<Option<(Place, Arc<CustomerState>)>, PartitionError> {
         while let Some(customer) = self.scan.next().transpose()? {
             if let Some(state) = customer.state()?.filter(|it| is_in_state(it)) {
-                self.tally.count(&state);
+                self.tally.count(customer.place.slot, &state);
                 self.replica
                     .lock()
                     .usage
@@ -226,11 +227,13 @@ fn split_producers(producers: &Producers) -> Vec<Producers> {
 
 /// Sums the customers that have been read.
 #[derive(Debug)]
-struct Tally {
+pub(in crate::replica) struct Tally {
     cluster_key: ClusterKey,
     totals: Census,
     counts: BTreeMap<CountsKey, JourneyCounts>,
-    /// Tombstones under a pseudonym, and whether each is that of an erasure.
+    /// The slot of the last customer.
+    slot: Option<Slot>,
+    /// Its tombstones under a pseudonym, and whether each is that of an erasure.
     tombstones: BTreeMap<CustomerKey, bool>,
     /// The pseudonyms of erased customers that have rows again. Their tombstones do not count.
     returned: BTreeSet<CustomerKey>,
@@ -238,18 +241,26 @@ struct Tally {
 }
 
 impl Tally {
-    fn new(cluster_key: ClusterKey) -> Self {
+    pub(in crate::replica) fn new(cluster_key: ClusterKey) -> Self {
         Self {
             cluster_key,
             totals: Census::default(),
             counts: BTreeMap::new(),
+            slot: None,
             tombstones: BTreeMap::new(),
             returned: BTreeSet::new(),
             senders: Vec::new(),
         }
     }
 
-    fn count(&mut self, state: &CustomerState) {
+    /// Customers must come in slot order.
+    pub(in crate::replica) fn count(&mut self, slot: Slot, state: &CustomerState) {
+        // A pseudonym is in its customer's slot, so only one slot's keys stay in memory.
+        if self.slot.replace(slot) != Some(slot) {
+            self.totals = self.totals_with_tombstones();
+            self.tombstones.clear();
+            self.returned.clear();
+        }
         let (totals, erasure) = (&mut self.totals, state.identity.erasure);
         if erasure.is_tombstone && state.key.customer.is_pseudonym() {
             self.tombstones
@@ -276,15 +287,31 @@ impl Tally {
         }
     }
 
+    pub(in crate::replica) fn counts_of(&self, key: &CountsKey) -> JourneyCounts {
+        self.counts.get(key).cloned().unwrap_or_default()
+    }
+
     fn census(&self) -> Census {
+        Census {
+            counts: self.counts.clone().into_iter().collect(),
+            ..self.totals_with_tombstones()
+        }
+    }
+
+    /// Replaces the totals of a partition, after all of its customers have been counted.
+    pub(in crate::replica) fn replace_totals(&self, control: &mut Control) {
+        control.met.clear();
+        super::change_totals(control, &self.totals_with_tombstones(), |_, n| n);
+    }
+
+    fn totals_with_tombstones(&self) -> Census {
         let mut census = self.totals.clone();
         for (pseudonym, is_erasure) in &self.tombstones {
             if !self.returned.contains(pseudonym) {
-                census.n_customers += 1;
+                census.n_customers += u64::from(!pseudonym.is_address_record());
                 census.n_erased += u64::from(*is_erasure);
             }
         }
-        census.counts = self.counts.clone().into_iter().collect();
         census
     }
 }

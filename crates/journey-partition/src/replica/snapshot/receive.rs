@@ -11,6 +11,7 @@ use super::wire::{Header, Record, RecordReader, SnapshotChunk, Trailer};
 use crate::body::Body;
 use crate::error::PartitionError;
 use crate::limits::{SNAPSHOT_ROWS_MAX, TIMER_HORIZON_AHEAD_MIN};
+use crate::replica::moves::Tally;
 use crate::replica::place::Place;
 use crate::replica::rows::{CheckpointPosition, Rows, Taken, Tidying};
 use crate::replica::{Replica, ReplicaOptions, SharedReplica};
@@ -31,6 +32,8 @@ pub struct SnapshotReceiver {
     n_counts: u64,
     puts: Vec<journey_storage::Put>,
     trailer: Option<Trailer>,
+    /// Set by [`Self::recount`].
+    tally: Option<Box<Tally>>,
     /// Whether the tree is verified and durable, and can be activated.
     is_finished: bool,
     /// Lets the replica detect whether this receiver still exists.
@@ -63,6 +66,7 @@ impl SnapshotReceiver {
             n_counts: 0,
             puts: Vec::new(),
             trailer: None,
+            tally: None,
             is_finished: false,
             liveness: Arc::new(()),
         })
@@ -76,6 +80,12 @@ impl SnapshotReceiver {
         let receiver = Self::open(options)?;
         replica.lock().streams.incoming = Some(Arc::downgrade(&receiver.liveness));
         Ok(receiver)
+    }
+
+    /// Rebuilds the totals and live counts from the received customers, for a backup from which
+    /// customers were erased. Call this before the first chunk. It changes the state hash.
+    pub fn recount(&mut self) {
+        self.tally = Some(Box::new(Tally::new(self.options.cluster_key)));
     }
 
     /// Processes the next chunk.
@@ -113,8 +123,11 @@ impl SnapshotReceiver {
         if !self.reader.is_empty() {
             return Err(self.refused("it has data after its last record".to_owned()));
         }
-        let (control, consensus) = journey_codec::decode_checkpoint(&header.checkpoint)
+        let (mut control, consensus) = journey_codec::decode_checkpoint(&header.checkpoint)
             .map_err(|error| self.refused(error.to_string()))?;
+        if let Some(tally) = &self.tally {
+            tally.replace_totals(&mut control);
+        }
         let at = header.at;
         let checkpoint = CheckpointPosition { lsn: at, consensus };
         let mut puts = vec![Rows::put_rows_through(at)];
@@ -211,8 +224,12 @@ impl SnapshotReceiver {
                 Ok(())
             }
             Record::Counts(key, bytes) => {
-                let counts =
+                let mut counts =
                     decode_counts(&bytes).map_err(|error| self.refused(error.to_string()))?;
+                // Counts come after all customers.
+                if let Some(tally) = &self.tally {
+                    counts.end_erased_instances(&tally.counts_of(&key));
+                }
                 let puts = self.rows.write_counts(&key, self.at(), &counts)?;
                 self.puts.extend(puts);
                 self.n_counts += 1;
@@ -240,6 +257,9 @@ impl SnapshotReceiver {
         let (place, read) = self.rows.decode_whole(&self.options.cluster_key, bytes)?;
         if self.last_place.as_ref().is_some_and(|last| *last >= place) {
             return Err(self.refused("its customers are out of order".to_owned()));
+        }
+        if let Some(tally) = &mut self.tally {
+            tally.count(place.slot, &read.state);
         }
         let taken = Taken {
             place: place.clone(),
