@@ -104,6 +104,7 @@ mod resize_under_load;
 mod restart;
 mod restore;
 mod restore_log_files;
+mod restore_pending_work;
 mod retention;
 mod reused_address;
 mod rolling;

@@ -23,10 +23,10 @@ steps:
 ";
 
 /// The original cluster, and the location of its backups.
-struct Original {
-    node: NodeProcess,
-    client: Client,
-    ctl: Ctl,
+pub(crate) struct Original {
+    pub(crate) node: NodeProcess,
+    pub(crate) client: Client,
+    pub(crate) ctl: Ctl,
     /// Configured with the backup key and the location.
     programs: Programs,
     place: String,
@@ -40,7 +40,7 @@ impl Original {
     }
 
     /// Starts a node in which `pending` has a queued message. `adapt` applies to this node only.
-    async fn start_as(adapt: impl FnOnce(Programs) -> Programs) -> anyhow::Result<Self> {
+    pub(crate) async fn start_as(adapt: impl FnOnce(Programs) -> Programs) -> anyhow::Result<Self> {
         let directory = tempfile::tempdir()?;
         let (programs, key) = with_key(directory.path())?;
         let place = directory.path().join("backups").display().to_string();
@@ -65,7 +65,7 @@ impl Original {
         })
     }
 
-    fn back_up(&self) -> anyhow::Result<()> {
+    pub(crate) fn back_up(&self) -> anyhow::Result<()> {
         self.ctl.json(&["backup", "create"]).map(drop)
     }
 
@@ -78,7 +78,7 @@ impl Original {
     }
 
     /// Restores the newest backup and starts a node on it.
-    async fn restored(
+    pub(crate) async fn restored(
         &self,
         name: &str,
         flags: &[&str],
@@ -110,7 +110,7 @@ fn expect_rejection(ctl: &Ctl, arguments: &[&str], cause: &str) -> anyhow::Resul
 }
 
 /// The rows of `restore status`: the journey, the due effects and the possible duplicates.
-fn due(ctl: &Ctl) -> anyhow::Result<Vec<(String, u64, u64)>> {
+pub(crate) fn due(ctl: &Ctl) -> anyhow::Result<Vec<(String, u64, u64)>> {
     let status = ctl.json(&["restore", "status"])?;
     let status: wire::ReviewRestoreResponse = serde_json::from_value(status)?;
     let row = |it: wire::DueEffects| (it.journey, it.due, it.possible_duplicates);

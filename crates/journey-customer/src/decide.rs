@@ -150,8 +150,10 @@ fn decide_in(mut turn: Turn<'_>, command: &Command) -> Result<Decision, Rejectio
         if is_heard_of {
             turn.meet_conditions();
         }
+        turn.begin_overdue_work();
         turn.follow_operations(is_new);
         turn.follow_controls();
+        turn.end_overdue_work();
         turn.follow_suspensions();
         turn.resume_digests();
         if turn.has_intents() {

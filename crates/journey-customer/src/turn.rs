@@ -42,6 +42,7 @@ mod late_exits;
 mod learning;
 mod listen;
 pub(crate) mod operations;
+mod overdue;
 mod pause;
 mod profile;
 mod queue;
@@ -134,6 +135,8 @@ pub(crate) struct Turn<'a> {
     arrivals: Option<Range<InstanceNumber>>,
     /// The time at which the instance pauses that end in this turn were lifted.
     lifted_at: Option<Timestamp>,
+    /// The due times of root instances, while the turn runs overdue work in a held cluster.
+    overdue: Option<BTreeMap<InstanceNumber, Timestamp>>,
     /// The identifiers of the instances that may cause entries. See [`Turn::resolve_owner`].
     owners: BTreeMap<InstanceNumber, Option<CustomerId>>,
     /// The cached time zone from the customer's traits, if any.
@@ -225,6 +228,7 @@ impl<'a> Turn<'a> {
             early_wake: None,
             arrivals: None,
             lifted_at: None,
+            overdue: None,
             owners: BTreeMap::new(),
             trait_zone: OnceCell::new(),
             consent: OnceCell::new(),

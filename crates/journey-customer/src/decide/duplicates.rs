@@ -21,12 +21,19 @@ const REASON: &str = "possibly sent before the restore";
 /// instance continues as if the message had been delivered.
 pub(super) fn skip(turn: &mut Turn<'_>, backup_at: Timestamp, stopped_at: Timestamp) -> Reply {
     let rows = turn.state().outbox.values();
-    let new = rows.filter(|row| !may_be_duplicate(row, stopped_at));
+    let new = rows.filter(|row| !may_be_duplicate(row, backup_at, stopped_at));
     let mut seen: BTreeSet<EffectKey> = new.map(|row| row.effect).collect();
+    // An overdue timer can lead to a wait for a date that the old cluster did not reach.
+    turn.begin_overdue_work();
+    for number in turn.running() {
+        turn.mark_overdue(number, backup_at);
+    }
     fire_before(turn, stopped_at.min(turn.stamp));
     let mut duplicates = Vec::new();
     while let Some(row) = next_unseen(turn, &mut seen) {
-        if row.withdrawn.is_some() || is_paused_since(turn, &row, backup_at) {
+        let requested_at = row.request().scope.and_then(|it| it.requested_at);
+        let is_due_later = requested_at.is_some_and(|at| at >= stopped_at);
+        if is_due_later || row.withdrawn.is_some() || is_paused_since(turn, &row, backup_at) {
             continue;
         }
         if row.message().is_some() {
@@ -40,6 +47,7 @@ pub(super) fn skip(turn: &mut Turn<'_>, backup_at: Timestamp, stopped_at: Timest
         }
         duplicates.push(row);
     }
+    turn.end_overdue_work();
     Reply::Skipped { duplicates }
 }
 
@@ -67,12 +75,16 @@ fn next_unseen(turn: &Turn<'_>, seen: &mut BTreeSet<EffectKey>) -> Option<Arc<Ou
 }
 
 /// Whether the old cluster may have dispatched this effect, or the same one under another ID.
-fn may_be_duplicate(row: &OutboxRow, stopped_at: Timestamp) -> bool {
+fn may_be_duplicate(row: &OutboxRow, backup_at: Timestamp, stopped_at: Timestamp) -> bool {
     if row.created_at < stopped_at {
         let is_in_flight = matches!(row.status, EffectStatus::Claimed { .. });
         return is_in_flight || row.claimable_from() < stopped_at;
     }
-    // The message was queued during the hold. Only the entry of its instance has a known time.
+    // The message was queued during the hold. Overdue work has stored its due time.
+    if backup_at < row.requested_at() && row.requested_at() < stopped_at {
+        return true;
+    }
+    // Otherwise, only the entry of its instance has a known time.
     let scope = row
         .message()
         .and_then(|body| body.scope.as_ref().or(body.fallback.as_ref()));

@@ -293,7 +293,8 @@ pub struct FallbackScope {
     /// The total by which operators had rescheduled it.
     pub shift: TimeSpan,
     /// When the step requested the message. Set for digest items and fallbacks, whose rows are
-    /// created later. Always `None` before stored format 4.
+    /// created later. For overdue work after a restore, it is the time at which the step was due.
+    /// Always `None` before stored format 4.
     pub requested_at: Option<Timestamp>,
 }
 

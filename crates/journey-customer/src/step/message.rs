@@ -46,6 +46,7 @@ pub(super) fn ask<'a>(
         vars.insert(name.to_owned(), question.clone());
         turn.write_variable(instance.number, name, Some(question));
     }
+    let requested_at = turn.overdue_since(instance.number);
     turn.intend(Intent {
         instance: position.instance_ref(),
         plan: position.plan,
@@ -57,7 +58,7 @@ pub(super) fn ask<'a>(
             entered_at: instance.entered_at,
             shift: instance.shift(),
             vars,
-            requested_at: None,
+            requested_at,
         }),
         failed_channels: Vec::new(),
         origin: IntentOrigin::Step {

@@ -1,6 +1,6 @@
 //! After a restore, only the messages that the old cluster may have sent are skipped.
 
-use journey_types::{TimeSpan, Timestamp};
+use journey_types::{FormerIncarnation, Incarnation, TimeSpan, Timestamp};
 
 use super::script::World;
 use crate::{Command, IngestMode, Reply};
@@ -23,6 +23,16 @@ steps:
 content: text
 variants: [{ channel: push, body: Text }]
 ";
+const NEWS: &str = r"---
+journey: news
+entry: [{ api: enroll }]
+steps:
+  news: { message: { content: text, channels: [push] }, next: wait }
+  wait: { wait_until: [{ event: replied, next: answer }, { after: 9d, next: end }] }
+  answer: { message: { content: text, channels: [push] }, next: end }
+";
+const LAUNCH: &str = "event seen \n ask { launch: news, everybody: true }";
+const PACED_LAUNCH: &str = "event seen \n ask { launch: news, everybody: true, over: 1h }";
 const CAP: &str = "---\npolicy: house\ncaps: { one: { max: 1, per: 7d, then: skip } }\n";
 
 /// Lets two hours pass without timers. Returns the time of the backup.
@@ -30,6 +40,10 @@ fn restore(world: &mut World) -> Timestamp {
     let backup_at = world.now;
     world.now = backup_at.plus(HOUR).plus(HOUR);
     world.is_restore_held = true;
+    world.former_incarnations.push(FormerIncarnation {
+        number: Incarnation::new(1),
+        last_stamp: backup_at,
+    });
     backup_at
 }
 
@@ -144,4 +158,75 @@ fn the_pause_of_a_branch_keeps_its_message() {
     let now = world.now;
     assert!(skip(&mut world, now).is_empty());
     assert_eq!(world.state.outbox.len(), 1);
+}
+
+#[test]
+fn an_overdue_launch_is_skipped_and_the_answer_to_a_new_event_is_not() {
+    for in_backup in [LAUNCH, PACED_LAUNCH, &format!("{PACED_LAUNCH} \n visit")] {
+        for (during_hold, n_kept) in [("", 0), ("visit", 0), ("event replied", 1)] {
+            let mut world = World::new(&format!("{JOURNEYS}{NEWS}"));
+            world.script(in_backup);
+            restore(&mut world);
+            world.script(during_hold);
+            let now = world.now;
+            assert_eq!(skip(&mut world, now), ["news"], "{}", world.journal());
+            assert_eq!(world.state.outbox.len(), n_kept, "{}", world.journal());
+        }
+    }
+}
+
+#[test]
+fn a_launch_that_was_due_after_the_old_cluster_stopped_is_sent() {
+    let visited = format!("{PACED_LAUNCH} \n visit");
+    for (in_backup, during_hold) in [(PACED_LAUNCH, ""), (visited.as_str(), ""), ("", LAUNCH)] {
+        let mut world = World::new(&format!("{JOURNEYS}{NEWS}"));
+        world.script(in_backup);
+        let stopped_at = restore(&mut world).plus(TimeSpan::from_ms(2));
+        world.script(during_hold);
+        assert_eq!(skip(&mut world, stopped_at), [""; 0]);
+        assert_eq!(world.state.outbox.len(), 1, "{}", world.journal());
+    }
+}
+
+#[test]
+fn only_an_operation_that_is_in_the_backup_causes_duplicates() {
+    let paused = format!("{LAUNCH} \n advance 1s \n ask {{ pause: news }} \n visit");
+    let waiting = format!("{LAUNCH} \n visit \n claim \n deliver");
+    for (before, operation) in [
+        (paused, "ask { resume: news }"),
+        (
+            waiting,
+            "ask { accelerate: news, step: wait, skip_to: answer }",
+        ),
+    ] {
+        for (in_backup, during_hold, n_skipped) in [(operation, "", 1), ("", operation, 0)] {
+            let mut world = World::new(&format!("{JOURNEYS}{NEWS}"));
+            world.script(&format!("{before} \n {in_backup}"));
+            restore(&mut world);
+            world.script(&format!("{during_hold} \n visit"));
+            let now = world.now;
+            assert_eq!(skip(&mut world, now).len(), n_skipped, "{operation}");
+            assert_eq!(world.state.outbox.len(), 1 - n_skipped, "{operation}");
+        }
+    }
+}
+
+#[test]
+fn a_message_for_a_date_after_the_old_cluster_stopped_is_sent() {
+    let date = "next: date }
+  date: { delay: { until: entry.occurred_at, offset: 110m }, next: second }";
+    let mut world = World::new(&JOURNEYS.replace("next: second }", date));
+    world.script("event booked");
+    let stopped_at = restore(&mut world).plus(TimeSpan::from_secs(90 * 60));
+    assert_eq!(skip(&mut world, stopped_at), ["first"]);
+    assert_eq!(world.state.outbox.len(), 1, "{}", world.journal());
+}
+
+#[test]
+fn a_message_after_a_wait_that_ends_at_once_is_skipped() {
+    let date = "next: date }\n  date: { delay: { until: now }, next: second }";
+    let mut world = World::new(&JOURNEYS.replace("next: second }", date));
+    world.script("event booked");
+    let stopped_at = restore(&mut world).plus(TimeSpan::from_secs(90 * 60));
+    assert_eq!(skip(&mut world, stopped_at), ["first", "second"]);
 }

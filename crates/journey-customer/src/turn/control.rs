@@ -299,13 +299,16 @@ impl<'a> Turn<'a> {
         } else {
             difference(control.paused_total, instance.paused_total)
         };
+        let resumed_at = control.resumed_at.max(self.lifted_at);
+        // A new instance may be held only to replay its buffered events.
+        let was_held = held_back.is_some() && instance.entered_at < self.stamp;
+        if was_held && let Some(due_at) = self.paced_start(instance).max(resumed_at) {
+            self.mark_overdue(number, due_at);
+        } else if let Some(at) = resumed_at {
+            self.postpone_overdue(number, at);
+        }
         let timers = match self.position(number) {
-            Some(position) => moved_timers(
-                self,
-                &position,
-                delayed_by,
-                control.resumed_at.max(self.lifted_at),
-            ),
+            Some(position) => moved_timers(self, &position, delayed_by, resumed_at),
             None => instance.wait.timers.clone(),
         };
         self.record(InstanceFact::Resumed {

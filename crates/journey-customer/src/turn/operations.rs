@@ -280,6 +280,9 @@ impl<'a> Turn<'a> {
         step: StepId,
         change: InstanceChange,
     ) {
+        if let Some(following) = self.following {
+            self.mark_overdue(instance.number, following.said.at);
+        }
         let operation = operation.number;
         let is_first = std::mem::replace(&mut self.touched_by, operation) != operation;
         self.record(SteeringFact::Touched {

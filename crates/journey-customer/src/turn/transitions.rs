@@ -12,6 +12,12 @@ use crate::step::{message, work};
 impl<'a> Turn<'a> {
     /// Moves an instance on: to the start of the next step, or to its end.
     pub(crate) fn go(&mut self, position: &Position<'a>, how: Departure, target: Target) {
+        // A wait until `now` would not have delayed the old cluster either.
+        if let Departure::AlreadyDue { due_at, .. } = how
+            && due_at < self.stamp
+        {
+            self.postpone_overdue(position.instance.number, due_at);
+        }
         self.go_on_counting(&position.instance);
         self.drop_savepoints_behind(position, &how);
         let reason = if how == Departure::TimedOut {

@@ -134,6 +134,7 @@ impl<'a> Turn<'a> {
             .said
             .at
             .plus(TimeSpan::from_ms(after_ms.cast_signed()));
+        self.postpone_overdue(number, until);
         if until > self.stamp {
             self.record(SteeringFact::StartDeferred {
                 instance: number,
@@ -142,14 +143,17 @@ impl<'a> Turn<'a> {
         }
     }
 
-    /// The start time of an instance that has not started yet. Pauses shift it like a timer, which
-    /// preserves the pacing.
+    /// The start time of an instance that has not started yet, if that time is in the future.
     pub(in crate::turn) fn starts_at(&self, instance: &Instance) -> Option<Timestamp> {
+        self.paced_start(instance).filter(|at| *at > self.stamp)
+    }
+
+    /// An instance's start time in a launch. Pauses shift it like a timer, which preserves the pacing.
+    pub(in crate::turn) fn paced_start(&self, instance: &Instance) -> Option<Timestamp> {
         let start = self.state.steering.starts.get(&instance.number)?;
         let paused = self
             .control(&instance.journey)
             .map_or(0, |it| it.paused_total.ms());
-        let start = start.plus(TimeSpan::from_ms(paused - instance.paused_total.ms()));
-        (start > self.stamp).then_some(start)
+        Some(start.plus(TimeSpan::from_ms(paused - instance.paused_total.ms())))
     }
 }
