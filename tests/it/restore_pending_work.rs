@@ -1,5 +1,6 @@
 //! Work that is pending in a backup continues after a restore, without being repeated.
 
+use journey_client::wire;
 use tests::wait_until;
 
 use crate::restore::{Original, due};
@@ -33,5 +34,43 @@ steps: { send: { message: { content: hi, channels: [push] } } }
     assert_eq!(due(&ctl)?, expected);
     let released = ctl.json(&["restore", "release", "--skip-duplicates"])?;
     assert_eq!(released["skipped"], 2, "{released}");
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_task_keeps_its_id_and_the_id_of_a_lost_task_is_rejected() -> anyhow::Result<()> {
+    let care = "\
+journey: care
+entry: [ { event: asked } ]
+steps:
+  first: { task: { queue: care }, next: second }
+  second: { task: { queue: care } }
+";
+    let open_task = async |client: &journey_client::Client| {
+        let request = wire::ListQueuesRequest {
+            queue: "care".to_owned(),
+            ..Default::default()
+        };
+        anyhow::Ok(client.list_queues(request).await?.tasks.remove(0).id)
+    };
+    let completion = |id: &str| wire::CompleteTaskRequest {
+        id: id.to_owned(),
+        result_json: String::new(),
+    };
+    let original = Original::start_as(|it| it).await?;
+    publish(&original.client, care).await?;
+    accept(&original.client, event("ann", "1", "asked")).await?;
+    let first = open_task(&original.client).await?;
+    original.back_up()?;
+    original.client.complete_task(completion(&first)).await?;
+    let lost = open_task(&original.client).await?;
+
+    let (_node, client, _) = original.restored("restored", &["--no-hold"]).await?;
+    assert_eq!(open_task(&client).await?, first);
+    client.complete_task(completion(&first)).await?;
+    let rejected = client.complete_task(completion(&lost)).await;
+    assert!(rejected.is_err(), "{rejected:?}");
+    let second = open_task(&client).await?;
+    client.complete_task(completion(&second)).await?;
     Ok(())
 }

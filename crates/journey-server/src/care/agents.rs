@@ -72,7 +72,7 @@ async fn assign_once(
     let partition = node.partition_of(&id.customer);
     match node.reader_of(scope, partition).await? {
         Target::Here(handle) => {
-            holder_of(&handle, id)?;
+            holder_of(node, &handle, id)?;
             let agent = request.agent.clone().unwrap_or_default();
             let command = Command::AssignTask(Arc::new(TaskAssignment {
                 effect: id.key(),

@@ -165,8 +165,9 @@ fn task_of(node: &Node, state: &CustomerState, row: &OutboxRow, agent: &str) -> 
         .plan(&row.journey, row.version)
         .and_then(|plan| Some(plan.step(plan.step_idx(&row.step)?)));
     let pause = pause_of(node, state, row);
+    let origin = node.origin_at(row.created_at);
     Some(wire::Task {
-        id: id_text(node.origin(), &state.key, row.generation, row.effect),
+        id: id_text(origin, &state.key, row.generation, row.effect),
         customer_id: state.key.customer.to_string(),
         journey: row.journey.to_string(),
         step: step

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use journey_customer::{Command, CustomerState, Outcome, Reply};
 use journey_node::error::ServerError;
+use journey_node::former_incarnation::check_origin;
 use journey_node::node::Node;
 use journey_node::router::scope::{RequestScope, peer_request};
 use journey_node::routes::Target;
@@ -26,7 +27,8 @@ pub(super) fn task_id(
     text: &str,
 ) -> Result<EffectId, ServerError> {
     let id = text.parse::<EffectId>().ok();
-    let id = id.filter(|it| it.origin == node.origin()).ok_or_else(|| {
+    let id = id.filter(|it| check_origin(node, it).is_ok());
+    let id = id.ok_or_else(|| {
         ServerError::invalid(
             "id",
             "is not a task id of this cluster; `journeyctl queue show` lists the ids",
@@ -45,11 +47,15 @@ fn gone() -> ServerError {
 
 /// The customer whose outbox has the task.
 pub(super) fn holder_of(
+    node: &Node,
     handle: &PartitionHandle,
     id: &EffectId,
 ) -> Result<Arc<CustomerState>, ServerError> {
     let state = handle.customer(&id.customer)?.ok_or_else(gone)?;
     let row = state.outbox.get(&id.key());
+    // A restored cluster reuses the sequence numbers of the tasks that are newer than its backup.
+    // Earlier releases list every task under the current incarnation.
+    let row = row.filter(|it| [node.origin_at(it.created_at), node.origin()].contains(&id.origin));
     row.and_then(|row| task_in(row)).ok_or_else(gone)?;
     Ok(state)
 }
@@ -121,7 +127,7 @@ async fn complete_here(
     result: Value,
 ) -> Result<wire::CompleteTaskResponse, ServerError> {
     let ask = |command| submit(node, handle, id, command);
-    let (state, effect) = (holder_of(handle, id)?, id.key());
+    let (state, effect) = (holder_of(node, handle, id)?, id.key());
     if let Some(pause) = pause_of(node, &state, &state.outbox[&effect]) {
         let reason = format!("this task is paused: {pause}");
         return Err(ServerError::Precondition { reason });
