@@ -85,7 +85,8 @@ pub(super) fn stalled_move(layout: &Layout, phase_age: Duration) -> Option<wire:
 
 /// The number of partitions to resize to, if the cluster has too few for its nodes.
 ///
-/// While every node stores all partitions, each node only needs one to lead.
+/// While every node stores all partitions, each node only needs one to lead. A number that the
+/// nodes can share equally is always enough.
 pub(super) fn recommended_partitions(poll: &StatusPoll) -> Option<u32> {
     let nodes = poll.nodes.values();
     let n_nodes = (nodes.filter(|it| it.record.state == NodeState::Active)).count();
@@ -96,6 +97,7 @@ pub(super) fn recommended_partitions(poll: &StatusPoll) -> Option<u32> {
         n_nodes
     };
     let n_recommended = u32::try_from(n_wanted.next_power_of_two()).ok()?;
-    let has_too_few = (poll.layout.n_partitions_planned() as usize) < n_needed;
+    let n_partitions = poll.layout.n_partitions_planned() as usize;
+    let has_too_few = n_partitions < n_needed && !n_partitions.is_multiple_of(n_nodes);
     (has_too_few && poll.layout.resize.is_none()).then_some(n_recommended.min(PARTITIONS_MAX))
 }

@@ -119,6 +119,7 @@ fn a_resize_is_recommended_when_nodes_outnumber_the_partitions() {
         (3, 2, Some(16)),
         (4, 16, None),
         (5, 16, Some(32)),
+        (6, 12, None),
     ] {
         let poll = healthy(n_nodes, n_partitions);
         assert_eq!(recommended_partitions(&poll), expected, "{n_nodes} nodes");
