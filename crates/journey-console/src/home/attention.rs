@@ -70,16 +70,19 @@ pub(super) async fn of_cluster(app: &App) -> Vec<Problem> {
     if !has_outage {
         problems.extend(of_partitions(app).await);
     }
-    let n_rejected = rejected.map_or(0, |it| it.total);
-    if n_rejected > 0 {
-        let text = "Fix the sender, or replay the events.";
-        problems.push(warning(
-            counted(n_rejected, "rejected event"),
-            text,
-            "/console/events/rejected",
-        ));
-    }
+    problems.extend(rejected.iter().filter_map(of_rejected_events));
     problems
+}
+
+/// Each node stores its own rejected events, so the total is partial if a node does not report.
+fn of_rejected_events(page: &wire::ListRejectedEventsResponse) -> Option<Problem> {
+    let mut title = counted(page.total, "rejected event");
+    let mut text = "Fix the sender, or replay the events.".to_owned();
+    if !page.notes.is_empty() {
+        title.insert_str(0, "At least ");
+        text.push_str(" The count does not include all nodes.");
+    }
+    (page.total > 0).then(|| warning(title, &text, "/console/events/rejected"))
 }
 
 /// Whether a partition with customers has no leader. The totals alone cannot show this, because
