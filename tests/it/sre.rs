@@ -190,6 +190,9 @@ async fn a_node_is_drained_taken_back_and_removed() -> anyhow::Result<()> {
     assert!(drained.stderr.contains("0 replicas left"), "{drained:?}");
     let warning = "each partition has 2 replicas instead of 3";
     assert!(drained.stderr.contains(warning), "{drained:?}");
+    assert!(drained.stderr.contains("rejected events"), "{drained:?}");
+    let asked = ctl.run(&["node", "remove", &id])?;
+    assert!(asked.stderr.contains("rejected events"), "{asked:?}");
     let health = wait_until("health to report the missing replicas", || async {
         let health = ctl.run(&["cluster", "health"]).ok()?;
         let parts = ["degraded", "2 of 3 replicas", "left after a drain"];

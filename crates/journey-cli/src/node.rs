@@ -21,6 +21,9 @@ use crate::watching::{Page, show};
 
 /// Pause between two looks at a node that drains.
 const LOOK_INTERVAL: Duration = Duration::from_secs(1);
+/// Printed at the drain, because a node is already stopped when it is removed.
+const DRAIN_NOTE: &str = "note: a drain does not move rejected events; check \
+                          `journeyctl event rejected list` before you stop the node";
 
 pub(crate) async fn run(
     command: NodeCommand,
@@ -53,6 +56,7 @@ pub(crate) async fn run(
                 client.drain_node(wire::ChangeNodeRequest { node }).await
             });
             tell(node, drained.await?, *output)?;
+            remark(DRAIN_NOTE);
             if wait {
                 wait_until_empty(node, nodes).await?;
             }
@@ -108,11 +112,12 @@ fn confirm_removal(node: u64, yes: bool) -> anyhow::Result<()> {
     if yes {
         return Ok(());
     }
+    let action = format!("remove node {node} permanently, with any rejected events that it stores");
     anyhow::ensure!(
         std::io::stdin().is_terminal(),
-        "this would remove node {node} permanently; add --yes to confirm"
+        "this would {action}; add --yes to confirm"
     );
-    must_confirm(&format!("remove node {node} permanently?"))
+    must_confirm(&format!("{action}?"))
 }
 
 /// Waits until a node has no replicas, and says on standard error how many are left.
