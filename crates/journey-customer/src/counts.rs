@@ -23,6 +23,7 @@ pub use self::count::{Count, TransferCount};
 pub use self::durations::Durations;
 pub use self::feedback::{Cohorts, Feedback};
 pub use self::lines::{OTHER_SKIP_REASONS, SkipReasonLine, skip_reason_order};
+use self::skip_reasons::Placeholder;
 pub use self::skip_reasons::{SkipCount, SkipReasons};
 pub use self::statuses::{StatusCounts, StatusKey};
 use crate::contact::TrackedMessage;
@@ -384,9 +385,24 @@ impl JourneyCounts {
 
     /// Removes erased customers from the examples. Returns whether any was removed.
     pub fn forget(&mut self, is_erased: impl Fn(&CustomerKey) -> bool) -> bool {
+        self.replace_examples(is_erased, Placeholder::ERASED)
+    }
+
+    /// As [`Self::forget`], for customers who have moved to another partition.
+    pub fn forget_moved(&mut self, has_left: impl Fn(&CustomerKey) -> bool) -> bool {
+        // A placeholder hashes to a slot like any id, but never moves.
+        let is_erased = |it: &CustomerKey| it.customer.as_str() == Placeholder::ERASED.customer;
+        self.replace_examples(|it| !is_erased(it) && has_left(it), Placeholder::MOVED)
+    }
+
+    fn replace_examples(
+        &mut self,
+        matches: impl Fn(&CustomerKey) -> bool,
+        placeholder: Placeholder,
+    ) -> bool {
         let places = self.skip_reasons.values_mut();
         places.fold(false, |was_one, skip_reasons| {
-            skip_reasons.forget(&is_erased) | was_one
+            skip_reasons.forget(&matches, placeholder) | was_one
         })
     }
 

@@ -37,19 +37,38 @@ pub struct SkipCount {
     pub n_on_last_day: u64,
 }
 
-/// The placeholder for an erased example.
-const ERASED: &str = "(erased)";
+/// The texts that replace a removed example.
+#[derive(Clone, Copy)]
+pub(super) struct Placeholder {
+    pub(super) customer: &'static str,
+    detail: &'static str,
+}
+
+impl Placeholder {
+    pub(super) const ERASED: Self = Self {
+        customer: "(erased)",
+        detail: "(erased)",
+    };
+    pub(super) const MOVED: Self = Self {
+        customer: "(moved)",
+        detail: "(removed by a resize)",
+    };
+}
 
 impl SkipReasons {
-    /// Removes the ids of erased customers and the details that may quote their data. Returns
+    /// Replaces the ids of matching customers and the details that may quote their data. Returns
     /// whether there were any.
-    pub(super) fn forget(&mut self, is_erased: impl Fn(&CustomerKey) -> bool) -> bool {
-        let hers: Vec<_> = self
+    pub(super) fn forget(
+        &mut self,
+        matches: impl Fn(&CustomerKey) -> bool,
+        placeholder: Placeholder,
+    ) -> bool {
+        let removed: Vec<_> = self
             .kept
-            .extract_if(.., |_, met| is_erased(&met.customer))
+            .extract_if(.., |_, met| matches(&met.customer))
             .collect();
-        let was_one = !hers.is_empty();
-        for (mut skip_reason, mut met) in hers {
+        let was_one = !removed.is_empty();
+        for (mut skip_reason, mut met) in removed {
             if let SkipReason::NotEvaluated(detail)
             | SkipReason::StepFailed(detail)
             | SkipReason::MessageLost(detail)
@@ -57,9 +76,9 @@ impl SkipReasons {
             | SkipReason::GoalValueInvalid(detail)
             | SkipReason::ZoneUnknown(detail) = &mut skip_reason
             {
-                ERASED.clone_into(detail);
+                placeholder.detail.clone_into(detail);
             }
-            met.customer.customer = ERASED.parse().expect("a short text is an id");
+            met.customer.customer = placeholder.customer.parse().expect("a short text is an id");
             self.count(&skip_reason, met);
         }
         was_one

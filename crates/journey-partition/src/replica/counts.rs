@@ -81,13 +81,13 @@ impl Counts {
 
     /// Removes an erased customer from the examples.
     pub(super) fn forget(&mut self, lsn: Lsn, customer: &CustomerKey) {
-        self.forget_all(lsn, |it| it == customer);
+        self.change_all(lsn, |counts| counts.forget(|it| it == customer));
     }
 
-    /// Removes all matching customers from the examples.
-    pub(super) fn forget_all(&mut self, lsn: Lsn, matches: impl Fn(&CustomerKey) -> bool) {
+    /// Applies a change to every version. `change` returns whether it changed the counts.
+    pub(super) fn change_all(&mut self, lsn: Lsn, change: impl Fn(&mut JourneyCounts) -> bool) {
         for (key, counts) in &mut self.by_version {
-            if self.marks.get(key).is_none_or(|mark| lsn > *mark) && counts.forget(&matches) {
+            if self.marks.get(key).is_none_or(|mark| lsn > *mark) && change(counts) {
                 self.changed.insert(key.clone(), lsn);
             }
         }

@@ -1,6 +1,7 @@
 //! Slot moves between two cores with real replicas.
 
 mod distant_timers;
+mod examples;
 mod limits;
 mod operations;
 mod schedule_edits;
