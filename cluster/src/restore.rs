@@ -322,6 +322,8 @@ impl Restoring {
         let restore = LastRestore {
             at_ms: SystemClock.now().unix_ms(),
             incarnation: incarnation.get(),
+            backup_incarnation: cluster.incarnation,
+            backup_mark: self.backup.manifest().mark,
         };
         let settings = settings.chain([Ok(restore.to_setting())]);
         let mut by_name: BTreeMap<_, _> = BTreeMap::new();

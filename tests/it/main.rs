@@ -103,6 +103,7 @@ mod resize_state;
 mod resize_under_load;
 mod restart;
 mod restore;
+mod restore_future_dates;
 mod restore_log_files;
 mod restore_pending_work;
 mod retention;

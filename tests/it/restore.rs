@@ -540,32 +540,3 @@ async fn changes_of_customers_who_are_newer_than_the_backup_survive_a_restore() 
     );
     Ok(())
 }
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_erasure_after_a_restore_reaches_a_backup_with_a_future_date() -> anyhow::Result<()> {
-    const TEN_HOURS_MS: &str = "36000000";
-    let mut original = Original::start().await?;
-    for customer in ["ann", "bob"] {
-        accept(&original.client, event(customer, "1", "seen")).await?;
-    }
-    let correct = original.ctl.json(&["backup", "create"])?;
-    let node = &mut original.node;
-    node.kill()?;
-    node.set_environment("JOURNEY_TEST_CLOCK_AHEAD_MS", TEN_HOURS_MS);
-    node.restart()?;
-    original.back_up()?;
-    original.node.kill()?;
-
-    let flags = ["--no-hold", "--backup", correct["name"].as_str().unwrap()];
-    let (mut node, _, ctl) = original.restored("restored", &flags).await?;
-    ctl.json(&["customer", "erase", "ann", "--yes"])?;
-    ctl.json(&["customer", "erasures", "--wait"])?;
-    node.kill()?;
-
-    let (_node, _, ctl) = original.restored("future", &["--drill"]).await?;
-    for (customer, has_event) in [("bob", true), ("ann", false)] {
-        let timeline = ctl.run(&["customer", "timeline", customer])?;
-        assert_eq!(timeline.stdout.contains("seen"), has_event, "{timeline:?}");
-    }
-    Ok(())
-}

@@ -14,17 +14,24 @@ pub struct LastRestore {
     pub at_ms: i64,
     /// The incarnation that the restore started.
     pub incarnation: u32,
+    /// The incarnation of the restored backup.
+    pub backup_incarnation: u32,
+    /// The mark of the restored backup.
+    pub backup_mark: u64,
 }
 
 impl LastRestore {
-    /// Returns the time of the last restore in Unix milliseconds, if `incarnation` precedes it.
+    /// Returns the time of the last restore in Unix milliseconds, if it may have set the time back
+    /// behind the backup with this incarnation and mark.
     #[must_use]
-    pub fn time_after(metadata: &MetadataState, incarnation: u32) -> Option<i64> {
+    pub fn time_after(metadata: &MetadataState, incarnation: u32, mark: u64) -> Option<i64> {
         let setting = metadata.setting(SettingKind::FeatureGate, SETTING)?;
         let restore: Self = serde_json::from_str(&setting.value).ok()?;
         // A restore picks a random number, and each recovery adds one.
         let since = restore.incarnation..=metadata.identity()?.origin.incarnation.get();
-        (!since.contains(&incarnation)).then_some(restore.at_ms)
+        // The partitions' time continues from the restored backup.
+        let is_ancestor = incarnation == restore.backup_incarnation && mark <= restore.backup_mark;
+        (!is_ancestor && !since.contains(&incarnation)).then_some(restore.at_ms)
     }
 
     /// Returns the kind, the name and the value of the setting that stores the record.

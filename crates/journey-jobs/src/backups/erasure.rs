@@ -136,7 +136,9 @@ impl Backups {
             .map(|it| format!("{:016x}", it.origin.cluster_id));
         backups.retain(|it| Some(&it.cluster) == own.as_ref());
         for backup in &mut backups {
-            if let Some(restored_at_ms) = LastRestore::time_after(&metadata, backup.incarnation) {
+            if let Some(restored_at_ms) =
+                LastRestore::time_after(&metadata, backup.incarnation, backup.mark)
+            {
                 for marked in &mut backup.partitions {
                     marked.later_turns_from_ms = marked.later_turns_from_ms.min(restored_at_ms);
                 }
