@@ -70,6 +70,11 @@ impl PhaseRunner<'_> {
                         answered_in: None,
                     };
                     events = self.ledger.answered(&answered);
+                    anyhow::ensure!(
+                        events.is_empty() || now <= deadline,
+                        "the restarted node did not accept an event in time: {:?}",
+                        response.results
+                    );
                 }
                 Err(error) => {
                     let is_late = cluster::monotonic_now() > deadline;
