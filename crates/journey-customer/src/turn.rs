@@ -137,6 +137,8 @@ pub(crate) struct Turn<'a> {
     lifted_at: Option<Timestamp>,
     /// The due times of root instances, while the turn runs overdue work in a held cluster.
     overdue: Option<BTreeMap<InstanceNumber, Timestamp>>,
+    /// For root instances that enter late in a held cluster, the end of their last elapsed wait.
+    elapsed_waits: BTreeMap<InstanceNumber, Timestamp>,
     /// The identifiers of the instances that may cause entries. See [`Turn::resolve_owner`].
     owners: BTreeMap<InstanceNumber, Option<CustomerId>>,
     /// The cached time zone from the customer's traits, if any.
@@ -229,6 +231,7 @@ impl<'a> Turn<'a> {
             arrivals: None,
             lifted_at: None,
             overdue: None,
+            elapsed_waits: BTreeMap::new(),
             owners: BTreeMap::new(),
             trait_zone: OnceCell::new(),
             consent: OnceCell::new(),

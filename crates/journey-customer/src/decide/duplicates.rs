@@ -9,7 +9,6 @@ use journey_types::{EffectKey, Timestamp};
 use super::fire::fire_before;
 use crate::command::Reply;
 use crate::effect::{EffectStatus, OutboxRow};
-use crate::entry::EntrySource;
 use crate::step::message;
 use crate::turn::Turn;
 
@@ -89,9 +88,6 @@ fn may_be_duplicate(row: &OutboxRow, backup_at: Timestamp, stopped_at: Timestamp
         .message()
         .and_then(|body| body.scope.as_ref().or(body.fallback.as_ref()));
     let scope = scope.filter(|scope| scope.entered_at == row.created_at);
-    scope.is_some_and(|scope| match &scope.entry {
-        EntrySource::Event(event) => event.occurred_at < stopped_at,
-        EntrySource::Scheduled(due_at) => *due_at < stopped_at,
-        EntrySource::Enrolled(_) | EntrySource::Qualified | EntrySource::AfterJourney(_) => false,
-    })
+    let occurred_at = scope.and_then(|scope| scope.entry.occurred_at());
+    occurred_at.is_some_and(|at| at < stopped_at)
 }

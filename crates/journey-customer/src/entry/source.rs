@@ -45,6 +45,15 @@ impl EntrySource {
         }
     }
 
+    /// The time of the event or of the scheduled run. The other causes have no time of their own.
+    pub(crate) fn occurred_at(&self) -> Option<Timestamp> {
+        match self {
+            Self::Event(event) => Some(event.occurred_at),
+            Self::Scheduled(due_at) => Some(*due_at),
+            Self::Enrolled(_) | Self::Qualified | Self::AfterJourney(_) => None,
+        }
+    }
+
     /// The input, if the cause was an enroll call.
     #[must_use]
     pub fn input(&self) -> Option<&BTreeMap<String, Value>> {

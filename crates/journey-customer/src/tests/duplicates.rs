@@ -230,3 +230,26 @@ fn a_message_after_a_wait_that_ends_at_once_is_skipped() {
     let stopped_at = restore(&mut world).plus(TimeSpan::from_secs(90 * 60));
     assert_eq!(skip(&mut world, stopped_at), ["first", "second"]);
 }
+
+#[test]
+fn a_late_entry_keeps_its_message_for_a_date_after_the_old_cluster_stopped() {
+    // The backup is from 09:00, and the restore is at 11:00.
+    let steps = r#"
+steps:
+  notice: { message: { content: text, channels: [push] }, next: date }
+  date: { delay: { until: 'timestamp("2026-01-05T10:30:00Z")' }, next: start }
+  start: { message: { content: text, channels: [push] }, next: end }
+"#;
+    for trigger in ["event: invited", "schedule: 30 9 * * *, zone: customer"] {
+        for (minutes, skipped) in [(80, &["notice"][..]), (100, &["notice", "start"])] {
+            let journey = format!("---\njourney: talk\nentry: [{{ {trigger} }}]{steps}");
+            let mut world = World::new(&format!("{JOURNEYS}{journey}"));
+            world.script("event seen");
+            let resent = world.new_event("invited");
+            let stopped_at = restore(&mut world).plus(TimeSpan::from_secs(minutes * 60));
+            world.command(&Command::ingest(resent, IngestMode::Live));
+            assert_eq!(skip(&mut world, stopped_at), skipped, "{}", world.journal());
+            assert_eq!(world.state.outbox.len(), 2 - skipped.len(), "{trigger}");
+        }
+    }
+}

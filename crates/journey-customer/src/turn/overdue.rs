@@ -11,10 +11,13 @@ use journey_types::{InstanceNumber, TimeSpan, Timestamp};
 use super::Turn;
 
 impl Turn<'_> {
+    fn tracks_due_times(&self) -> bool {
+        self.context.is_restore_held && self.stores_messaging()
+    }
+
     /// Starts tracking due times, if the cluster is held.
     pub(crate) fn begin_overdue_work(&mut self) {
-        let is_tracked = self.context.is_restore_held && self.stores_messaging();
-        self.overdue = is_tracked.then(BTreeMap::new);
+        self.overdue = self.tracks_due_times().then(BTreeMap::new);
     }
 
     /// Stops tracking, because the rest of the turn has a new cause.
@@ -38,10 +41,32 @@ impl Turn<'_> {
         }
     }
 
+    /// Notes that an instance has passed a wait whose end is in the past. For an entry by a resent
+    /// event or an overdue schedule, the old cluster would have waited until then.
+    pub(super) fn mark_elapsed_wait(&mut self, number: InstanceNumber, until: Timestamp) {
+        if !self.tracks_due_times() {
+            return;
+        }
+        self.postpone_overdue(number, until);
+        let root = self.root_of(number);
+        if let Some(instance) = self.state.instances.get(&root)
+            && instance.entered_at == self.stamp
+            && instance.entry.occurred_at().is_some_and(|at| at < until)
+        {
+            let latest = self.elapsed_waits.entry(root).or_insert(until);
+            *latest = until.max(*latest);
+        }
+    }
+
     /// The earliest time at which the old cluster could have run the instance's step. It is after
     /// the backup, which does not contain the step's result.
     pub(crate) fn overdue_since(&self, number: InstanceNumber) -> Option<Timestamp> {
-        let due_at = *self.overdue.as_ref()?.get(&self.root_of(number))?;
+        if !self.tracks_due_times() {
+            return None;
+        }
+        let root = self.root_of(number);
+        let overdue = self.overdue.as_ref().and_then(|it| it.get(&root));
+        let due_at = *overdue.max(self.elapsed_waits.get(&root))?;
         let backup_at = self.context.former_incarnations.last()?.last_stamp;
         Some(due_at.max(backup_at.plus(TimeSpan::from_ms(1))))
     }

@@ -16,7 +16,7 @@ impl<'a> Turn<'a> {
         if let Departure::AlreadyDue { due_at, .. } = how
             && due_at < self.stamp
         {
-            self.postpone_overdue(position.instance.number, due_at);
+            self.mark_elapsed_wait(position.instance.number, due_at);
         }
         self.go_on_counting(&position.instance);
         self.drop_savepoints_behind(position, &how);
