@@ -253,19 +253,7 @@ async fn of_processes_that_race_for_a_new_directory_one_gets_it() -> anyhow::Res
 async fn a_partition_that_stops_lets_the_others_go_on() -> anyhow::Result<()> {
     let directories = Directories::make().await?;
     let directory = directories.copy_of(Left::Stopped, "one-partition")?;
-    {
-        let data = open(&directory);
-        let tree = data.state().tree("p0")?;
-        let (from, to) = prefix_bounds(&Table::Customer.key().finish());
-        let from = from.as_ref().map(Vec::as_slice);
-        let rows = tree.range(from, to.as_ref().map(Vec::as_slice), 1_000)?;
-        assert!(!rows.is_empty(), "no customer of partition 0 was written");
-        for (key, mut row) in rows {
-            row[0] = 7;
-            tree.put_ordered(&[Put::set(key, row)])?;
-        }
-        data.state().flush_durable()?;
-    }
+    damage_customers(&directory)?;
     let mut node = NodeProcess::start(&programs(), &directory, &[])?;
     for _ in 0..2 {
         let client = journey_client::Client::connect(node.address()).await?;
@@ -313,5 +301,71 @@ async fn a_partition_that_stops_lets_the_others_go_on() -> anyhow::Result<()> {
         node.kill()?;
         node.restart()?;
     }
+    Ok(())
+}
+
+/// Makes the customer rows of partition 0 unreadable.
+fn damage_customers(directory: &Path) -> anyhow::Result<()> {
+    let data = open(directory);
+    let tree = data.state().tree("p0")?;
+    let (from, to) = prefix_bounds(&Table::Customer.key().finish());
+    let from = from.as_ref().map(Vec::as_slice);
+    let rows = tree.range(from, to.as_ref().map(Vec::as_slice), 1_000)?;
+    assert!(!rows.is_empty(), "no customer of partition 0 was written");
+    for (key, mut row) in rows {
+        row[0] = 7;
+        tree.put_ordered(&[Put::set(key, row)])?;
+    }
+    data.state().flush_durable()?;
+    Ok(())
+}
+
+/// Marks the rows of partition 0 as reflecting more entries, as the start of a checkpoint does.
+fn begin_checkpoint(directory: &Path, n_entries: u64) -> anyhow::Result<()> {
+    let data = open(directory);
+    let tree = data.state().tree("p0")?;
+    let key = Table::Control.key().text("through").finish();
+    let stored = tree.get(&key)?.expect("a checkpoint was written");
+    let through = u64::from_be_bytes(stored.as_slice().try_into()?) + n_entries;
+    tree.put_ordered(&[Put::set(key, through.to_be_bytes())])?;
+    Ok(data.state().flush_durable()?)
+}
+
+#[tokio::test]
+async fn a_partition_that_stops_in_its_replay_is_not_mistaken_for_a_lost_log() -> anyhow::Result<()>
+{
+    let directories = Directories::make().await?;
+    let directory = directories.copy_of(Left::Stopped, "replay")?;
+    let mut node = NodeProcess::start(&programs(), &directory, &[])?;
+    let client = journey_client::Client::connect(node.address()).await?;
+    for number in N_EVENTS..6 * N_EVENTS {
+        accept(&client, started(number)).await?;
+    }
+    node.kill()?;
+    begin_checkpoint(&directory, 10)?;
+    damage_customers(&directory)?;
+
+    node.restart()?;
+    let ready = wait_until("the stopped partition in /readyz", async || {
+        let ready = http_get(node.http(), "/readyz").ok()?;
+        ready.body.contains("partition 0 stopped").then_some(ready)
+    })
+    .await?;
+    assert!(ready.body.contains("format 7"), "{ready:?}");
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_node_with_rows_ahead_of_its_log_does_not_start() -> anyhow::Result<()> {
+    let directories = Directories::make().await?;
+    let directory = directories.copy_of(Left::Stopped, "ahead")?;
+    begin_checkpoint(&directory, 1_000)?;
+    let Err(error) = NodeProcess::start(&programs(), &directory, &[]) else {
+        panic!("the node started");
+    };
+    assert!(
+        error.to_string().contains("durable entries are lost"),
+        "{error}"
+    );
     Ok(())
 }

@@ -134,6 +134,10 @@ fn check_rows_against_log(
     context: &NodeContext,
 ) -> Result<(), NodeError> {
     for local in sole(partitions, context) {
+        // A stopped partition has not applied its whole log, and reports its own reason.
+        if local.handle.stopped().is_some() {
+            continue;
+        }
         let replica = local.replica.lock();
         let (rows_through, applied) = (replica.rows_through(), replica.applied());
         if rows_through > applied {
