@@ -13,10 +13,12 @@
 //! ancestors are replaced by the siblings along its path, from which all other keys still derive. A
 //! contiguous range is destroyed at once, and takes about as much space as one key.
 
+mod hash;
+
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
-use sha2::{Digest as _, Sha256};
+pub(crate) use self::hash::KeyHash;
 
 /// An inner secret or a leaf key.
 pub(crate) type Secret = [u8; 32];
@@ -27,30 +29,6 @@ const BITS_PER_LEVEL: u8 = 2;
 const LEVELS: u8 = 64 / BITS_PER_LEVEL;
 /// Bytes of a stored secret: its first number, its level, itself.
 const ENCODED_SIZE_BYTES: usize = 8 + 1 + 32;
-
-/// The function that derives a secret from its parent. Stored data depends on its output.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum KeyHash {
-    Sha256,
-    /// Keyed BLAKE3, which is several times as fast on a processor without SHA instructions.
-    Blake3,
-}
-
-impl KeyHash {
-    /// Derives a child's secret. Only the lowest bits of `place` select the child.
-    fn child(self, parent: &Secret, place: u64) -> Secret {
-        let [.., place] = place.to_be_bytes();
-        let place = place & ((1 << BITS_PER_LEVEL) - 1);
-        match self {
-            Self::Sha256 => {
-                let mut input = [place; 33];
-                input[..32].copy_from_slice(parent);
-                Sha256::digest(input).into()
-            }
-            Self::Blake3 => blake3::keyed_hash(parent, &[place]).into(),
-        }
-    }
-}
 
 /// The remaining secrets, by the first number that each covers.
 ///
@@ -104,23 +82,19 @@ impl KeyTree {
     }
 
     /// The keys of many numbers. The hashes of one key depend on each other, so this derives all
-    /// keys level by level, which lets the processor overlap the hashes of different keys.
+    /// keys level by level, which lets the processor compute several hashes at once.
     pub(crate) fn keys(&self, numbers: &[u64]) -> Vec<Option<Secret>> {
-        let nodes = numbers.iter().map(|number| {
-            let (first, node) = self.secrets.range(..=number).next_back()?;
-            (*number <= last_of(*first, node.level)).then_some(*node)
-        });
-        let mut nodes: Vec<Option<Node>> = nodes.collect();
+        let root = self.secrets.get(&0).filter(|it| it.level == LEVELS);
+        let Some(root) = root else {
+            // After a key is destroyed, the paths differ in length.
+            return numbers.iter().map(|number| self.key(*number)).collect();
+        };
+        let mut secrets = vec![root.secret; numbers.len()];
         for level in (0..LEVELS).rev() {
-            for (node, number) in nodes.iter_mut().zip(numbers) {
-                if let Some(node) = node.as_mut().filter(|node| node.level > level) {
-                    node.secret = self
-                        .hash
-                        .child(&node.secret, number >> (BITS_PER_LEVEL * level));
-                }
-            }
+            let places = numbers.iter().map(|it| it >> (BITS_PER_LEVEL * level));
+            self.hash.replace_with_children(&mut secrets, places);
         }
-        nodes.iter().map(|it| it.map(|node| node.secret)).collect()
+        secrets.into_iter().map(Some).collect()
     }
 
     /// Like [`Self::key`], but reuses the common prefix of `path`. Discard the path when keys are

@@ -29,7 +29,7 @@ fn each_hash_function_derives_its_known_key() {
             .unwrap()
     };
     assert_eq!(key(KeyHash::Sha256)[..4], [82, 202, 214, 250]);
-    assert_eq!(key(KeyHash::Blake3)[..4], [24, 133, 135, 172]);
+    assert_eq!(key(KeyHash::Blake3)[..4], [229, 237, 211, 77]);
 }
 
 #[test]
@@ -40,6 +40,18 @@ fn keys_derived_together_equal_keys_derived_alone() {
     tree.forget(&(0..=0));
     tree.forget(&(70..=70));
     assert_eq!(tree.keys(&numbers), numbers.map(|it| tree.key(it)));
+}
+
+proptest! {
+    /// The batch uses an undocumented function of `blake3`, so this guards upgrades of that crate.
+    #[test]
+    fn blake3_keys_of_a_batch_of_any_size_equal_those_derived_alone(
+        numbers in prop::collection::vec(number(), 0..70),
+    ) {
+        let tree = KeyTree::new(KeyHash::Blake3, [7; 32]);
+        let alone: Vec<_> = numbers.iter().map(|it| tree.key(*it)).collect();
+        prop_assert_eq!(tree.keys(&numbers), alone);
+    }
 }
 
 #[test]
