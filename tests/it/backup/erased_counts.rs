@@ -73,7 +73,7 @@ async fn a_restored_chain_counts_later_erasures_as_the_live_cluster_did() -> any
     assert_eq!(ctl.json(&["segment", "list"])?[0]["members"], "1");
     let listed = ctl.run(&["deadletter", "list"])?;
     let listed = listed.stdout + &listed.stderr;
-    assert!(listed.contains("0 dead letters on this node"), "{listed}");
+    assert!(listed.contains("0 dead letters in the cluster"), "{listed}");
     let stop = ["journey", "stop", "parking", "--end-running", "--yes"];
     said(&ctl, &stop).await?;
     said(&ctl, &["journey", "archive", "parking"]).await?;
