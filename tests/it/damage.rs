@@ -345,13 +345,9 @@ async fn a_partition_that_stops_in_its_replay_is_not_mistaken_for_a_lost_log() -
     begin_checkpoint(&directory, 10)?;
     damage_customers(&directory)?;
 
-    node.restart()?;
-    let ready = wait_until("the stopped partition in /readyz", async || {
-        let ready = http_get(node.http(), "/readyz").ok()?;
-        ready.body.contains("partition 0 stopped").then_some(ready)
-    })
-    .await?;
-    assert!(ready.body.contains("format 7"), "{ready:?}");
+    let error = refusal_of("replay", &start_and_end(&directory));
+    assert!(error.contains("partition 0 stopped"), "{error}");
+    assert!(error.contains("format 7"), "{error}");
     Ok(())
 }
 
