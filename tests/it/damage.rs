@@ -6,8 +6,9 @@ mod cases;
 
 use std::collections::BTreeSet;
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Output, Stdio};
+use std::time::Duration;
 
 use journey_client::wire;
 use journey_client::wire::event_result::Status;
@@ -60,7 +61,7 @@ impl Directories {
     }
 
     /// A copy to make damage in.
-    fn copy_of(&self, left: Left, name: &str) -> anyhow::Result<std::path::PathBuf> {
+    fn copy_of(&self, left: Left, name: &str) -> anyhow::Result<PathBuf> {
         let to = self.root.path().join(format!("case-{name}"));
         copy(&self.root.path().join(format!("{left:?}")), &to)?;
         Ok(to)
@@ -89,16 +90,18 @@ fn copy(from: &Path, to: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Starts a node that is expected to end by itself.
-fn start_and_end(directory: &Path) -> Output {
-    let child = programs()
-        .command("journeyd")
+/// Starts a node that is expected to exit. A node that keeps running fails the test.
+async fn start_and_end(directory: &Path) -> Output {
+    const EXIT_MAX: Duration = Duration::from_secs(120);
+    let output = tokio::process::Command::from(programs().command("journeyd"))
         .args(["start", "--http-listen", "", "--listen", "127.0.0.1:0"])
         .arg("--data-dir")
         .arg(directory)
         .stdin(Stdio::null())
+        .kill_on_drop(true)
         .output();
-    child.unwrap()
+    let output = tokio::time::timeout(EXIT_MAX, output).await;
+    output.expect("the node exits").unwrap()
 }
 
 /// One line that begins with the program's name, and nothing that looks like a crash.
@@ -165,13 +168,13 @@ async fn damaged_directories_are_refused_and_crashed_ones_mended() -> anyhow::Re
         let directory = directories.copy_of(*left, name)?;
         table.replace(&directory.display().to_string(), "FOLDER");
         damage(&directory);
-        let refusal = refusal_of(name, &start_and_end(&directory));
+        let refusal = refusal_of(name, &start_and_end(&directory).await);
         table.row(&name.replace('-', " "), &numberless(&refusal))?;
         for part in *expected {
             assert!(refusal.contains(part), "{name}: no {part:?} in: {refusal}");
         }
         // A refusal changes nothing: the second start says the same.
-        let again = refusal_of(name, &start_and_end(&directory));
+        let again = refusal_of(name, &start_and_end(&directory).await);
         assert_eq!(again, refusal, "{name}");
     }
     table.section("Damage from a crash is repaired, and logged in one line");
@@ -202,7 +205,7 @@ async fn damaged_directories_are_refused_and_crashed_ones_mended() -> anyhow::Re
 async fn directory_in_use_is_refused_with_the_process_that_uses_it() -> anyhow::Result<()> {
     let world = World::start().await?;
     let directory = world.directory.path().join("data");
-    let refusal = refusal_of("in use", &start_and_end(&directory));
+    let refusal = refusal_of("in use", &start_and_end(&directory).await);
     let user = format!(
         "is in use by another process (process id {})",
         world.node.id()
@@ -320,32 +323,52 @@ fn damage_customers(directory: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
+/// The last log index that the rows of partition 0 may reflect.
+fn rows_through(directory: &Path) -> anyhow::Result<u64> {
+    let key = Table::Control.key().text("through").finish();
+    let stored = open(directory).state().tree("p0")?.get(&key)?;
+    let stored = stored.expect("a checkpoint was written");
+    Ok(u64::from_be_bytes(stored.as_slice().try_into()?))
+}
+
 /// Marks the rows of partition 0 as reflecting more entries, as the start of a checkpoint does.
 fn begin_checkpoint(directory: &Path, n_entries: u64) -> anyhow::Result<()> {
-    let data = open(directory);
-    let tree = data.state().tree("p0")?;
-    let key = Table::Control.key().text("through").finish();
-    let stored = tree.get(&key)?.expect("a checkpoint was written");
-    let through = u64::from_be_bytes(stored.as_slice().try_into()?) + n_entries;
-    tree.put_ordered(&[Put::set(key, through.to_be_bytes())])?;
+    let through = rows_through(directory)? + n_entries;
+    let (data, key) = (open(directory), Table::Control.key().text("through"));
+    let put = Put::set(key.finish(), through.to_be_bytes());
+    data.state().tree("p0")?.put_ordered(&[put])?;
     Ok(data.state().flush_durable()?)
+}
+
+/// Returns the directory of a node that was killed with new events in its log only. It retries if
+/// a periodic checkpoint ran before the kill.
+async fn killed_before_checkpoint(directories: &Directories) -> anyhow::Result<PathBuf> {
+    const ATTEMPTS_MAX: u32 = 10;
+    for attempt in 0..ATTEMPTS_MAX {
+        let directory = directories.copy_of(Left::Stopped, &format!("replay-{attempt}"))?;
+        let through = rows_through(&directory)?;
+        let mut node = NodeProcess::start(&programs(), &directory, &[])?;
+        let client = journey_client::Client::connect(node.address()).await?;
+        for number in N_EVENTS..3 * N_EVENTS {
+            accept(&client, started(number)).await?;
+        }
+        node.kill()?;
+        if rows_through(&directory)? == through {
+            return Ok(directory);
+        }
+    }
+    anyhow::bail!("a checkpoint ran before each of {ATTEMPTS_MAX} kills")
 }
 
 #[tokio::test]
 async fn a_partition_that_stops_in_its_replay_is_not_mistaken_for_a_lost_log() -> anyhow::Result<()>
 {
     let directories = Directories::make().await?;
-    let directory = directories.copy_of(Left::Stopped, "replay")?;
-    let mut node = NodeProcess::start(&programs(), &directory, &[])?;
-    let client = journey_client::Client::connect(node.address()).await?;
-    for number in N_EVENTS..6 * N_EVENTS {
-        accept(&client, started(number)).await?;
-    }
-    node.kill()?;
+    let directory = killed_before_checkpoint(&directories).await?;
     begin_checkpoint(&directory, 10)?;
     damage_customers(&directory)?;
 
-    let error = refusal_of("replay", &start_and_end(&directory));
+    let error = refusal_of("replay", &start_and_end(&directory).await);
     assert!(error.contains("partition 0 stopped"), "{error}");
     assert!(error.contains("format 7"), "{error}");
     Ok(())
