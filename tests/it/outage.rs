@@ -241,18 +241,7 @@ async fn without_a_quorum_of_metadata_or_of_a_partition_the_others_go_on() -> an
     let client = Client::connect(&addresses[0]).await?;
     publish(&client, HELLO).await?;
     let customers = customers_of(&client, PARTITIONS).await?;
-    let spread = wait_until("four nodes to have their shares", || async {
-        let groups = groups_at_rest(&cluster).await.ok()?;
-        let n_metadata = groups.get(&0)?.voters.len();
-        let has_share = |at: usize| {
-            let mine = groups.iter().filter(|(group, _)| **group > 0);
-            mine.filter(|(_, nodes)| nodes.voters.contains(&at)).count() >= 5
-        };
-        (n_metadata == 3 && (0..4).all(has_share)).then_some(groups)
-    });
-    let groups = spread
-        .await
-        .map_err(|error| anyhow::anyhow!("{error}\n{}", cluster.logs()))?;
+    let groups = groups_at_rest(&cluster).await?;
     // Two of the three that vote on metadata are lost; a partition that one of them is no part of
     // keeps two of three.
     let lost = [groups[&0].voters[0], groups[&0].voters[1]];
@@ -341,13 +330,6 @@ async fn replicas_of_a_node_that_is_lost_with_its_disk_are_rebuilt_and_it_return
     trial.everybody_goes_on().await?;
     // Not the first one, whose address is where a new node asks to join.
     let lost = 3;
-    let shared = wait_until("the fourth node to have replicas", || async {
-        let n = metric(&cluster.nodes()[lost], "raft_voting_replicas").ok()?;
-        (n >= 2.0).then_some(())
-    });
-    shared
-        .await
-        .map_err(|error| anyhow::anyhow!("{error}\n{}", cluster.logs()))?;
     let former = node_report(&cluster.peers()[lost]).await?.node;
     cluster.node(lost).kill()?;
     std::fs::remove_dir_all(cluster.nodes()[lost].data_dir())?;

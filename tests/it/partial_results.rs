@@ -280,6 +280,7 @@ async fn a_new_partition_without_quorum_does_not_stop_a_reader_that_is_behind_th
         accept_in_time(&client, event(customer, "up", "signed_up")).await?;
     }
     tests::resize(&cluster.addresses(), 2 * N_PARTITIONS).await?;
+    cluster.wait_balanced().await?;
     let groups = groups_at_rest(&cluster).await?;
     // Partition `N_PARTITIONS + n` has most of its slots from partition `n`.
     let spares_a_source = |lost: &[u32]| {

@@ -1,22 +1,16 @@
 //! The readiness of nodes while some Raft groups have no quorum.
 
 use anyhow::Context as _;
-use journey_client::wire::ClusterHealth;
 use tests::{ClusterProcess, http_get, metric, node_report, wait_until};
 
-use crate::cluster_world::wait_for_status;
+use crate::cluster_world::wait_healthy;
 use crate::health::serving;
 use crate::world::programs;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_stays_ready_while_one_of_its_partitions_has_a_leader() -> anyhow::Result<()> {
     let mut cluster = ClusterProcess::start(&programs(), 4, 4).await?;
-    wait_for_status(&cluster, "three replicas on each node", |status| {
-        status.health() == ClusterHealth::Healthy
-            && status.partitions.is_some_and(|sums| sums.moving == 0)
-            && status.nodes.iter().all(|node| node.replicas == 3)
-    })
-    .await?;
+    wait_healthy(&cluster).await?;
 
     // The metadata group and one of each survivor's three partitions lose their quorum.
     cluster.node(0).kill()?;

@@ -127,7 +127,6 @@ async fn moved_replica_stays_on_its_new_node() -> anyhow::Result<()> {
     }
     let cluster = ClusterProcess::start(&programs(), 4, PARTITIONS).await?;
     let is_even = |status: &wire::GetStatusResponse| status.nodes.iter().all(|it| it.replicas == 3);
-    wait_for_status(&cluster, "three replicas on each node", is_even).await?;
     let nodes = wait_healthy(&cluster).await?.nodes;
     let holders = || -> anyhow::Result<Vec<u64>> {
         let replicas = partitions(&cluster)?.remove(0).replicas;

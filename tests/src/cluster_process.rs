@@ -1,6 +1,8 @@
 //! Several journeyd processes of one cluster on loopback: killed, frozen, started again.
 
 use anyhow::Context as _;
+use journey_client::{Client, wire};
+use journey_consensus::placement::REPLICATION_FACTOR;
 
 use crate::fault_network::FaultNetwork;
 use crate::free_address::free_address;
@@ -69,8 +71,8 @@ pub struct ClusterProcess {
 }
 
 impl ClusterProcess {
-    /// Founds a cluster and lets other nodes join, until every partition has as many voters as
-    /// there are nodes, at most three.
+    /// Starts a cluster, and waits until every partition has its voters and every node has its
+    /// share of the replicas.
     ///
     /// # Errors
     /// When a node ends before it serves, or the cluster is not whole in time.
@@ -133,6 +135,9 @@ impl ClusterProcess {
             cluster.join()?;
         }
         cluster.wait_whole().await?;
+        if plan.n_nodes > REPLICATION_FACTOR {
+            cluster.wait_balanced().await?;
+        }
         Ok(cluster)
     }
 
@@ -349,6 +354,23 @@ impl ClusterProcess {
         found.await.with_context(|| self.logs())
     }
 
+    /// Waits until the rebalancing after joins or a resize has finished. A healthy cluster without
+    /// a moving replica is not enough, because replicas move in batches with pauses between them.
+    ///
+    /// # Errors
+    /// If the rebalancing does not finish in time.
+    ///
+    /// # Cancel safety
+    /// Safe.
+    pub async fn wait_balanced(&self) -> anyhow::Result<()> {
+        let found = wait_until("every node to have its share of the replicas", || async {
+            let client = Client::connect(self.nodes.first()?.address()).await.ok()?;
+            let status = client.get_status(wire::GetStatusRequest {}).await.ok()?;
+            (status.nodes.len() == self.nodes.len() && is_balanced(&status)).then_some(())
+        });
+        found.await.with_context(|| self.logs())
+    }
+
     /// A metric summed over the nodes that answer.
     #[must_use]
     pub fn sum(&self, name: &str) -> f64 {
@@ -367,6 +389,19 @@ impl ClusterProcess {
         }
         text
     }
+}
+
+/// Whether the planner has nothing left to move between nodes of equal weight in one zone. The
+/// oldest nodes get the remainder, and the planner tolerates a tenth of a node's share.
+fn is_balanced(status: &wire::GetStatusResponse) -> bool {
+    let sums = status.partitions.unwrap_or_default();
+    let n_replicas = (sums.total * sums.replicas_wanted) as usize;
+    let n_nodes = status.nodes.len();
+    let has_share = |(at, node): (usize, &wire::ClusterNode)| {
+        let share = n_replicas / n_nodes + usize::from(at < n_replicas % n_nodes);
+        share.abs_diff(node.replicas as usize) <= share / 10
+    };
+    sums.moving == 0 && status.nodes.iter().enumerate().all(has_share)
 }
 
 fn with_calm_timings(programs: &Programs) -> Programs {
