@@ -3,7 +3,10 @@
 journey: dunning
 title: Unpaid invoices
 owner: billing
-entry: [{ event: invoice_due }]
+entry:
+  - event: invoice_due
+    # A webhook can report a failed payment after the invoice was settled.
+    where: "!customer.traits.?settled_invoices.orValue([]).exists(it, it.id == event.properties.?invoice.orValue(null))"
 key: event.properties.invoice
 goals: [{ id: paid, event: invoice_paid, match_key: true, exit: true }]
 exit: [{ event: invoice_cancelled, match_key: true, reason: cancelled }]
@@ -25,6 +28,26 @@ tests:
     given: [{ at: 0s, event: invoice_due, properties: { invoice: i7 } }]
     until: 15d
     expect: { state: active, step: call, sent: [invoice_reminder, invoice_last_reminder] }
+---
+# yaml-language-server: $schema=journeyd.schema.json
+# Remembers the invoices that were paid or cancelled in the last 30 days. Stripe repeats an event for three days, and
+# an operator can resend it for 30.
+journey: settled_invoices
+title: Settled invoices
+owner: billing
+entry: [{ event: invoice_paid }, { event: invoice_cancelled }]
+key: event.properties.invoice
+steps:
+  remember:
+    update:
+      traits.settled_invoices: >-
+        customer.traits.?settled_invoices.orValue([]).filter(it, timestamp(it.at) > now - span('30d'))
+        + [{'id': entry.properties.invoice, 'at': now}]
+    next: end
+tests:
+  - name: a payment is remembered
+    given: [{ at: 0s, event: invoice_paid, properties: { invoice: i7 } }]
+    expect: { state: completed }
 ---
 # yaml-language-server: $schema=journeyd.schema.json
 content: invoice_reminder

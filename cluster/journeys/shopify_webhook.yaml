@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=journeyd.schema.json
-# Maps Shopify's webhooks to events. The customer id is Shopify's. See docs/guides/inbound-webhooks.md.
+# Maps Shopify's webhooks to events. The customer id is Shopify's. See docs/data/inbound-webhooks.md.
 #
 # Shopify signs only the body, so the ids and times come from the body. An order is then applied once, even if its
 # request is replayed with other headers.

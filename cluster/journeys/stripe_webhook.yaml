@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=journeyd.schema.json
-# Maps Stripe's webhooks to the events of dunning.yaml. See docs/guides/inbound-webhooks.md.
+# Maps Stripe's webhooks to the events of dunning.yaml. See docs/data/inbound-webhooks.md.
 #
 # Stripe sends its own customer id, such as cus_1, so the rules use it as an anonymous id. Your backend links it to
 # your customer id with an `alias` call.

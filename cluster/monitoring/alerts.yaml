@@ -3,7 +3,8 @@
 # Page the on-call engineer for `critical` alerts. Handle `warning` alerts during working hours.
 # alerts_test.yaml checks that every rule fires, and that none fires on a healthy cluster.
 groups:
-  - name: journeyd-serving
+  # The ten alerts that every installation needs.
+  - name: journeyd-essential
     rules:
       - alert: NodeDown
         expr: up{job="journeyd"} == 0
@@ -26,6 +27,55 @@ groups:
         annotations:
           summary: "Partitions without a leader, as seen by {{ $labels.instance }}: {{ $value }}. Their customers are unavailable"
           runbook_url: docs/runbooks.md#leaderlesspartition
+      - alert: MessagesStalled
+        expr: max by (job, channel, priority) (journey_oldest_overdue_message_seconds) > 120
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.priority }} messages on {{ $labels.channel }} do not leave"
+          runbook_url: docs/runbooks.md#messagesstalled
+      - alert: SenderRejected
+        expr: |
+          sum by (job, connector, class)
+            (increase(journey_connector_attempts_total{class=~"unauthorized|forbidden|blocked"}[30m])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "The endpoint of connector {{ $labels.connector }} rejects the sender ({{ $labels.class }})"
+          runbook_url: docs/runbooks.md#senderrejected
+      - alert: SafetyBrakeEngaged
+        expr: max by (job, definition) (journey_safety_brake_engaged) == 1
+        labels: { severity: critical }
+        annotations:
+          summary: "Journey {{ $labels.definition }} is paused because of too many bounces or complaints"
+          runbook_url: docs/runbooks.md#safetybrakeengaged
+      - alert: DiskLow
+        expr: store_disk_state{state="low"} == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Free disk space on {{ $labels.instance }} is below the `disk.low` threshold"
+          runbook_url: docs/runbooks.md#disklow
+      - alert: BackupMissing
+        expr: max by (job) (journey_backup_last_success_timestamp_seconds) == 0
+        for: 1d
+        labels: { severity: warning }
+        annotations:
+          summary: "The cluster has never been backed up"
+          runbook_url: docs/runbooks.md#backupmissing
+      - alert: BackupFailed
+        expr: sum by (job) (increase(journey_backup_failures_total[30m])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "A backup has failed in the last 30 minutes"
+          runbook_url: docs/runbooks.md#backupfailed
+      - alert: RestoreLogBehind
+        expr: journey_restore_log_behind_seconds > 300
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} does not write the restore log, so a restore would undo recent opt-outs"
+          runbook_url: docs/runbooks.md#restorelogbehind
+  # The other groups are advanced. They find the causes earlier, mostly in larger clusters.
+  - name: journeyd-serving
+    rules:
       - alert: PartitionStalled
         expr: raft_stalled_partitions > 0
         for: 10s
@@ -126,20 +176,12 @@ groups:
         annotations:
           summary: "The circuit breaker of connector {{ $labels.connector }} is open because its endpoint keeps failing"
           runbook_url: docs/runbooks.md#connectorheldback
-      - alert: SenderRejected
-        expr: |
-          sum by (job, connector, class)
-            (increase(journey_connector_attempts_total{class=~"unauthorized|forbidden|blocked"}[30m])) > 0
+      - alert: SenderBlocked
+        expr: sum by (job, cause) (increase(journey_sender_rejections_total[30m])) > 0
         labels: { severity: warning }
         annotations:
-          summary: "The endpoint of connector {{ $labels.connector }} rejects the sender ({{ $labels.class }})"
-          runbook_url: docs/runbooks.md#senderrejected
-      - alert: SafetyBrakeEngaged
-        expr: max by (job, definition) (journey_safety_brake_engaged) == 1
-        labels: { severity: critical }
-        annotations:
-          summary: "Journey {{ $labels.definition }} is paused because of too many bounces or complaints"
-          runbook_url: docs/runbooks.md#safetybrakeengaged
+          summary: "Receipts blame the sender for messages that did not arrive ({{ $labels.cause }})"
+          runbook_url: docs/runbooks.md#senderblocked
       - alert: InstancesParked
         expr: sum by (job) (increase(journey_parked_total[15m])) > 10
         labels: { severity: warning }
@@ -215,13 +257,6 @@ groups:
 
   - name: journeyd-machine
     rules:
-      - alert: DiskLow
-        expr: store_disk_state{state="low"} == 1
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: "Free disk space on {{ $labels.instance }} is below the `disk.low` threshold"
-          runbook_url: docs/runbooks.md#disklow
       - alert: DiskFull
         expr: store_disk_state{state=~"high|critical"} == 1
         labels: { severity: critical }
@@ -264,12 +299,6 @@ groups:
         annotations:
           summary: "No backup has succeeded for two days. The last successful backup started at {{ $value | humanizeTimestamp }}"
           runbook_url: docs/runbooks.md#backupold
-      - alert: BackupFailed
-        expr: sum by (job) (increase(journey_backup_failures_total[30m])) > 0
-        labels: { severity: warning }
-        annotations:
-          summary: "A backup has failed in the last 30 minutes"
-          runbook_url: docs/runbooks.md#backupfailed
       - alert: RestoreHeld
         expr: max by (job) (journey_restore_held) == 1
         for: 15m

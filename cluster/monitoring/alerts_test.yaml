@@ -84,6 +84,10 @@ tests:
       - { alertname: NobodyDelivers, eval_time: 85m }
       - { alertname: ConnectorHeldBack, eval_time: 85m }
       - { alertname: SenderRejected, eval_time: 85m }
+      - { alertname: SenderBlocked, eval_time: 85m }
+      - { alertname: MessagesStalled, eval_time: 85m }
+      - { alertname: BackupMissing, eval_time: 85m }
+      - { alertname: RestoreLogBehind, eval_time: 85m }
       - { alertname: SafetyBrakeEngaged, eval_time: 85m }
       - { alertname: InstancesParked, eval_time: 85m }
       - { alertname: CommandsQuarantined, eval_time: 85m }
@@ -347,6 +351,55 @@ tests:
             exp_annotations:
               summary: "The endpoint of connector mail rejects the sender (blocked)"
               runbook_url: docs/runbooks.md#senderrejected
+  - name: MessagesStalled
+    interval: 1m
+    input_series:
+      - { series: 'journey_oldest_overdue_message_seconds{job="journeyd",instance="n1",channel="email",priority="standard"}', values: '0+60x5' }
+    alert_rule_test:
+      - alertname: MessagesStalled
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: { channel: email, job: journeyd, priority: standard, severity: critical }
+            exp_annotations:
+              summary: "standard messages on email do not leave"
+              runbook_url: docs/runbooks.md#messagesstalled
+  - name: BackupMissing
+    interval: 4m
+    input_series:
+      - { series: 'journey_backup_last_success_timestamp_seconds{job="journeyd",instance="n1"}', values: '0x400' }
+    alert_rule_test:
+      - alertname: BackupMissing
+        eval_time: 25h
+        exp_alerts:
+          - exp_labels: { job: journeyd, severity: warning }
+            exp_annotations:
+              summary: "The cluster has never been backed up"
+              runbook_url: docs/runbooks.md#backupmissing
+  - name: RestoreLogBehind
+    interval: 1m
+    input_series:
+      - { series: 'journey_restore_log_behind_seconds{job="journeyd",instance="n1"}', values: '0+60x10' }
+    alert_rule_test:
+      - alertname: RestoreLogBehind
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: { instance: n1, job: journeyd, severity: critical }
+            exp_annotations:
+              summary: "n1 does not write the restore log, so a restore would undo recent opt-outs"
+              runbook_url: docs/runbooks.md#restorelogbehind
+  - name: SenderBlocked
+    interval: 1m
+    input_series:
+      - { series: 'journey_sender_rejections_total{job="journeyd",instance="n1",cause="sender_blocked"}', values: '0+1x10' }
+      - { series: 'journey_sender_rejections_total{job="journeyd",instance="n1",cause="sender_account"}', values: '0x10' }
+    alert_rule_test:
+      - alertname: SenderBlocked
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: { cause: sender_blocked, job: journeyd, severity: warning }
+            exp_annotations:
+              summary: "Receipts blame the sender for messages that did not arrive (sender_blocked)"
+              runbook_url: docs/runbooks.md#senderblocked
   - name: SafetyBrakeEngaged
     interval: 1m
     input_series:

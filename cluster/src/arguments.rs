@@ -61,6 +61,14 @@ pub(crate) enum Command {
   journeyd recover --data-dir n1 --lost 3,5
   journeyd recover --data-dir n1 --lost 3,5 --accept-loss")]
     Recover(RecoverArguments),
+    /// Repair the customers that a single node has lost to disk damage.
+    ///
+    /// Run it on the data directory of the stopped node. It takes only the lost customers from the
+    /// newest backup that has them, and lists them. The node then sends nothing until you run
+    /// `journeyctl restore release`.
+    #[command(after_help = "Examples:
+  journeyd repair --from /var/backups/journeyd --key-file backup.key --data-dir n1")]
+    Repair(RepairArguments),
     /// Run a demo node with sample journeys and simulated traffic.
     ///
     /// Runs a durable node, the sample journeys, a simulated shop and a worker, and shows their
@@ -179,6 +187,28 @@ impl RestoreArguments {
     }
 }
 
+/// Flags of `journeyd repair`.
+#[derive(Debug, Args)]
+pub(crate) struct RepairArguments {
+    /// Data directory of the stopped node.
+    #[arg(long, value_name = "DIR")]
+    pub(crate) data_dir: PathBuf,
+    /// Directory or `s3://bucket/prefix` that contains the backups.
+    #[arg(
+        long,
+        value_name = "LOCATION",
+        requires = "key_file",
+        required_unless_present = "accept_loss"
+    )]
+    pub(crate) from: Option<Location>,
+    /// File that contains the backup's encryption key.
+    #[arg(long, value_name = "FILE", requires = "from")]
+    pub(crate) key_file: Option<PathBuf>,
+    /// Give up the lost customers, because no backup has them. Their next event creates them again.
+    #[arg(long, conflicts_with = "from")]
+    accept_loss: bool,
+}
+
 /// Flags of `journeyd recover`.
 #[derive(Debug, Args)]
 pub(crate) struct RecoverArguments {
@@ -194,6 +224,9 @@ pub(crate) struct RecoverArguments {
     /// Confirm that acknowledged data that only the lost nodes had may be lost.
     #[arg(long)]
     pub(crate) accept_loss: bool,
+    /// Send all due messages as soon as the restore log is applied, without a review.
+    #[arg(long)]
+    pub(crate) no_hold: bool,
 }
 
 impl RecoverArguments {
@@ -204,6 +237,7 @@ impl RecoverArguments {
             lost: self.lost.into_iter().map(NodeId::new).collect(),
             metadata_from: self.metadata_from.map(NodeId::new),
             accepts_loss: self.accept_loss,
+            skips_review: self.no_hold,
         }
     }
 }

@@ -15,6 +15,7 @@ mod layers;
 mod public;
 mod redaction;
 mod security;
+mod setup;
 mod sources;
 mod stream;
 mod traces;
@@ -32,7 +33,8 @@ pub(crate) use self::archive::ArchiveConfig;
 pub(crate) use self::backup::BackupConfig;
 pub(crate) use self::cluster::ClusterConfig;
 pub(crate) use self::connectors::{
-    ChannelConfig, ConnectorConfig, ConnectorConfigs, ConnectorRate, RetryConfig,
+    ChannelConfig, ConnectorConfig, ConnectorConfigs, ConnectorRate, RetryConfig, violation,
+    violations,
 };
 pub(crate) use self::identity::JwtConfig;
 pub(crate) use self::inbound_webhooks::{InboundWebhookConfig, endpoints as webhook_endpoints};
@@ -103,6 +105,8 @@ pub struct Config {
     pub stream: StreamConfig,
     /// Backups.
     pub backup: BackupConfig,
+    /// The connectors that send health alerts, each with the recipient's address. Default none.
+    pub alerts: BTreeMap<String, String>,
     /// Logs.
     pub log: LogConfig,
     /// Traces.
@@ -255,6 +259,7 @@ impl Default for Config {
             archive: ArchiveConfig::default(),
             stream: StreamConfig::default(),
             backup: BackupConfig::default(),
+            alerts: BTreeMap::new(),
             log: LogConfig::default(),
             traces: TracesConfig::default(),
             sources: BTreeMap::new(),

@@ -112,8 +112,8 @@ async fn serve(
         ..TestHooks::default()
     };
     let node = Box::pin(RunningNode::start_with(config, &hooks)).await?;
-    let client = Client::connect(&format!("http://{}", node.address())).await?;
-    publish_samples(&client).await?;
+    let client = Client::lazy(&node.address().to_string())?;
+    retry(async || publish_samples(&client).await).await?;
     let shop = live::open_shop(&client, directory, config, daily_visits(arguments)).await?;
     let console = console_url(&client).await;
     announce(&node, console.as_deref(), arguments, config);
@@ -161,6 +161,22 @@ async fn keep_on(work: impl AsyncFn() -> Result<(), ClientError>) -> Result<(), 
         match work().await {
             Err(error) if error.is_retryable() => {
                 tracing::info!(%error, "demo reconnecting");
+                tokio::time::sleep(CONNECT_PAUSE).await;
+            }
+            ended => return ended,
+        }
+    }
+}
+
+/// Repeats an idempotent call while it fails for a temporary cause, such as a timeout on a busy
+/// machine.
+async fn retry<T, E: Into<anyhow::Error>>(
+    call: impl AsyncFn() -> Result<T, E>,
+) -> anyhow::Result<T> {
+    loop {
+        match call().await.map_err(Into::<anyhow::Error>::into) {
+            Err(error) if error.downcast_ref().is_some_and(ClientError::is_retryable) => {
+                logging::say(&format!("waiting for the node: {error:#}"));
                 tokio::time::sleep(CONNECT_PAUSE).await;
             }
             ended => return ended,

@@ -17,7 +17,6 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::Context as _;
-use journey_client::wire::ClusterHealth;
 use journey_client::{Client, wire};
 use journey_node::clock::monotonic_now;
 use tokio::sync::mpsc;
@@ -181,7 +180,7 @@ impl DevCluster {
             };
             let waits_for = match tokio::time::timeout(POLL_TIMEOUT, look).await {
                 Ok(Ok(status)) => {
-                    let is_healthy = status.health() == ClusterHealth::Healthy;
+                    let is_healthy = journey_client::are_nodes_healthy(&status.findings);
                     let (n_there, n_wanted) = (status.nodes.len(), self.nodes.len());
                     if is_healthy && n_there >= n_wanted {
                         return Ok(status);

@@ -17,6 +17,9 @@ const HTTP_CONNECTIONS_MAX: u64 = 64;
 const PUBLIC_CONNECTIONS_MAX: u64 = 4_096;
 /// A lower limit leaves few descriptors beyond those for data, the log, threads and peers.
 const FILES_LOW: u64 = 1_024;
+/// The soft limit if there is no hard limit, as on macOS. This is its `OPEN_MAX`: `setrlimit` can
+/// reject a higher value there, which would leave the default of 256.
+const FILES_WITHOUT_HARD_LIMIT: u64 = 10_240;
 
 /// The connections of each port.
 #[derive(Debug, Clone)]
@@ -71,9 +74,10 @@ impl Ports {
 /// programs that use `select` need a lower limit.
 pub(crate) fn raise_limit() -> u64 {
     let Rlimit { current, maximum } = getrlimit(Resource::Nofile);
-    if current != maximum {
+    let n_wanted = maximum.unwrap_or(FILES_WITHOUT_HARD_LIMIT);
+    if current.is_some_and(|n_files| n_files < n_wanted) {
         let raised = Rlimit {
-            current: maximum,
+            current: Some(n_wanted),
             maximum,
         };
         if let Err(error) = setrlimit(Resource::Nofile, raised) {

@@ -24,10 +24,13 @@ mod metric_names;
 mod node;
 mod recent_lines;
 mod recover;
+mod repair;
 mod restore;
 mod run;
+mod salvage;
 mod signals;
 mod start;
+mod stopped_node;
 mod test_hooks;
 
 pub use config::{Config, ConfigError};

@@ -5,7 +5,7 @@ use std::io::Write;
 use std::sync::{Arc, LazyLock, OnceLock};
 
 use journey_traces::{Exporter, Origin, Sampling};
-use journey_types::panic_words;
+use journey_types::{panic_words, terminal_text};
 use parking_lot::Mutex;
 use tracing::Subscriber;
 use tracing_subscriber::fmt::MakeWriter;
@@ -125,12 +125,41 @@ where
     W: for<'w> MakeWriter<'w> + Send + Sync + 'static,
 {
     let layer = tracing_subscriber::fmt::layer()
-        .with_writer(writer)
+        .with_writer(Escaping(writer))
         // Otherwise, the layer would report a failed write with another write.
         .log_internal_errors(false);
     match format {
         LogFormat::Text => layer.with_ansi(false).boxed(),
         LogFormat::Json => layer.json().boxed(),
+    }
+}
+
+/// Escapes each log line, so that a quoted value can neither control a terminal nor forge a line.
+struct Escaping<W>(W);
+
+impl<'w, W: MakeWriter<'w>> MakeWriter<'w> for Escaping<W> {
+    type Writer = Escaping<W::Writer>;
+
+    fn make_writer(&'w self) -> Self::Writer {
+        Escaping(self.0.make_writer())
+    }
+
+    fn make_writer_for(&'w self, event: &tracing::Metadata<'_>) -> Self::Writer {
+        Escaping(self.0.make_writer_for(event))
+    }
+}
+
+impl<W: Write> Write for Escaping<W> {
+    /// The layer passes one whole line.
+    fn write(&mut self, bytes: &[u8]) -> std::io::Result<usize> {
+        let text = String::from_utf8_lossy(bytes);
+        let line = terminal_text(&text.trim_end_matches('\n').replace('\n', "\\n"));
+        self.0.write_all(format!("{line}\n").as_bytes())?;
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> std::io::Result<()> {
+        self.0.flush()
     }
 }
 

@@ -52,6 +52,16 @@ pub(crate) const BACKUP_FAILURES: MetricName = MetricName::counter(
     "journey_backup_failures_total",
     "Backups that this node started but did not complete.",
 );
+/// 0 while the log is current.
+pub(crate) const RESTORE_LOG_BEHIND: MetricName = MetricName::gauge(
+    "journey_restore_log_behind_seconds",
+    "Time since the restore log was last complete, or 0 if that was within 30 seconds.",
+);
+/// By `channel` and `priority`.
+pub(crate) const MESSAGE_WAIT: MetricName = MetricName::gauge(
+    "journey_oldest_overdue_message_seconds",
+    "Wait of the oldest message that should have left, by `channel` and `priority` (`transactional`, `standard`). A standard wait restarts with each message that the channel sends.",
+);
 /// 0 or 1.
 pub(crate) const RESTORE_HELD: MetricName = MetricName::gauge(
     "journey_restore_held",

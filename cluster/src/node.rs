@@ -7,6 +7,7 @@
 //!                              ▲ checkpoints, purges              ▲ gRPC
 //! ```
 
+mod accounts;
 mod api;
 mod archiving;
 mod assembly;
@@ -41,7 +42,6 @@ use std::time::Duration;
 use journey_consensus::{Consensus, GroupHandle};
 use journey_http::HttpServer;
 use journey_jobs::checkpointing;
-use journey_jobs::connectors::Connector;
 use journey_jobs::connectors::status::ConnectorStatus;
 use journey_membership::local_member::LocalMember;
 use journey_membership::transfer_before_stop;
@@ -56,6 +56,7 @@ use journey_partition::{Clock as _, PartitionHandle};
 use journey_server::bind;
 use tokio::sync::watch;
 
+pub(crate) use self::accounts::setup_url;
 use self::api::Api;
 use self::assembly::Assembly;
 pub(crate) use self::console::console_url;
@@ -87,7 +88,6 @@ pub struct RunningNode {
     partitions: Arc<LocalPartitions>,
     consensus: Arc<Consensus>,
     metadata: GroupHandle,
-    connectors: Vec<Arc<Connector>>,
     api: Api,
     failure: watch::Receiver<Option<Arc<NodeError>>>,
     jobs: Supervisor,
@@ -105,6 +105,11 @@ pub struct NodeStats {
 }
 
 impl RunningNode {
+    /// The node that the API and the jobs use.
+    pub(crate) const fn node(&self) -> &Arc<Node> {
+        &self.node
+    }
+
     /// Starts a node and returns when it serves.
     ///
     /// # Errors
@@ -139,6 +144,7 @@ impl RunningNode {
         observer.start_checks(config, &jobs, test_hooks);
         let inbox = InboxListener::bind(config).await?;
         let mut config = rebuild::prepare(config, &security.to_peers, &health).await?;
+        crate::salvage::run(&config.data_dir, &health).await?;
         if let Some(inbox) = &inbox {
             inbox.configure(&mut config, observer.address());
         }
@@ -160,7 +166,6 @@ impl RunningNode {
         let (node, shared) = assembly.node(&partitions, routes, address, security)?;
         let inbox = inbox.map(|inbox| inbox.start(&jobs, &node));
         assembly.start_jobs(&node, &partitions, &shared);
-        let connectors = shared.connectors.clone();
         observer.watch(ObservedNode {
             node: Arc::clone(&node),
             partitions: Arc::clone(&partitions),
@@ -184,7 +189,6 @@ impl RunningNode {
             partitions,
             consensus: context.consensus,
             metadata: context.metadata.group().clone(),
-            connectors,
             api,
             failure,
             jobs,
@@ -237,7 +241,8 @@ impl RunningNode {
     /// Metrics of the connectors, by name.
     #[must_use]
     pub fn connectors(&self) -> Vec<ConnectorStatus> {
-        self.connectors.iter().map(|it| it.status.read()).collect()
+        let connectors = self.node.connectors();
+        connectors.values().map(|it| it.status.read()).collect()
     }
 
     /// Completes when a component of the node has failed permanently.

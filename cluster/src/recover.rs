@@ -13,20 +13,14 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use anyhow::{Context as _, bail, ensure};
-use bytes::Bytes;
-use journey_consensus::{
-    GroupId, LogStorage, MajorityLoss, MetadataState, NodeIdentity, NodeMembership, ReplicaId,
-    ReplicaRole, read_metadata,
-};
+use anyhow::{bail, ensure};
+use journey_consensus::{GroupId, MajorityLoss, ReplicaId, ReplicaRole};
 use journey_node::layout::Layout;
-use journey_partition::{Replica, ReplicaOptions, partition_tree};
-use journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX;
-use journey_storage::{DataDirectory, DataDirectoryOptions, Engine};
-use journey_types::{ClusterKey, NodeId, PartitionId};
+use journey_partition::Replica;
+use journey_types::{NodeId, PartitionId};
 
-use crate::config::Config;
 use crate::logging;
+use crate::stopped_node::StoppedNode;
 
 /// The local replica of a group that this directory has no data of. No voter has this ID.
 const NO_REPLICA: ReplicaId = ReplicaId::new(u64::MAX);
@@ -40,17 +34,8 @@ pub(crate) struct Recover {
     pub(crate) metadata_from: Option<NodeId>,
     /// Whether the operator accepts losing data that only the lost nodes had.
     pub(crate) accepts_loss: bool,
-}
-
-/// A stopped node's directory.
-struct StoppedNode {
-    log: LogStorage,
-    state: Arc<dyn Engine>,
-    member: NodeMembership,
-    metadata: MetadataState,
-    layout: Layout,
-    /// The encoded Raft position in the metadata group's checkpoint.
-    metadata_kept: Option<Bytes>,
+    /// Whether the cluster sends again without a release.
+    pub(crate) skips_review: bool,
 }
 
 /// A group that has no majority without the lost nodes.
@@ -106,24 +91,13 @@ pub(crate) async fn run(recover: Recover) -> anyhow::Result<()> {
         lost,
         metadata_from,
         accepts_loss,
+        skips_review,
     } = recover;
     ensure!(
         metadata_from.is_none_or(|node| !lost.contains(&node)),
         "--metadata-from must name a surviving node, not one of --lost"
     );
-    ensure!(
-        data_dir.join("FORMAT").exists(),
-        "{} is not a node's data directory",
-        data_dir.display()
-    );
-    let config = Config::default();
-    let options = DataDirectoryOptions {
-        path: data_dir.clone(),
-        log_cache_bytes: config.storage.log_cache.get(),
-        state_cache_bytes: config.storage.state_cache.get(),
-    };
-    let directory = tokio::task::spawn_blocking(|| DataDirectory::open(options)).await??;
-    let node = StoppedNode::open(&directory).await?;
+    let node = StoppedNode::open(data_dir).await?;
     node.check_lost(&lost)?;
     let mut groups = node.lost_groups(&lost).await?;
     if let Some(metadata) = groups.iter_mut().find(|it| it.group == GroupId::METADATA) {
@@ -154,38 +128,26 @@ pub(crate) async fn run(recover: Recover) -> anyhow::Result<()> {
             named(&lost)
         );
     }
-    node.recover(&here, &lost).await?;
-    logging::say(&format!(
-        "node {} has the only vote in {} groups now. Start it to notify the cluster\nnever start \
-         {} again: they would make conflicting decisions\nthen: start new nodes with empty data \
-         directories, and `journeyctl node remove` the lost ones once their replicas are rebuilt",
-        node.member.node,
-        here.len(),
-        named(&lost)
-    ));
+    node.recover(&here, &lost, skips_review).await?;
+    say_next_steps(node.member.node, here.len(), &lost, skips_review);
     Ok(())
 }
 
-impl StoppedNode {
-    async fn open(directory: &DataDirectory) -> anyhow::Result<Self> {
-        let state = directory.state();
-        let identity = NodeIdentity::read(&state)?;
-        let member = identity.and_then(|identity| identity.member);
-        let member =
-            member.context("this data directory belongs to a node that is not in a cluster")?;
-        let log = LogStorage::open(directory.log(), directory.keys())?;
-        let read = read_metadata(&log, Arc::clone(&state), member.metadata_replica);
-        let (metadata, metadata_kept) = read.await?;
-        Ok(Self {
-            log,
-            state,
-            member,
-            layout: Layout::of(&metadata)?,
-            metadata,
-            metadata_kept,
-        })
+fn say_next_steps(node: NodeId, n_groups: usize, lost: &BTreeSet<NodeId>, skips_review: bool) {
+    logging::say(&format!(
+        "node {node} has the only vote in {n_groups} groups now. Start it to notify the cluster\nnever start \
+         {} again: they would make conflicting decisions\nthen: start new nodes with empty data \
+         directories, and `journeyctl node remove` the lost ones once their replicas are rebuilt",
+        named(lost)
+    ));
+    if !skips_review {
+        logging::say(
+            "the cluster is held and sends nothing until you run `journeyctl restore release`",
+        );
     }
+}
 
+impl StoppedNode {
     /// Checks that `lost` is not empty and names only other nodes of this cluster.
     fn check_lost(&self, lost: &BTreeSet<NodeId>) -> anyhow::Result<()> {
         let own = self.member.node;
@@ -194,9 +156,10 @@ impl StoppedNode {
         let others: Vec<_> = others
             .map(|node| format!("{} at {}", node.id, node.place.api_address))
             .collect();
-        let known = match others.is_empty() {
-            true => "no other node".to_owned(),
-            false => others.join(", "),
+        let known = if others.is_empty() {
+            "no other node".to_owned()
+        } else {
+            others.join(", ")
         };
         if lost.is_empty() {
             bail!(
@@ -297,26 +260,14 @@ impl StoppedNode {
         }
         let kept = match group.partition() {
             None => self.metadata_kept.clone(),
-            Some(partition) => self.kept_of(partition)?,
+            Some(partition) => self.checkpoint_of(partition)?.consensus_blob(),
         };
         Ok(self.log.voters(group, replica, kept).await?)
     }
 
-    /// The encoded Raft position in a partition's checkpoint.
-    fn kept_of(&self, partition: PartitionId) -> anyhow::Result<Option<Bytes>> {
-        let cluster = self
-            .metadata
-            .identity()
-            .context("there is no cluster yet")?;
-        let replica = Replica::open(ReplicaOptions {
-            partition,
-            cluster_key: ClusterKey::new(*cluster.key.bytes()),
-            tree: partition_tree(self.state.as_ref(), partition)?,
-            engine: Arc::clone(&self.state),
-            row_size_bytes_max: STATE_VALUE_SIZE_BYTES_MAX,
-            customers_size_bytes_max: 0,
-        })?;
-        Ok(replica.consensus_blob())
+    /// A partition's replica as of its checkpoint.
+    fn checkpoint_of(&self, partition: PartitionId) -> anyhow::Result<Replica> {
+        Ok(Replica::open(self.replica_options(partition)?)?)
     }
 
     /// The report line for a group without a quorum.
@@ -351,7 +302,12 @@ impl StoppedNode {
         Ok(before.is_some_and(|before| !before.is_done))
     }
 
-    async fn recover(&self, groups: &[LostGroup], lost: &BTreeSet<NodeId>) -> anyhow::Result<()> {
+    async fn recover(
+        &self,
+        groups: &[LostGroup],
+        lost: &BTreeSet<NodeId>,
+        skips_review: bool,
+    ) -> anyhow::Result<()> {
         let names: Vec<String> = groups.iter().map(|group| described(group.group)).collect();
         let done = format!(
             "{} with what node {} had, without {}",
@@ -361,17 +317,19 @@ impl StoppedNode {
         );
         // Write the record first, so that no node can start on a partially recovered directory.
         let before = MajorityLoss::read(&self.state)?;
-        let mut told = before.unwrap_or_else(|| MajorityLoss {
-            lost: Vec::new(),
-            partitions: Vec::new(),
-            recovered: String::new(),
-            is_done: false,
-        });
+        let mut told = before.unwrap_or_default();
+        told.skips_review = skips_review;
         told.lost.extend(lost);
         told.lost.sort_unstable();
         told.lost.dedup();
         let partitions = groups.iter().filter_map(|it| it.group.partition());
         told.partitions.extend(partitions);
+        for (id, placement) in (0..).zip(&self.metadata.table().partitions) {
+            if placement.on_node(self.member.node).is_some() {
+                let stamp = self.checkpoint_of(PartitionId::new(id))?.control().stamp;
+                told.data_up_to_ms = told.data_up_to_ms.max(stamp.unix_ms());
+            }
+        }
         if !groups.is_empty() {
             let divider = if told.recovered.is_empty() { "" } else { "; " };
             told.recovered = format!("{}{divider}{done}", told.recovered);

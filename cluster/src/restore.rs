@@ -166,11 +166,13 @@ pub(crate) async fn run(restore: Restore) -> anyhow::Result<()> {
         records,
     };
     let incarnation = restoring.restore().await?;
-    let applied = Box::pin(later.apply(&data_dir, incarnation)).await;
-    applied.context("opt-outs were not reapplied; empty the data directory and restore again")?;
+    let applied = Box::pin(later.apply(&data_dir)).await;
+    applied
+        .context("the restore log was not applied; empty the data directory and restore again")?;
     logging::say(&format!(
         "restored: everything that was acknowledged before {} is present, in incarnation \
-         {incarnation} of the cluster\n{}\nstart it:   journeyd start --data-dir {}\n{}",
+         {incarnation} of the cluster\n{}\nstart it with your configuration file, which \
+         sets TLS, tokens and connectors:\n  journeyd start --config node.toml --data-dir {}\n{}",
         manifest.began_at,
         later.summary(),
         data_dir.display(),
@@ -355,6 +357,7 @@ impl Restoring {
                 caller: "journeyd restore".to_owned(),
                 call: "Restore".to_owned(),
                 subject: self.backup.manifest().name.to_string(),
+                call_id: 0,
             },
             settings: settings.chain(hold).collect::<anyhow::Result<_>>()?,
             first_id: self.first_id,
@@ -368,7 +371,7 @@ impl Restoring {
             backup_at_ms,
             restored_at_ms: SystemClock.now().unix_ms().max(backup_at_ms + 1),
             is_drill: self.mode == RestoreMode::Drill,
-            reads_sources: false,
+            ..RestoreHold::default()
         })
     }
 }
@@ -393,6 +396,7 @@ fn audit_entry(record: &AuditRecord) -> anyhow::Result<AuditEntry> {
             caller: record.caller.clone(),
             call: record.call.clone(),
             subject: record.subject.clone(),
+            call_id: record.call_id.map_or(0, u64::from),
         },
         before,
     })

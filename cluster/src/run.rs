@@ -11,7 +11,7 @@ use toml::Value;
 use crate::arguments::{Arguments, Command};
 use crate::config::{Config, Layers, load};
 use crate::test_hooks::TestHooks;
-use crate::{certs, demo, dev, logging, recover, restore, start};
+use crate::{certs, demo, dev, logging, recover, repair, restore, start};
 
 /// Minimum number of threads of the main runtime, which runs partitions and small tasks. The API
 /// and Raft have their own runtimes.
@@ -64,6 +64,10 @@ fn carry_out(arguments: Arguments, test_hooks: &TestHooks) -> anyhow::Result<()>
         }
         Command::Restore(arguments) => run_async(restore::run(arguments.restore())),
         Command::Recover(arguments) => run_async(recover::run(arguments.recover())),
+        Command::Repair(arguments) => {
+            let backups = arguments.from.zip(arguments.key_file);
+            run_async(repair::run(arguments.data_dir, backups))
+        }
         Command::Demo(arguments) => {
             let mut flags = vec![("log.level", Value::String("warn".to_owned()))];
             flags.extend(arguments.common.flags());

@@ -6,13 +6,14 @@ use std::process::Command;
 
 use anyhow::Context as _;
 use journey_node::node_error::NodeError;
-use journey_storage::RebuildFiles;
+use journey_storage::{RebuildFiles, SalvageFiles};
 use journey_types::with_sources;
 use tokio::sync::oneshot;
 
 use crate::config::Config;
 use crate::logging;
-use crate::node::{RunningNode, console_url, rebuild};
+use crate::node::{RunningNode, console_url, rebuild, setup_url};
+use crate::salvage;
 use crate::signals::StopSignals;
 use crate::test_hooks::TestHooks;
 
@@ -29,6 +30,7 @@ pub(crate) async fn run(
         tracing::warn!(listen = %config.listen, "serving without TLS on an address that is not loopback");
     }
     let is_second_attempt = RebuildFiles::of(&config.data_dir).is_requested();
+    let was_salvage_due = SalvageFiles::of(&config.data_dir).is_due();
     let started = tokio::select! {
         biased;
         // Startup can wait for other nodes indefinitely, so handle signals from the beginning. A
@@ -42,6 +44,7 @@ pub(crate) async fn run(
     let node = started.inspect_err(|error| {
         if !is_second_attempt {
             restart_if_damaged(error, config);
+            restart_for_salvage(config, !was_salvage_due);
         }
     })?;
     let http = node.http_address().map(|address| address.to_string());
@@ -49,6 +52,10 @@ pub(crate) async fn run(
     if let Some(http) = node.http_address() {
         let url = console_url(http, config.tls.cert_file.is_some());
         tracing::info!(%url, "web console");
+        // With single sign-on, the identity provider has the administrators.
+        if let Some(url) = setup_url(node.inner()).filter(|_| config.auth.jwt.is_none()) {
+            tracing::info!(%url, "open this link to create the first administrator");
+        }
         if config.dev_inbox.address().is_some() {
             tracing::info!(url = %format_args!("{url}/inbox"), "development inbox");
         }
@@ -56,14 +63,18 @@ pub(crate) async fn run(
     if let Some(public) = node.public_address() {
         tracing::info!(%public, "tracking API");
     }
+    let mut is_told_to_stop = false;
     let ended = tokio::select! {
         biased;
         why = stop_told(&mut signals, &mut closed) => {
             tracing::info!(reason = why, "stopping");
+            is_told_to_stop = true;
             Ok(())
         }
         ended = node.failed() => Err(ended),
+        () = salvage::due(&config.data_dir, node.inner()) => Ok(()),
     };
+    let is_alone = salvage::is_possible(&node.inner().metadata().current());
     let stopped = tokio::select! {
         biased;
         stopped = node.stop_before_exit() => stopped,
@@ -72,6 +83,7 @@ pub(crate) async fn run(
     if let Err(error) = &ended {
         restart_if_damaged(error, config);
     }
+    restart_for_salvage(config, is_alone && !is_told_to_stop);
     stopped?;
     tracing::info!("stopped");
     Ok(ended?)
@@ -90,6 +102,15 @@ fn restart_if_damaged(error: &NodeError, config: &Config) {
     );
     let error = restart();
     tracing::error!(%error, "failed to restart; start the node again to rebuild it");
+}
+
+/// Restarts if that is allowed and the customer database needs a salvage.
+fn restart_for_salvage(config: &Config, is_allowed: bool) {
+    if is_allowed && SalvageFiles::of(&config.data_dir).is_due() {
+        tracing::error!("the customer database is damaged; restarting to check it");
+        let error = restart();
+        tracing::error!(%error, "failed to restart; start the node again");
+    }
 }
 
 /// Replaces this process with a new one that has the same arguments. Returns only if that fails.

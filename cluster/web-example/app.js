@@ -32,7 +32,7 @@ element('order').addEventListener('click', async () => {
 });
 element('order').disabled = false;
 
-// Web Push needs a connector and a policy; see docs/guides/push.md.
+// Web Push needs a connector and a policy; see docs/channels/push.md.
 element('subscribe').addEventListener('click', () => journeyd.subscribe().then(() => show('Notifications are on')));
 element('unsubscribe').addEventListener('click', () => journeyd.unsubscribe().then(() => show('Notifications are off')));
 

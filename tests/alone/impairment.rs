@@ -163,13 +163,13 @@ fn n_erased(cluster: &ClusterProcess, at: usize) -> usize {
     lines.iter().filter(is_erasure).count()
 }
 
-/// Flips a bit of the last checkpoint, which the next start verifies.
+/// Inverts a byte of the last checkpoint. The next start would correct a single bit in place.
 fn flip_recent_byte(database: &Path) -> anyhow::Result<()> {
     let paths = std::fs::read_dir(database)?.filter_map(|entry| Some(entry.ok()?.path()));
     let journals = paths.filter(|path| path.extension().is_some_and(|it| it == "journal"));
     let path = journals.max().context("the database has no journal")?;
     let mut file = std::fs::read(&path)?;
     let last = file.iter().rposition(|byte| *byte != 0);
-    file[last.context("the database is empty")? - 100] ^= 0x40;
+    file[last.context("the database is empty")? - 100] ^= 0xff;
     Ok(std::fs::write(path, file)?)
 }

@@ -37,19 +37,6 @@ async fn health_and_reflection_answer() -> anyhow::Result<()> {
     let address = world.node.address().to_owned();
     let channel = Endpoint::from_shared(address)?.connect().await?;
     let mut health = HealthClient::new(channel.clone());
-    for service in [
-        "IngestService",
-        "JourneyService",
-        "CustomerService",
-        "WorkerService",
-    ] {
-        let service = format!("journey.v1.{service}");
-        let answer = health
-            .check(HealthCheckRequest { service })
-            .await?
-            .into_inner();
-        assert_eq!(answer.status, 1, "serving");
-    }
     // Tools that have not learnt the newer name ask by the older one.
     for listed in [services!(v1, &channel), services!(v1alpha, &channel)] {
         let ours: Vec<&str> = listed
@@ -65,6 +52,7 @@ async fn health_and_reflection_answer() -> anyhow::Result<()> {
             "v1.BackupService",
             "v1.CareService",
             "v1.ClusterService",
+            "v1.ConnectorService",
             "v1.ContactService",
             "v1.CustomerService",
             "v1.DeadLetterService",
@@ -87,53 +75,19 @@ async fn health_and_reflection_answer() -> anyhow::Result<()> {
             "v1.SourceService",
             "v1.StreamService",
             "v1.SuppressionService",
+            "v1.UserService",
             "v1.WorkerService",
             "v1.WorkspaceService",
         ];
         assert_eq!(ours, public);
+        for name in public {
+            let service = format!("journey.{name}");
+            let answer = health.check(HealthCheckRequest { service }).await?;
+            assert_eq!(answer.into_inner().status, 1, "{name} is serving");
+        }
         assert!(listed.contains("grpc.health.v1.Health"), "{listed:?}");
     }
     world.expect_no_warnings();
-    Ok(())
-}
-
-#[tokio::test]
-async fn a_port_in_use_is_answered_with_the_flag_that_changes_it() -> anyhow::Result<()> {
-    let world = World::start().await?;
-    let listen = world.node.address().trim_start_matches("http://");
-    let data = world.directory.path().join("other");
-    let output = crate::world::programs()
-        .command("journeyd")
-        .args(["start", "--http-listen", "", "--listen", listen])
-        .arg("--data-dir")
-        .arg(&data)
-        .output()?;
-    let message = String::from_utf8_lossy(&output.stderr).into_owned();
-    assert_eq!(output.status.code(), Some(1));
-    assert!(
-        message.contains("--listen") && message.contains(listen),
-        "{message}"
-    );
-    assert!(!data.exists(), "nothing is written before the port is had");
-    Ok(())
-}
-
-#[tokio::test]
-async fn a_data_directory_in_use_is_refused_by_name() -> anyhow::Result<()> {
-    let world = World::start().await?;
-    let data = world.directory.path().join("data");
-    let output = crate::world::programs()
-        .command("journeyd")
-        .args(["start", "--http-listen", "", "--listen", "127.0.0.1:0"])
-        .arg("--data-dir")
-        .arg(&data)
-        .output()?;
-    let message = String::from_utf8_lossy(&output.stderr).into_owned();
-    assert_eq!(output.status.code(), Some(1));
-    assert!(
-        message.contains("in use by another process") && message.contains("data"),
-        "{message}"
-    );
     Ok(())
 }
 

@@ -1,28 +1,16 @@
-//! The event archive as its users meet it: exports, replays and new aggregates, over crashes and on
+//! The event archive as its users meet it: exports and new aggregates, over crashes and on
 //! replicas that were made from a snapshot.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
 
 use journey_client::{Client, wire};
-use journey_types::{TimeSpan, Timestamp, Value};
-use serde_json::json;
+use journey_types::Value;
 use tests::{ClusterProcess, Ctl, NodeProcess, wait_until};
 
 use crate::cluster_world::client_of;
-use crate::world::{World, accept, counts, event, event_with, programs, publish};
+use crate::world::{World, accept, counts, event_with, programs, publish};
 
-const CART: &str = "
-journey: cart
-entry: [ { event: cart_added } ]
-steps:
-  rest: { delay: 2h, next: remind }
-  remind: { message: { content: reminder, channels: [push] }, next: end }
-";
-const REMINDER: &str = "
-content: reminder
-variants: [ { channel: push, body: Still there? } ]
-";
 /// Reads two aggregates that nothing else reads.
 const LOYAL: &str = r#"
 journey: loyal
@@ -161,60 +149,6 @@ async fn an_export_has_each_event_once_and_reads_back_equal() -> anyhow::Result<
             "{told:?}"
         );
     }
-    Ok(())
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_draft_equal_to_the_live_version_shows_no_difference() -> anyhow::Result<()> {
-    let world = World::with_journeys(&format!("{CART}---{REMINDER}")).await?;
-    let now = Timestamp::from_unix_ms(jiff::Timestamp::now().as_millisecond());
-    let cart = |hour: i64| wire::CustomerEvent {
-        occurred_at: Some(journey_client::timestamp_to_wire(
-            now.minus(TimeSpan::from_hours(hour)),
-        )),
-        ..event(&format!("c{hour}"), "1", "cart_added")
-    };
-    for (hours, mode) in [
-        (0..168, wire::IngestMode::Live),
-        (200..210, wire::IngestMode::History),
-    ] {
-        let (events, mode) = (hours.map(cart).collect(), mode.into());
-        world
-            .client
-            .ingest(wire::IngestRequest { events, mode })
-            .await?;
-    }
-    let compared = |draft: &str, with: &str| {
-        let draft = world.file("draft.yaml", draft)?;
-        world.ctl.json(&[
-            "simulate",
-            "--journeys",
-            &draft,
-            "--archive",
-            "7d",
-            "--compare",
-            with,
-        ])
-    };
-    let same = compared(CART, "live")?;
-    assert_eq!(same["lines"]["accepted"], 178);
-    assert_eq!(same["journeys"]["cart"]["messages"]["reminder"], 168);
-    let nothing = json!({ "equal": true, "customers": 0, "counts": [], "examples": [] });
-    assert_eq!(same["comparison"], nothing);
-
-    // Another time and another text change no count.
-    for draft in [CART.replace("2h", "3h"), REMINDER.replace("Still", "Yet")] {
-        let found = &compared(&draft, "live")?["comparison"];
-        assert_eq!(
-            (&found["customers"], &found["counts"]),
-            (&json!(168), &json!([]))
-        );
-        assert_eq!(found["examples"][0]["customer_id"], "c167");
-    }
-    let before = world.file("before.yaml", &format!("{CART}---{REMINDER}"))?;
-    let found = compared(REMINDER, &before)?;
-    let lost = json!({ "journey": "cart", "what": "entered", "baseline": 168, "draft": 0 });
-    assert_eq!(found["comparison"]["counts"][1], lost);
     Ok(())
 }
 

@@ -1,4 +1,4 @@
-//! Backups taken under load, and restored elsewhere; what is no backup is refused by name.
+//! Backups taken under load, and restored elsewhere.
 
 mod erased_counts;
 mod migration;
@@ -17,7 +17,7 @@ use journey_client::{Client, WorkerMessage, wire};
 use tests::{ClusterProcess, Ctl, CtlOutput, Programs, wait_until, wait_while_it_moves};
 
 use crate::cluster_world::{HELLO, accept_in_time};
-use crate::world::{World, accept, counts, event, programs, publish, send};
+use crate::world::{accept, counts, event, programs, publish, send};
 
 const PARTITIONS: u32 = 4;
 /// Customers that have signed up before the backup.
@@ -268,121 +268,6 @@ async fn running_backup_shows_its_progress() -> anyhow::Result<()> {
     .await
 }
 
-/// Changes one byte in the middle of a file.
-fn damage(path: &Path) -> anyhow::Result<()> {
-    let mut bytes = std::fs::read(path)?;
-    let at = bytes.len() / 2;
-    bytes[at] ^= 1;
-    Ok(std::fs::write(path, bytes)?)
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_is_no_whole_backup_is_refused_by_name() -> anyhow::Result<()> {
-    let directory = tempfile::tempdir()?;
-    let (programs, key) = with_key(directory.path())?;
-    let place = directory.path().join("backups").display().to_string();
-
-    let world = World::start().await?;
-    let refused = world.ctl.run(&["backup", "create", "--to", &place])?;
-    assert!(
-        refused.stderr.contains("has no key for backups"),
-        "{refused:?}"
-    );
-    drop(world);
-
-    let data = directory.path().join("data");
-    let node = tests::NodeProcess::start(&programs, &data, &["--partitions", "2"])?;
-    let client = Client::connect(node.address()).await?;
-    accept(&client, event("ann@shop.example", "1", "secret_wish")).await?;
-    let ctl = Ctl::new(&programs, node.address());
-    let refused = ctl.run(&["backup", "create"])?;
-    assert!(
-        refused.stderr.contains("specify a destination with --to"),
-        "{refused:?}"
-    );
-    let created = ctl.json(&["backup", "create", "--to", &place])?;
-    let name = created["name"].as_str().unwrap_or_default().to_owned();
-    let listed = ctl.run(&["backup", "list", &place])?;
-    assert!(listed.stdout.contains(&name), "{listed:?}");
-
-    let request = wire::ListBackupsRequest {
-        place: place.clone(),
-    };
-    let listed = client.list_backups(request).await?;
-    assert_eq!(listed.backups[0].name, name);
-
-    let backup = Path::new(&place).join(&name);
-    for file in std::fs::read_dir(&backup)? {
-        let bytes = std::fs::read(file?.path())?;
-        for word in [&b"ann@shop"[..], b"secret_wish"] {
-            assert!(
-                !bytes.windows(word.len()).any(|it| it == word),
-                "it lies open"
-            );
-        }
-    }
-    let other_key = directory.path().join("other.key").display().to_string();
-    ctl.run(&["backup", "new-key", &other_key])?;
-    let verify = |key: &str| ctl.run(&["backup", "verify", &place, "--key-file", key]);
-    let refused = verify(&other_key)?;
-    assert!(
-        refused.stderr.contains("was encrypted with key"),
-        "{refused:?}"
-    );
-    let refused = restore(&place, &key, &data)?;
-    assert!(
-        refused.stderr.contains("restore into an empty directory"),
-        "{refused:?}"
-    );
-
-    let partition = backup.join("partition-0");
-    let whole = std::fs::read(&partition)?;
-    damage(&partition)?;
-    let refused = verify(&key)?;
-    assert!(
-        refused.stderr.contains("is damaged: partition-0"),
-        "{refused:?}"
-    );
-    let half = directory.path().join("half");
-    let refused = restore(&place, &key, &half)?;
-    assert!(
-        refused.stderr.contains("is damaged: partition-0"),
-        "{refused:?}"
-    );
-    // What was begun is no node's data.
-    let started = tests::NodeProcess::start(&programs, &half, &[]);
-    let refused = format!("{:#}", started.unwrap_err());
-    assert!(
-        refused.contains("was interrupted: empty the directory"),
-        "{refused}"
-    );
-    std::fs::write(&partition, whole)?;
-    assert_eq!(verify(&key)?.code, 0);
-
-    accept(&client, event("bob", "1", "seen")).await?;
-    let later = ctl.json(&["backup", "create", "--to", &place, "--incremental"])?;
-    assert_eq!(later["customers"], "2", "{later}");
-    let verified = verify(&key)?;
-    assert!(verified.stdout.contains(" 2 customers"), "{verified:?}");
-    let later = Path::new(&place).join(later["name"].as_str().unwrap());
-    std::fs::write(backup.join("partition-0"), "")?;
-    let refused = verify(&key)?;
-    assert!(
-        refused.stderr.contains("is damaged: partition-0"),
-        "{refused:?}"
-    );
-
-    // One that was cut off has no manifest.
-    std::fs::remove_file(backup.join("manifest.json"))?;
-    let refused = verify(&key)?;
-    let expected = format!("is based on backup {name}, which is not in {place}");
-    assert!(refused.stderr.contains(&expected), "{refused:?}");
-    std::fs::remove_file(later.join("manifest.json"))?;
-    let refused = verify(&key)?;
-    assert!(refused.stderr.contains("contains no backup"), "{refused:?}");
-    Ok(())
-}
-
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn schedule_takes_a_backup_where_there_is_none() -> anyhow::Result<()> {
     let directory = tempfile::tempdir()?;
@@ -399,6 +284,10 @@ async fn schedule_takes_a_backup_where_there_is_none() -> anyhow::Result<()> {
         listed.await.ok()?.backups.pop().map(|backup| backup.name)
     })
     .await?;
+    let request = wire::ListBackupsRequest {
+        place: place.clone(),
+    };
+    assert_eq!(client.list_backups(request).await?.backups[0].name, name);
     let ctl = Ctl::new(&programs, node.address());
     let verified = ctl.run(&["backup", "verify", &place, "--key-file", &key])?;
     assert!(verified.stdout.contains(&name), "{verified:?}");

@@ -249,3 +249,32 @@ async fn an_interrupted_broadcast_continues_and_a_scheduled_one_waits() -> anyho
     );
     Ok(())
 }
+
+#[tokio::test]
+async fn an_address_gets_one_copy_also_after_a_crash() -> anyhow::Result<()> {
+    let mut world = subscribers().await?;
+    subscribe(&world, "imported", &[("email", "Ann@Example.org")]).await?;
+    let sent = run(
+        &world,
+        &send("march", &["--segment", "uk", "--content", "news"]),
+    )?;
+    let counts = ["reachable", "duplicates"].map(|it| &sent["recipients"][it]);
+    assert_eq!(json!(counts), json!([1, 1]), "{sent}");
+    assert_eq!(recipients(&world, "march", 5).await?.len(), 1);
+
+    // The crash empties the inbox.
+    world.crash().await?;
+    subscribe(&world, "late", &[("email", "ANN@example.org")]).await?;
+    world
+        .ctl
+        .json(&["journey", "launch", "broadcast/march", "--all", "--yes"])?;
+    assert!(recipients(&world, "march", 6).await?.is_empty());
+    let shown = world.ctl.json(&["broadcast", "show", "march"])?;
+    assert!(
+        shown["skip_reasons"]
+            .to_string()
+            .contains("duplicate_address"),
+        "{shown}"
+    );
+    Ok(())
+}

@@ -89,7 +89,7 @@ pub(crate) async fn wait_healthy(
 ) -> anyhow::Result<wire::GetStatusResponse> {
     wait_for_status(cluster, "the cluster to be healthy", |status| {
         let is_moving = status.partitions.is_some_and(|sums| sums.moving > 0);
-        status.health() == wire::ClusterHealth::Healthy && !is_moving
+        journey_client::are_nodes_healthy(&status.findings) && !is_moving
     })
     .await
 }

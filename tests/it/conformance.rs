@@ -27,13 +27,13 @@ fn message_kinds() -> impl Iterator<Item = &'static Kind> {
 
 #[test]
 fn every_kind_has_a_fixture_and_a_line_in_the_reference() -> anyhow::Result<()> {
-    let page = std::fs::read_to_string(scripts().join("../../../docs/reference/connectors.md"))?;
+    let page = std::fs::read_to_string(scripts().join("../../../docs/channels/delivery.md"))?;
     for kind in KINDS {
         let fixture = scripts().join(format!("kind_{}.py", kind.name.replace('-', "_")));
         let is_covered = fixture.is_file() || !kind.takes_messages;
         assert!(is_covered, "write {}", fixture.display());
         let row = format!("| `{}` |", kind.name);
-        assert!(page.contains(&row), "add {row} to connectors.md");
+        assert!(page.contains(&row), "add {row} to delivery.md");
     }
     Ok(())
 }

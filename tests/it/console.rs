@@ -7,20 +7,27 @@ mod audiences;
 mod backups;
 mod broadcasts;
 mod canvas;
+mod conditions;
+mod customers;
 mod delivery;
 mod demo;
 mod emails;
 mod events;
+mod first_email;
+mod help;
 mod home;
 mod insights;
 mod keys;
 mod message_editor;
 mod operations;
+mod providers;
 mod queues;
 mod review;
+mod settings_forms;
 mod single_sign_on;
 mod standing;
 mod tasks;
+mod team;
 mod write_keys;
 
 use journey_client::wire;
@@ -45,6 +52,15 @@ async fn follow(tab: &Tab<'_>, name: &str, then: &str) -> anyhow::Result<()> {
     tab.focus_on(name)?;
     tab.press("Enter")?;
     tab.wait_for_text(then).await
+}
+
+/// Unfolds the operator's pages in the sidebar.
+async fn unfold_tools(tab: &Tab<'_>) -> anyhow::Result<()> {
+    tab.settle().await?;
+    if tab.evaluate("!!document.querySelector('#sections [open]')")? == true {
+        return Ok(());
+    }
+    tab.click("Operator tools").await
 }
 
 /// Finds a customer from anywhere.

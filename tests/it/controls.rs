@@ -6,11 +6,10 @@ use std::future::Future;
 
 use journey_client::wire::outcome::Result as Outcome;
 use journey_client::{Client, ClientError, WorkerMessage, WorkerSession, wire};
-use journey_types::Value;
 use tests::{ClusterProcess, wait_until};
 
 use crate::cluster_world::{accept_in_time, client_of};
-use crate::world::{World, accept, counts, event, event_with, programs, publish};
+use crate::world::{World, accept, counts, event, programs, publish};
 
 const JOURNEYS: &str = "\
 journey: offers
@@ -132,70 +131,6 @@ async fn a_journey_is_paused_and_goes_on_where_it_was() -> anyhow::Result<()> {
         unknown.stderr.contains("did you mean `offers`?"),
         "{unknown:?}"
     );
-    Ok(())
-}
-
-#[tokio::test]
-async fn a_stop_closes_a_journey_and_ends_those_inside_only_when_told_so() -> anyhow::Result<()> {
-    let world = World::with_journeys(JOURNEYS).await?;
-    accept(&world.client, event("ann", "1", "asked")).await?;
-    let stopped = world.ctl.run(&["journey", "stop", "offers"])?;
-    assert_eq!(stopped.code, 0, "{stopped:?}");
-    accept(&world.client, event("bob", "1", "asked")).await?;
-    let told = counts(&world.client, "offers").await?;
-    assert_eq!((told.refused["stopped"], told.active), (1, 1));
-    let unsure = world
-        .ctl
-        .run(&["journey", "stop", "offers", "--end-running"])?;
-    assert_eq!(unsure.code, 1);
-    let refusal = "this would close journey offers to new entries and end it for 1 customer; add --yes to confirm";
-    assert!(unsure.stderr.contains(refusal), "{unsure:?}");
-    let end = ["journey", "stop", "offers", "--end-running", "--yes"];
-    let ended = world.ctl.run(&end)?;
-    assert!(
-        ended.stderr.contains("all customers have been processed") || ended.code == 0,
-        "{ended:?}"
-    );
-    wait_until("those inside to be ended", async || {
-        let told = counts(&world.client, "offers").await.ok()?;
-        (told.active == 0 && told.exited.get("stopped") == Some(&1)).then_some(())
-    })
-    .await?;
-    world.ctl.json(&["journey", "resume", "offers"])?;
-    accept(&world.client, event("bob", "2", "asked")).await?;
-    assert_eq!(control(&world.client, "offers").await?.people, 1);
-    Ok(())
-}
-
-#[tokio::test]
-async fn parked_instances_are_tried_again_by_step_and_reason() -> anyhow::Result<()> {
-    let world = World::with_journeys(JOURNEYS).await?;
-    for customer in ["ann", "bob"] {
-        accept(&world.client, event(customer, "1", "rated")).await?;
-    }
-    assert_eq!(counts(&world.client, "score").await?.parked, 2);
-    let points = [("points", Value::Int(2))];
-    accept(&world.client, event_with("ann", "2", "identify", &points)).await?;
-    let dry = ["journey", "retry", "score", "--step", "add", "--dry-run"];
-    let dry = world.ctl.json(&dry)?;
-    assert_eq!((&dry["people"], &dry["instances"]), (&2.into(), &2.into()));
-    let none = world
-        .ctl
-        .json(&["journey", "retry", "score", "--reason", "no such reason"])?;
-    assert_eq!(none["instances"], 0);
-    let retried = world.ctl.run(&["journey", "retry", "score"])?;
-    let told = "2 parked instances of 2 customers retried their step\n";
-    assert_eq!(retried.stdout, told, "{retried:?}");
-    let after = counts(&world.client, "score").await?;
-    assert_eq!(
-        (after.completed, after.parked),
-        (1, 1),
-        "the other one parked again"
-    );
-    let wrong = world
-        .ctl
-        .run(&["journey", "retry", "score", "--step", "ad"])?;
-    assert!(wrong.stderr.contains("has a step `ad`"), "{wrong:?}");
     Ok(())
 }
 

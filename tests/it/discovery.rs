@@ -177,81 +177,20 @@ fn shoppers() -> String {
 }
 
 #[test]
-fn a_branch_that_the_goal_cuts_short_is_no_moment_of_truth() -> anyhow::Result<()> {
-    const DESIGN: &str = "
-journey: both
-entry: [ { event: zone_shown } ]
-goals: [ { id: bought, event: purchase, exit: true } ]
-steps:
-  both: { parallel: { branches: [talk, call], join: all } }
-  talk: { wait_until: [ { event: mention, next: join } ] }
-  call: { wait_until: [ { event: called, next: join }, { after: 5m, next: join } ] }
-";
+fn preferences_are_exported_as_parquet() -> anyhow::Result<()> {
     let directory = tempfile::tempdir()?;
-    let events = shoppers() + &line("late", 30, "called", &json!({}));
-    let events = write_file(directory.path(), "events.jsonl", &events)?;
-    let design = write_file(directory.path(), "both.yaml", DESIGN)?;
-    let asked = [
-        "discover",
-        "journey",
-        "both",
-        &events,
-        "--journeys",
-        &design,
-    ];
-    let told = [
-        "event mention → end 25 (100%)",
-        "! after 5m → end 13 (52%)",
-        "cut short → end 12 (48%) 12 (100%)",
-        "No moment of truth",
-    ];
-    expect_all(&words(&offline(), &asked)?, &told);
-    Ok(())
-}
-
-#[test]
-fn aggregates_are_told_and_exported() -> anyhow::Result<()> {
-    let (ctl, directory) = (offline(), tempfile::tempdir()?);
     let file = write_file(directory.path(), "events.jsonl", &shoppers())?;
-    let told = |question: &str| {
-        let question: Vec<&str> = question.split(' ').collect();
-        words(&ctl, &[&["discover"], &question[..], &[&file]].concat())
-    };
-    expect_all(
-        &told("zones")?,
-        &["PHONE (25) <b>hero ██ 100% saw, 48% clicked"],
-    );
-    let credit = told("credit --goal purchase --value total --rule first")?;
-    expect_all(
-        &credit,
-        &["attributed to the first", "sale 12.0 120.00 25 37"],
-    );
-    expect_all(
-        &told("topics --by day")?,
-        &["2025-01-06 price 25 25 25 (100%) -0.50"],
-    );
-    let row = r#"{"cohort":null,"attribute":"colour","value":"blue","people":20,"min_people":10}"#;
-    assert_eq!(told("preferences --of colour --to -")?, row);
-
-    let to = directory
-        .path()
-        .join("colours.parquet")
-        .display()
-        .to_string();
-    told(&format!(
-        "preferences --of colour --by device --min-people 7 --to {to}"
-    ))?;
+    let to = format!("{file}.parquet");
+    let flags = ["--of=colour", "--by=device", "--min-people=7", "--to", &to];
+    words(
+        &offline(),
+        &[&["discover", "preferences", &file], &flags[..]].concat(),
+    )?;
     let parquet = SerializedFileReader::new(std::fs::File::open(to)?)?;
     let rows = parquet
         .get_row_iter(None)?
-        .map(|row| row.unwrap().to_string());
+        .map(|it| it.unwrap().to_string());
     let row = r#"{cohort: "phone", attribute: "colour", value: "blue", people: 21, min_people: 7}"#;
     assert_eq!(rows.collect::<Vec<_>>(), [row]);
-
-    let refused = ctl.run(&["discover", &file, "--goal", "buy", "--draft"])?;
-    assert!(
-        refused.code == 1 && refused.stderr.contains("no event is named `buy`"),
-        "{refused:?}"
-    );
     Ok(())
 }

@@ -59,10 +59,11 @@ async fn a_replica_with_another_state_is_found() -> anyhow::Result<()> {
         (cluster.sum("raft_differing_replicas") >= 1.0).then_some(())
     })
     .await?;
-    let log = cluster.logs();
-    assert!(
-        log.contains("replica state differs from the leader's"),
-        "{log}"
-    );
-    Ok(())
+    // The log is written in the background, so the line can follow the metric.
+    wait_until("the error in the log", || async {
+        let log = cluster.logs();
+        log.contains("replica state differs from the leader's")
+            .then_some(())
+    })
+    .await
 }

@@ -6,6 +6,7 @@
 //!   yaml            complete documents, which must have no errors or warnings
 //!   yaml journey    fields of a journey, which the test completes
 //!   yaml steps      steps of a journey, which the test completes
+//!   yaml policy     fields of a policy, which the test completes
 //!   yaml change-set a change set
 //!   yaml wrong      an invalid file; the `text` block after it has the expected report
 //!   cel, jinja      one example per line, with the expected result in a comment
@@ -17,27 +18,19 @@
 mod clients;
 mod examples;
 mod language;
+mod links;
 mod names;
 mod style;
 mod walkthroughs;
 
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 
 use journey_model::{Catalog, CheckReport, Diagnostic, Source, check, read_change_set};
+use tests::{Block, blocks, fence};
 
 use crate::world::programs;
-
-/// A fenced block of a page.
-struct Block {
-    /// The page and line, such as `docs/tutorial.md:12`.
-    place: String,
-    /// The words after the fence, without the title.
-    words: String,
-    /// The file name in `title="NAME"`.
-    file: Option<String>,
-    text: String,
-}
 
 fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
@@ -68,40 +61,6 @@ fn pages() -> anyhow::Result<Vec<(String, String)>> {
     names.sort();
     let read = |name: String| Ok((name.clone(), page(&name)?));
     names.into_iter().map(read).collect()
-}
-
-/// The text after the backticks, if the line opens or closes a block.
-fn fence(line: &str) -> Option<&str> {
-    line.trim_start().strip_prefix("```")
-}
-
-fn blocks(name: &str, page: &str) -> Vec<Block> {
-    let mut blocks: Vec<Block> = Vec::new();
-    let mut is_open = false;
-    for (number, line) in (1..).zip(page.lines()) {
-        match fence(line) {
-            Some(info) if !is_open => {
-                let titled = info.split_once(" title=");
-                blocks.push(Block {
-                    place: format!("{name}:{number}"),
-                    words: titled.map_or(info, |(words, _)| words).to_owned(),
-                    file: titled.map(|(_, file)| file.trim_matches('"').to_owned()),
-                    text: String::new(),
-                });
-            }
-            Some(_) => {}
-            None => {
-                if let Some(block) = blocks.last_mut().filter(|_| is_open) {
-                    block.text.push_str(line);
-                    block.text.push('\n');
-                }
-                continue;
-            }
-        }
-        is_open = !is_open;
-    }
-    assert!(!is_open, "{name} ends inside of a block");
-    blocks
 }
 
 /// The text between the blocks.
@@ -182,6 +141,7 @@ fn problem_of(block: &Block, next: Option<&Block>) -> anyhow::Result<Option<Stri
     let text = match block.words.as_str() {
         "yaml" => block.text.clone(),
         "yaml journey" => completed_journey(&block.text),
+        "yaml policy" => format!("policy: example\n{}", block.text),
         "yaml steps" => journey_of(&block.text)?,
         "yaml change-set" => {
             let problems = read_change_set(&Source::new("set.yaml", block.text.as_str())).err();
@@ -219,6 +179,29 @@ fn every_document_on_the_pages_compiles() -> anyhow::Result<()> {
         }
     }
     assert!(problems.is_empty(), "{problems}");
+    Ok(())
+}
+
+/// A reader who follows several pages publishes their examples to one cluster.
+#[test]
+fn the_examples_of_all_pages_can_be_published_together() -> anyhow::Result<()> {
+    let mut blocks = all_blocks()?;
+    blocks.retain(|block| block.words == "yaml");
+    // Publishing a document replaces an earlier one with the same id.
+    let mut places = BTreeMap::new();
+    for block in &blocks {
+        for document in checked(&block.place, &block.text).documents {
+            let name = format!("{}: {}", document.kind, document.id);
+            if let Some(first) = places.insert(name.clone(), &block.place) {
+                anyhow::bail!("{first} and {} both define `{name}`", block.place);
+            }
+        }
+    }
+    assert!(places.len() > 50, "only {} were found", places.len());
+    let source = |block: &Block| Source::new(block.place.as_str(), block.text.as_str());
+    let sources: Vec<Source> = blocks.iter().map(source).collect();
+    let report = check(&sources, &Catalog::default());
+    assert!(report.is_publishable(), "{}", report.render());
     Ok(())
 }
 

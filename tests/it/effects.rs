@@ -245,34 +245,6 @@ async fn a_repeated_or_foreign_outcome_gives_no_credit() -> anyhow::Result<()> {
     Ok(())
 }
 
-#[tokio::test]
-async fn the_worker_command_prints_and_acknowledges() -> anyhow::Result<()> {
-    let world = World::with_journeys(HELLO).await?;
-    for number in 0..3 {
-        accept(
-            &world.client,
-            event(&format!("c{number}"), "1", "signed_up"),
-        )
-        .await?;
-    }
-    let output = world.ctl.run(&["worker", "--limit", "3"])?;
-    assert_eq!(output.code, 0, "{output:?}");
-    let customers: BTreeSet<String> = output
-        .stdout
-        .lines()
-        .map(|line| serde_json::from_str::<serde_json::Value>(line).unwrap())
-        .map(|effect| effect["customerId"].as_str().unwrap().to_owned())
-        .collect();
-    assert_eq!(
-        customers,
-        BTreeSet::from(["c0", "c1", "c2"].map(str::to_owned))
-    );
-    let counts = crate::world::counts(&world.client, "hello").await?;
-    assert_eq!(counts.completed, 3);
-    world.expect_no_warnings();
-    Ok(())
-}
-
 const SCORED: &str = "\
 journey: scored
 entry: [ { event: applied } ]

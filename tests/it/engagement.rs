@@ -42,7 +42,7 @@ variants:
 "#;
 
 /// The configuration of a node that sends email to the server. It ends inside `[public]`.
-fn config(server: &MailServer, public: &str) -> String {
+pub(crate) fn config(server: &MailServer, public: &str) -> String {
     format!(
         "[connectors.mail]\nkind = 'smtp'\nserver = '{}'\ntls = 'none'\n\
          from = 'hello@shop.example'\n[public]\nurl = 'http://{public}'\n",

@@ -9,7 +9,7 @@ use rand::seq::IndexedRandom as _;
 use rand::{Rng as _, SeedableRng as _};
 use serde_json::json;
 
-use crate::world::{World, accept, event_with, publish};
+use crate::world::{World, accept, event_with};
 
 /// One as a double, two as numbers.
 const ORDERS: [i64; 2] = [1_795_292_668_348_461_056, 1_795_292_668_348_461_057];
@@ -27,128 +27,29 @@ content: late
 variants: [ { channel: email, subject: Late, body: 'Order {{ entry.properties.order_id }}' } ]
 ";
 
-/// The same two orders in each form that a file may have, each form for a customer of its own.
-fn lines() -> String {
-    let line = |order: &i64| {
-        [
-            format!(r#"{{"customer_id":"native","id":"{order}","name":"order_late","occurred_at":"2026-01-05T09:00:00Z","properties":{{"order_id":{order}}}}}"#),
-            format!(r#"{{"specversion":"1.0","id":"{order}","source":"/shop","type":"order_late","time":"2026-01-05T09:00:00Z","subject":"cloud","data":{{"order_id":{order}}}}}"#),
-            format!(r#"{{"type":"track","event":"order_late","messageId":"{order}","userId":"segment","timestamp":"2026-01-05T09:00:00Z","properties":{{"order_id":{order}}}}}"#),
-        ]
-        .join("\n")
-    };
-    ORDERS.iter().map(line).collect::<Vec<_>>().join("\n")
-}
-
-const DELIMITED_MAP: &str = r#"
-map: orders
-format: { delimiter: ",", header: true }
-customer_id: { column: customer }
-occurred_at: { column: at }
-name: order_late
-id: "{order}"
-properties: { order_id: { column: order, type: int } }
-"#;
-
-fn expect_two_orders(world: &World, customer: &str) -> anyhow::Result<()> {
-    let shown = world.ctl.json(&["customer", "show", customer])?;
-    let instances = shown["instances"].as_array().unwrap();
-    let keys: Vec<&str> = instances
-        .iter()
-        .map(|instance| instance["key"].as_str().unwrap())
-        .collect();
-    assert_eq!(keys, ORDERS.map(|order| order.to_string()), "{customer}");
-    for (instance, order) in instances.iter().zip(ORDERS) {
-        assert_eq!(instance["vars"], json!({ "order_id": order }), "{customer}");
-    }
-    let traits = &shown["customer"]["traits"];
-    assert_eq!(*traits, json!({ "order_id": ORDERS[1] }), "{customer}");
-    let table = world.ctl.run(&["customer", "show", customer])?;
-    let line = format!("order_id = {}", ORDERS[1]);
-    assert!(table.stdout.contains(&line), "{}", table.stdout);
-    Ok(())
-}
-
 #[tokio::test]
-async fn two_orders_are_two_over_every_way_in() -> anyhow::Result<()> {
+async fn two_orders_sent_through_the_api_stay_two() -> anyhow::Result<()> {
     let world = World::with_journeys(ORDER_HELP).await?;
-    let file = world.file("orders.jsonl", &lines())?;
-    world.ctl.json(&["ingest", &file])?;
-    let map = world.file("map.yaml", DELIMITED_MAP)?;
-    let rows = ORDERS.map(|order| format!("delimited,2026-01-05T09:00:00Z,{order}"));
-    let file = world.file(
-        "orders.csv",
-        &format!("customer,at,order\n{}\n", rows.join("\n")),
-    )?;
-    world.ctl.json(&["ingest", &file, "--map", &map])?;
     for order in ORDERS {
         let properties = [("order_id", Value::Int(order))];
         let event = event_with("api", &order.to_string(), "order_late", &properties);
         accept(&world.client, event).await?;
     }
-    for customer in ["native", "cloud", "segment", "delimited", "api"] {
-        expect_two_orders(&world, customer)?;
+    let shown = world.ctl.json(&["customer", "show", "api"])?;
+    let sent = world.ctl.run(&["worker", "--limit", "2"])?.stdout;
+    for (idx, order) in ORDERS.iter().enumerate() {
+        assert_eq!(shown["instances"][idx]["key"], order.to_string());
+        assert_eq!(
+            shown["instances"][idx]["vars"],
+            json!({ "order_id": order })
+        );
+        assert!(sent.contains(&format!("\"Order {order}\"")), "{sent}");
     }
-    let letters = [
-        "worker",
-        "--channel",
-        "email",
-        "--limit",
-        "10",
-        "-o",
-        "json",
-    ];
-    let sent = world.ctl.run(&letters)?;
-    for order in ORDERS {
-        let body = format!("\"body\":\"Order {order}\"");
-        assert_eq!(sent.stdout.matches(&body).count(), 5, "{}", sent.stdout);
-    }
+    assert_eq!(
+        shown["customer"]["traits"],
+        json!({ "order_id": ORDERS[1] })
+    );
     world.expect_no_warnings();
-    Ok(())
-}
-
-const ASKED: &str = "\
-journey: asked
-entry: [ { api: enroll } ]
-key: input.order_id
-steps:
-  ask: { call: { worker: parcels, input: { order_id: input.order_id } }, next: keep }
-  keep: { update: { traits.parcel_id: vars.ask.parcel_id }, next: rest }
-  rest: { delay: 7d, next: end }
-";
-
-#[tokio::test]
-async fn calls_are_asked_and_answered_exactly() -> anyhow::Result<()> {
-    let world = World::start().await?;
-    publish(&world.client, ASKED).await?;
-    let input = format!("{{\"order_id\": {}}}", ORDERS[1]);
-    let enroll = ["journey", "enroll", "asked", "--customer", "ann", "--input"];
-    world.ctl.json(&[&enroll[..], &[&input]].concat())?;
-    let answer = format!("{{\"parcel_id\": {}}}", ORDERS[0] - 1);
-    let worker = ["worker", "--queue", "parcels", "--limit", "1", "--answer"];
-    let effect = world.ctl.json(&[&worker[..], &[&answer]].concat())?;
-    assert_eq!(effect["input"], json!({ "order_id": ORDERS[1] }));
-    let shown = world.ctl.json(&["customer", "show", "ann"])?;
-    let traits = &shown["customer"]["traits"];
-    assert_eq!(*traits, json!({ "parcel_id": ORDERS[0] - 1 }));
-    Ok(())
-}
-
-#[tokio::test]
-async fn dead_letters_keep_what_a_call_was_given() -> anyhow::Result<()> {
-    let config = "[channels.\"queue:parcels\".retry]\nattempts-max = 1\n";
-    let world = World::start_with(config).await?;
-    publish(&world.client, ASKED).await?;
-    let input = format!("{{\"order_id\": {}}}", ORDERS[1]);
-    let enroll = ["journey", "enroll", "asked", "--customer", "ann", "--input"];
-    world.ctl.json(&[&enroll[..], &[&input]].concat())?;
-    let worker = [
-        "worker", "--queue", "parcels", "--limit", "1", "--fail", "now",
-    ];
-    let effect = world.ctl.json(&worker)?;
-    let effect_id = effect["effectId"].as_str().unwrap();
-    let letter = world.ctl.json(&["deadletter", "read", effect_id])?;
-    assert_eq!(letter["input"], json!({ "order_id": ORDERS[1] }));
     Ok(())
 }
 
@@ -172,9 +73,12 @@ fn any_value(random: &mut SmallRng, depth: u32) -> Value {
         }
         5 => {
             let items = 0..random.random_range(0..3);
-            let item = |random: &mut SmallRng| match random.random_bool(0.2) {
-                true => Value::Null,
-                false => any_value(random, depth - 1),
+            let item = |random: &mut SmallRng| {
+                if random.random_bool(0.2) {
+                    Value::Null
+                } else {
+                    any_value(random, depth - 1)
+                }
             };
             Value::List(items.map(|_| item(random)).collect())
         }

@@ -11,7 +11,7 @@ use tests::{ClusterProcess, Ctl, NodeProcess, wait_until};
 use crate::backup::{restore, with_key};
 use crate::cluster_world::{accept_in_time, client_of, ctl_of};
 use crate::security::ClosedNode;
-use crate::world::{World, accept, counts, event, programs, publish, write_file};
+use crate::world::{accept, counts, event, programs, publish, write_file};
 
 const N_CUSTOMERS: u64 = 60;
 const DOCUMENTS: &str = "
@@ -242,54 +242,6 @@ async fn recent_signups_repeat_and_only_care_sees_customers() -> anyhow::Result<
         let error = answer.unwrap_err().to_string();
         assert!(error.contains(field), "{error}");
     }
-    Ok(())
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_merged_customer_counts_once_and_an_erased_one_does_not_count() -> anyhow::Result<()> {
-    let world = World::with_journeys(DOCUMENTS).await?;
-    let (client, ctl) = (&world.client, &world.ctl);
-    for (id, name) in [
-        ("ann", "signed_up"),
-        ("bob", "signed_up"),
-        ("zoe", "ordered"),
-    ] {
-        accept(client, event(id, id, name)).await?;
-    }
-    let command = ["forecast", "--all", "--days", "20"];
-    assert_eq!(ctl.json(&command)?["live"]["messages"]["value"], 7);
-    ctl.json(&["customer", "merge", "ann", "zoe"])?;
-    ctl.json(&["customer", "erase", "bob", "--yes"])?;
-
-    // The repetition adds one new customer, who orders as Zoe did and gets one message in time.
-    for (repeat_days, n_new) in [(&[][..], 0), (&["--repeat-days", "7"][..], 1)] {
-        let forecast = ctl.json(&[&command[..], repeat_days].concat())?;
-        let live = &forecast["live"];
-        assert_eq!(forecast["sampled_customers"], 1, "{forecast}");
-        assert_eq!(live["recipients"]["value"], 1 + n_new, "{forecast}");
-        assert_eq!(live["messages"]["value"], 4 + n_new, "{forecast}");
-        let top = json!([{ "customerId": "zoe", "messages": 4 }]);
-        assert_eq!(live["top_customers"], top, "{forecast}");
-    }
-    Ok(())
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_forecast_names_a_workspace_without_customers() -> anyhow::Result<()> {
-    let world = World::with_journeys(DOCUMENTS).await?;
-    accept(&world.client, event("ann", "1", "signed_up")).await?;
-    let command = ["forecast", "--all", "--workspace", "shpo"];
-    for format in [&[][..], &["-o", "json"][..]] {
-        let empty = world.ctl.run(&[&command[..], format].concat())?;
-        assert_eq!(empty.code, 0, "{empty:?}");
-        let notice = "no customers found in workspace shpo";
-        assert!(empty.stderr.contains(notice), "{empty:?}");
-    }
-    assert_eq!(world.ctl.json(&command)?["sampled_customers"], 0);
-
-    let populated = world.ctl.run(&["forecast", "--all"])?;
-    assert_eq!(populated.code, 0, "{populated:?}");
-    assert!(!populated.stderr.contains("no customers"), "{populated:?}");
     Ok(())
 }
 

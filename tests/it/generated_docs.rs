@@ -1,5 +1,8 @@
-//! Generates the CLI, configuration, metrics and gRPC references in `docs/reference` from the
-//! source, and checks that the committed pages are current. `UPDATE_DOCS=1` rewrites them.
+//! Generates the pages in `docs/reference` from the source, and checks that the committed pages are
+//! current. `UPDATE_DOCS=1` rewrites them.
+
+mod limits;
+pub(crate) mod templates;
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -179,10 +182,16 @@ fn the_configuration_reference_is_current() -> anyhow::Result<()> {
     let text = std::fs::read_to_string(root().join(SOURCE))?;
     let mut body = paragraphs(&[
         "These are the keys of the TOML file that you pass to `journeyd start` with `--config`.",
-        "Environment variables and flags [override the file](../operations/nodes.md#configuration).",
+        "Environment variables and flags [override the file](../operations/deploy.md#configuration).",
         "[node.toml](../../cluster/config/node.toml) has the same content as a file that you can copy.",
     ]);
-    body.push_str("## Top-level keys\n");
+    body.push_str("## Essential keys\n\n");
+    let header = text.lines().take_while(|line| !line.is_empty());
+    for (idx, line) in header.skip_while(|line| *line != "#").skip(1).enumerate() {
+        let gap = if idx == 0 { "\n" } else { "" };
+        writeln!(body, "{}{gap}", line.trim_start_matches("# "))?;
+    }
+    body.push_str("\n## Top-level keys\n");
     let mut comment = Vec::new();
     // A key that is commented out further than its section has no default.
     let mut section_indent = 0;
@@ -305,7 +314,7 @@ fn write_proto(body: &mut String, source: &str) -> anyhow::Result<()> {
                 line.trim_start().trim_start_matches("rpc "),
                 &comment,
             )),
-            Some("}") => body.push('\n'),
+            Some("}") if line == "}" => body.push('\n'),
             Some("message" | "enum") => {
                 writeln!(body, "### {name}\n\n{description}```proto\n{line}")?;
                 if !line.ends_with('}') {
@@ -327,12 +336,14 @@ fn write_proto(body: &mut String, source: &str) -> anyhow::Result<()> {
 fn the_grpc_reference_is_current() -> anyhow::Result<()> {
     const SOURCE: &str = "proto/journey/v1";
     let mut body = paragraphs(&[
-        "This page lists the services and messages of the package `journey.v1`. See [the API](api.md) for",
-        "the rules that clients follow, and [Security](../operations/security.md#permissions) for the",
+        "This page lists the services and messages of the package `journey.v1`. See [the API](../data/api.md) for",
+        "the rules that clients follow, and [Permissions](permissions.md) for the",
         "roles that each call requires.",
     ]);
     let mut sections = String::new();
-    for file in files_below(&root().join(SOURCE))? {
+    let mut files = files_below(&root().join(SOURCE))?;
+    files.retain(|file| !file.ends_with("options.proto"));
+    for file in files {
         let name = file.file_name().unwrap_or_default().display();
         let source = std::fs::read_to_string(&file)?;
         for line in source

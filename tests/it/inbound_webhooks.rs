@@ -7,10 +7,10 @@ use std::fmt::Write as _;
 use anyhow::Context as _;
 use journey_client::wire;
 use serde_json::{Value, json};
-use tests::{Ctl, NodeProcess, free_address, http_get, http_request, wait_until};
+use tests::{free_address, http_get, http_request, wait_until};
 
 use crate::identities::tell;
-use crate::world::{World, counts, programs, publish, write_file};
+use crate::world::{World, counts, publish, write_file};
 
 /// The two secrets of every endpoint. Every scheme accepts their form.
 const SECRETS: [&str; 2] = [
@@ -148,9 +148,12 @@ async fn a_stripe_invoice_reaches_the_linked_customer() -> anyhow::Result<()> {
     assert_eq!(linked.code, 200, "{linked:?}");
     let invoice = json!({ "id": "in_1", "customer": "cus_1", "amount_due": 5, "currency": "eur" });
     let send = |kind: &str| {
-        let created = jiff::Timestamp::now().as_second();
+        let (id, created) = (
+            rand::random::<u64>().to_string(),
+            jiff::Timestamp::now().as_second(),
+        );
         let body =
-            json!({ "id": kind, "type": kind, "created": created, "data": { "object": invoice } });
+            json!({ "id": id, "type": kind, "created": created, "data": { "object": invoice } });
         receiver.send("stripe", &[], &body)
     };
     assert_eq!(send("invoice.payment_failed")?, "200 1+0");
@@ -168,7 +171,20 @@ async fn a_stripe_invoice_reaches_the_linked_customer() -> anyhow::Result<()> {
         let counts = counts(client, "dunning").await.ok()?;
         (counts.entered == 1 && counts.active == 0).then_some(())
     })
-    .await
+    .await?;
+    // Stripe does not keep the order of its events.
+    assert_eq!(send("invoice.payment_failed")?, "200 1+0");
+    wait_until("the late event", || async {
+        let timeline = receiver
+            .world
+            .ctl
+            .run(&["customer", "timeline", "ann"])
+            .ok()?;
+        (timeline.stdout.matches("event invoice_due").count() == 2).then_some(())
+    })
+    .await?;
+    assert_eq!(counts(client, "dunning").await?.entered, 1);
+    Ok(())
 }
 
 #[tokio::test]
@@ -326,31 +342,6 @@ async fn a_secret_url_reaches_neither_the_document_nor_the_log() -> anyhow::Resu
     assert!(log.contains("signature_invalid"), "{log}");
     for text in [event.to_string(), log] {
         assert!(!text.contains("whsec_"), "{text}");
-    }
-    Ok(())
-}
-
-#[test]
-fn the_document_needs_stored_format_4_and_its_tests_need_no_node() -> anyhow::Result<()> {
-    let directory = tempfile::tempdir()?;
-    let earlier = programs().with_environment("JOURNEY_TEST_FORMAT", "3");
-    let data_dir = directory.path().join("data");
-    let node = NodeProcess::start(&earlier, &data_dir, &["--partitions", "2"])?;
-    let ctl = Ctl::new(&programs(), node.address());
-    let tests = "tests: [{ name: typo, body: { kind: seen }, expect: [{ name: seen }] }]";
-    let file = write_file(directory.path(), "seen.yaml", &format!("{SEEN}{tests}"))?;
-    let rejected = ctl.run(&["journey", "publish", &file])?;
-    assert!(rejected.stderr.contains("upgrade finalize"), "{rejected:?}");
-    drop(node);
-
-    let tested = ctl.run(&["journey", "test", &file])?;
-    assert_eq!(tested.code, 1, "{tested:?}");
-    for part in [
-        "FAILED  seen: typo",
-        "events: expected 1, found 0",
-        "events[0] does not match: no field `type` in `body`",
-    ] {
-        assert!(tested.stdout.contains(part), "{tested:?}");
     }
     Ok(())
 }

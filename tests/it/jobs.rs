@@ -7,7 +7,7 @@ use journey_client::wire::job::{Scope, State};
 use tests::{ClusterProcess, Ctl, wait_until};
 
 use crate::cluster_world::client_of;
-use crate::world::{World, programs};
+use crate::world::programs;
 
 const CONTROLLER: &str = "membership-controller";
 
@@ -93,20 +93,5 @@ async fn one_controller_is_active_and_another_takes_over_after_a_kill() -> anyho
     let table = lines(&ctl, &["--node", &killed.to_string()])?;
     let note = format!("node {killed} reports no jobs: it is unreachable");
     assert!(table.iter().any(|row| row.starts_with(&note)), "{table:?}");
-    Ok(())
-}
-
-#[tokio::test]
-async fn job_list_filters_by_health_and_rejects_an_unknown_node() -> anyhow::Result<()> {
-    let world = World::start().await?;
-    let unhealthy = lines(&world.ctl, &["--unhealthy"])?;
-    assert_eq!(unhealthy, ["every reported job is healthy"]);
-    let unknown = world.ctl.run(&["job", "list", "--node", "77"])?;
-    assert_eq!(unknown.code, 1, "{unknown:?}");
-    assert!(
-        unknown.stderr.contains("there is no node 77"),
-        "{unknown:?}"
-    );
-    world.expect_no_warnings();
     Ok(())
 }

@@ -70,7 +70,9 @@ async fn every_unary_rpc_is_reachable_described_and_authorized() -> anyhow::Resu
             // Only the gRPC layers return the request id, and a missing service has status 501.
             let is_reached = answer.head.contains("x-request-id: mine") && answer.code < 500;
             assert!(is_reached, "{path}: {answer:?}");
-            if service.name() != "OwnViewService" {
+            let is_public =
+                ["SignIn", "RequestPasswordReset", "SetPassword"].contains(&method.name());
+            if service.name() != "OwnViewService" && !is_public {
                 // The token is checked before the body is parsed.
                 let answer = http_request(address, &line, &[JSON], b"not JSON")?;
                 assert_eq!(verdict(&answer)?, "401 UNAUTHENTICATED", "{path}");

@@ -3,7 +3,8 @@
 mod browser;
 mod links;
 mod providers;
-mod real_server;
+pub(crate) mod real_server;
+mod warm_up;
 
 use std::io::Write as _;
 use std::process::{Output, Stdio};

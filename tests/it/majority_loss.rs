@@ -28,7 +28,7 @@ pub(crate) fn recover(arguments: &[&str]) -> anyhow::Result<CtlOutput> {
 }
 
 /// The ids of the nodes, the one that is asked first.
-fn node_ids(ctl: &Ctl, addresses: &[String]) -> anyhow::Result<Vec<String>> {
+pub(crate) fn node_ids(ctl: &Ctl, addresses: &[String]) -> anyhow::Result<Vec<String>> {
     let listed = ctl.json(&["node", "list"])?;
     let nodes = listed.as_array().cloned().unwrap_or_default();
     let id_of = |address: &String| {
@@ -172,7 +172,8 @@ async fn one_directory_goes_on_when_two_nodes_are_lost_with_their_disks() -> any
     let asked = recover(&["--data-dir", &directory, "--lost", &lost])?;
     assert!(asked.stderr.contains("nothing was changed"), "{asked:?}");
     assert_eq!((unnamed.code, one.code, asked.code), (1, 1, 1));
-    let recovered = recover(&["--data-dir", &directory, "--lost", &lost, "--accept-loss"])?;
+    let arguments = ["--data-dir", &directory, "--lost", &lost];
+    let recovered = recover(&[&arguments[..], &["--accept-loss", "--no-hold"]].concat())?;
     assert_eq!(recovered.code, 0, "{recovered:?}");
     assert!(
         recovered.stderr.contains("in 5 groups now"),

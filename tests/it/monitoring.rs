@@ -171,6 +171,7 @@ safety_brake: { purposes: [service] }
     let late = [
         "journey_stream_consumer_behind",
         "journey_obstacles",
+        "journey_oldest_overdue_message_seconds",
         "journey_definition_held",
         "journey_safety_brake_engaged",
         "journey_instances",

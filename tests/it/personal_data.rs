@@ -1,9 +1,12 @@
 //! Nothing of a person stands in what a node logs from `info` up, exports, or hands to whoever
 //! helps: values that are marked go every way through it, those that fail above all.
 
+mod erasure;
+mod search;
+
 use journey_client::wire;
 use journey_types::Value;
-use tests::{Ctl, MailServer, NodeProcess, ReceiverProcess, http_get, wait_until};
+use tests::{Ctl, MailServer, NodeProcess, Programs, ReceiverProcess, http_get, wait_until};
 
 use crate::health::metric;
 use crate::monitoring::unpacked;
@@ -46,7 +49,7 @@ struct Marked {
 }
 
 impl Marked {
-    async fn start() -> anyhow::Result<Self> {
+    async fn start(configured: Programs) -> anyhow::Result<Self> {
         let directory = tempfile::tempdir()?;
         let mails = MailServer::start()?;
         let refusal = format!("550 5.1.1 <{CUSTOMER}> is not known here");
@@ -64,7 +67,7 @@ impl Marked {
             receiver.address()
         );
         let config = write_file(directory.path(), "node.toml", &config)?;
-        let poisoned = programs().with_environment("JOURNEY_TEST_POISON", "boom");
+        let poisoned = configured.with_environment("JOURNEY_TEST_POISON", "boom");
         let arguments = ["--partitions", "2", "--config", &config];
         let node = NodeProcess::start(&poisoned, &directory.path().join("data"), &arguments)?;
         let client = journey_client::Client::connect(node.address()).await?;
@@ -103,7 +106,7 @@ impl Marked {
 
 #[tokio::test]
 async fn nothing_of_a_person_is_logged_exported_or_bundled() -> anyhow::Result<()> {
-    let marked = Marked::start().await?;
+    let marked = Marked::start(programs()).await?;
     let client = &marked.client;
     let text = |value: &str| Value::text(value);
     let traits = [("first_name", text(MARK)), ("email", text(CUSTOMER))];

@@ -58,11 +58,20 @@ async fn who_agrees_hears_as_much_as_the_house_allows() -> anyhow::Result<()> {
 
     let asked = ["customer", "consent", "ann"];
     let said = world.ctl.run(&asked)?;
-    assert!(said.stdout.starts_with("no consent recorded"), "{said:?}");
+    assert!(
+        said.stdout
+            .contains("no to marketing on email, policy default"),
+        "{said:?}"
+    );
     let granted = world
         .ctl
         .run(&[&asked[..], &["--grant", "marketing"]].concat())?;
-    assert!(granted.stdout.contains("yes to marketing, "), "{granted:?}");
+    assert!(
+        granted
+            .stdout
+            .contains("yes to marketing on email, customer's choice, "),
+        "{granted:?}"
+    );
     accept(&world.client, event("ann", "3", "cart_left")).await?;
     let effect = take_one(&world).await?;
     assert_eq!(
@@ -87,7 +96,12 @@ async fn who_agrees_hears_as_much_as_the_house_allows() -> anyhow::Result<()> {
     let refused = world
         .ctl
         .run(&[&asked[..], &["--refuse", "marketing"]].concat())?;
-    assert!(refused.stdout.contains("no to marketing, "), "{refused:?}");
+    assert!(
+        refused
+            .stdout
+            .contains("no to marketing on email, customer's choice, "),
+        "{refused:?}"
+    );
     accept(&world.client, event("ann", "5", "cart_left")).await?;
     assert_eq!(
         counts(&world.client, "offer").await?.refused["no_consent"],

@@ -1,10 +1,9 @@
 //! Every bad input and fault with the exact answer to it, kept as the tables in `tests/refusals`
 //! that users look things up in. `UPDATE_REFUSALS=1` writes them anew.
 
+mod addresses;
 mod calls;
-mod command_line;
 mod configuration;
-mod event_files;
 mod starts;
 mod webhooks;
 
@@ -74,9 +73,11 @@ fn the_index_names_every_table_and_every_reason() -> anyhow::Result<()> {
         assert!(is_named, "{name} is missing in the index");
     }
     let crates = Path::new(env!("CARGO_MANIFEST_DIR")).join("../crates");
+    let index = std::fs::read_to_string(crates.join("../docs/reference/reason-codes.md"))?;
     let mut n_reasons = 0;
     for source in [
         "journey-node/src/error.rs",
+        "journey-node/src/refusals.rs",
         "journey-server/src/ingest_admission.rs",
         "journey-node/src/rate_limit.rs",
         "journey-partition/src/core/api.rs",
@@ -84,7 +85,10 @@ fn the_index_names_every_table_and_every_reason() -> anyhow::Result<()> {
         for reason in reasons_of(&std::fs::read_to_string(crates.join(source))?) {
             n_reasons += 1;
             let is_named = index.contains(&format!("`{reason}`"));
-            assert!(is_named, "{reason} of {source} is missing in the index");
+            assert!(
+                is_named,
+                "{reason} of {source} is missing in reason-codes.md.in"
+            );
         }
     }
     assert!(n_reasons > 15, "only {n_reasons} reasons were found");

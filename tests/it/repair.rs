@@ -1,6 +1,6 @@
 //! The cluster repairs itself, and no repair makes a partition less safe.
 
-mod damaged_rows;
+pub(crate) mod damaged_rows;
 
 use journey_client::wire;
 use journey_client::wire::ClusterHealth;

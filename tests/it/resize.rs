@@ -101,7 +101,11 @@ async fn one_node_is_resized_twice_across_restarts() -> anyhow::Result<()> {
         (n_partitions > 4.0).then_some(())
     });
     exported.await?;
-    assert_eq!(ctl.run(&["cluster", "health"])?.code, 0);
+    let status = world.client.get_status(wire::GetStatusRequest {}).await?;
+    assert!(
+        journey_client::are_nodes_healthy(&status.findings),
+        "{status:?}"
+    );
 
     let audit = world.client.list_audit(wire::ListAuditRequest::default());
     let entries = audit.await?.entries.into_iter();

@@ -98,7 +98,8 @@ async fn a_resize_finishes_after_a_recovery_and_keeps_later_opt_outs() -> anyhow
     cluster.node(0).kill()?;
 
     let directory = cluster.nodes()[0].data_dir().display().to_string();
-    let recovered = recover(&["--data-dir", &directory, "--lost", &lost, "--accept-loss"])?;
+    let arguments = ["--data-dir", &directory, "--lost", &lost];
+    let recovered = recover(&[&arguments[..], &["--accept-loss", "--no-hold"]].concat())?;
     assert_eq!(recovered.code, 0, "{recovered:?}");
     cluster.node(0).restart()?;
 

@@ -11,7 +11,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 use anyhow::{Context as _, ensure};
-use journey_client::{ClusterClient, wire};
+use journey_client::ClusterClient;
 use tests::{
     ClusterProcess, History, LoadPlan, Programs, Trial, start_resize, wait_for_slots_left,
     wait_until,
@@ -234,7 +234,7 @@ async fn watch_health_until(
     let mut moved = Box::pin(wait_for_slots_left(&addresses, n_partitions, percent));
     // Replicas move throughout a resize, so `wait_healthy` would return too late.
     let healthy = Box::pin(wait_for_status(cluster, "a recovery", |status| {
-        status.health() == wire::ClusterHealth::Healthy
+        journey_client::are_nodes_healthy(&status.findings)
     }));
     tokio::select! {
         biased;

@@ -1,5 +1,8 @@
 //! A restored cluster is held until its release, has its own incarnation, and exists only once.
 
+mod single_node_damage;
+mod users;
+
 use std::path::PathBuf;
 
 use journey_backup::{BackupKey, RestoreLog, S3Options, Store};
@@ -147,7 +150,7 @@ async fn an_old_backup_of_the_released_format_is_held_while_nodes_join() -> anyh
     let health = ctl.run(&["cluster", "health"])?;
     assert!(health.stdout.contains(" and is held"), "{health:?}");
     assert_ne!(health.code, 0, "{health:?}");
-    assert_eq!(ctl.json(&["upgrade", "status"])?["format"], 4);
+    assert_eq!(ctl.json(&["upgrade", "status"])?["format"], 5);
     expect_rejection(&ctl, &["backup", "create"], "held after a restore")?;
     expect_rejection(&ctl, &TEST_MESSAGE, "held after a restore")?;
     expect_rejection(
@@ -501,7 +504,10 @@ async fn erasures_opt_outs_and_revocations_after_the_backup_survive_a_restore() 
     assert_eq!(restored.code, 0, "{restored:?}");
     let said = format!("{}{}", restored.stdout, restored.stderr);
     assert!(said.contains("tokens cannot be decrypted"), "{said}");
-    assert!(said.contains("opt-outs 2, revoked tokens 0"), "{said}");
+    assert!(
+        said.contains("opt-outs 2, other changes 0, revoked tokens 0"),
+        "{said}"
+    );
     Ok(())
 }
 

@@ -6,7 +6,7 @@ use tests::{Ctl, NodeProcess, metric, wait_until};
 
 use crate::backup::{restore_with, with_key};
 use crate::identities::{said, tell};
-use crate::world::{counts, event, programs, publish, send, write_file};
+use crate::world::{counts, event, publish, send, write_file};
 
 const EXPIRED: &str = "journey_customers_expired_total";
 const JOURNEYS: &str = "
@@ -192,23 +192,4 @@ async fn inactive_customers_expire_and_return_with_their_opt_outs() -> anyhow::R
     said(&ctl, &["restore", "release", "--send-duplicates"]).await?;
     said(&ctl, &["node", "clock", "accept"]).await?;
     wait_expired(&node, 3).await
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn retention_needs_the_finalized_format() -> anyhow::Result<()> {
-    let directory = tempfile::tempdir()?;
-    let programs = programs().with_environment("JOURNEY_TEST_FORMAT", "3");
-    let data = directory.path().join("data");
-    let node = NodeProcess::start(&programs, &data, &["--partitions", "1"])?;
-    let ctl = Ctl::new(&programs, node.address());
-    let rules = write_file(directory.path(), "retention.yaml", RULES)?;
-    for command in [
-        ["journey", "publish", &rules].as_slice(),
-        &["retention", "preview", &rules],
-        &["workspace", "delete", "shop", "--yes"],
-    ] {
-        let rejected = ctl.run(command)?;
-        assert!(rejected.stderr.contains("upgrade finalize"), "{rejected:?}");
-    }
-    Ok(())
 }

@@ -1,4 +1,7 @@
-//! Default purposes, public titles and the notes of a publish, on a real node.
+//! Default purposes and public titles, on a real node.
+
+#[cfg(long_tests)]
+mod sending;
 
 use journey_client::Client;
 use tests::{Ctl, NodeProcess, http_get, http_post};
@@ -68,18 +71,6 @@ async fn a_missing_purpose_is_reported_until_a_policy_sets_a_default() -> anyhow
     let explained = world.ctl.run(&["customer", "explain", "ann"])?.stdout;
     let reason = "the customer has no consent for this purpose";
     assert!(explained.contains(reason), "{explained}");
-    Ok(())
-}
-
-#[tokio::test]
-async fn a_content_change_notes_that_queued_messages_keep_their_text() -> anyhow::Result<()> {
-    let world = World::start().await?;
-    for _ in 0..2 {
-        assert_eq!(publish(&world.client, NEWS).await?.notes, [""; 0]);
-    }
-    let changed = publish(&world.client, &NEWS.replace("This", "Next")).await?;
-    let note = "content changed (news): messages that are already queued keep the earlier text";
-    assert_eq!(changed.notes, [note]);
     Ok(())
 }
 

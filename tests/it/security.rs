@@ -1,6 +1,5 @@
 //! Who may do what, over the wire: a test for each role and call, and across workspaces.
 
-mod approvals;
 mod audit;
 mod changeover;
 mod employees;
@@ -11,6 +10,7 @@ mod roles;
 mod suppressions;
 mod tenants;
 mod test_messages;
+pub(crate) mod users;
 mod workspaces;
 
 use journey_client::{Client, Dialer, wire};
@@ -49,8 +49,17 @@ impl ClosedNode {
         roles: &[wire::Role],
         workspaces: &[&str],
     ) -> anyhow::Result<(Client, wire::CreateTokenResponse)> {
+        self.named_caller("a caller", roles, workspaces).await
+    }
+
+    async fn named_caller(
+        &self,
+        name: &str,
+        roles: &[wire::Role],
+        workspaces: &[&str],
+    ) -> anyhow::Result<(Client, wire::CreateTokenResponse)> {
         let request = wire::CreateTokenRequest {
-            name: "a caller".to_owned(),
+            name: name.to_owned(),
             roles: roles.iter().map(|role| *role as i32).collect(),
             workspaces: workspaces.iter().map(|name| (*name).to_owned()).collect(),
             expires_at: None,

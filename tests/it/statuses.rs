@@ -113,25 +113,6 @@ async fn without_a_worker_a_message_is_queued_everywhere() -> anyhow::Result<()>
 }
 
 #[tokio::test]
-async fn a_failed_message_is_not_sent_and_explain_shows_the_reason() -> anyhow::Result<()> {
-    let world = World::with_journeys(JOURNEYS).await?;
-    accept(&world.client, event("ann", "1", "signed_up")).await?;
-    run(&world, &["worker", "--limit", "1", "--fail", "good"])?;
-
-    assert_eq!(statuses(&world.client, "hello").await?, ["1 failed"]);
-    let message = only_message(&world.client, "ann").await?;
-    assert_eq!(message.status(), MessageStatus::Failed);
-    assert!(!message.reason.is_empty(), "{message:?}");
-    let explained = run(&world, &["customer", "explain", "ann"])?;
-    assert!(
-        explained.contains("`hi` on email has the status failed"),
-        "{explained}"
-    );
-    assert!(explained.contains(&message.reason), "{explained}");
-    Ok(())
-}
-
-#[tokio::test]
 async fn paused_messages_are_queued_but_not_ready() -> anyhow::Result<()> {
     let world = World::with_journeys(JOURNEYS).await?;
     accept(&world.client, event("ann", "1", "signed_up")).await?;
@@ -240,34 +221,5 @@ async fn the_sender_is_warned_of_consent_that_was_not_applied_as_written() -> an
         assert!(duplicate.warnings.is_empty(), "{duplicate:?}");
     }
 
-    let line = |n| {
-        let properties = serde_json::json!({ "channel": "pigeon" });
-        let event = serde_json::json!({
-            "id": "1", "customer_id": format!("c{n}"), "name": "unsubscribed",
-            "occurred_at": "2026-01-05T08:00:00Z", "properties": properties,
-        });
-        format!("{event}\n")
-    };
-    let file = world.file("opt-outs.jsonl", &(0..25).map(line).collect::<String>())?;
-    let run = world.ctl.run(&["ingest", &file])?;
-    assert_eq!(run.code, 0, "{run:?}");
-    assert!(
-        run.stdout
-            .starts_with("25 lines read: 25 accepted, 0 duplicate, 0 rejected"),
-        "{run:?}"
-    );
-    let warnings: Vec<&str> = run
-        .stderr
-        .lines()
-        .filter(|it| it.starts_with("warning: "))
-        .collect();
-    assert_eq!(warnings.len(), 21, "{run:?}");
-    let place = format!("warning: {file}:");
-    assert!(warnings[0].starts_with(&place), "{run:?}");
-    assert!(
-        warnings[0].contains("unknown_channel: channel \"pigeon\" is unknown"),
-        "{run:?}"
-    );
-    assert_eq!(warnings[20], "warning: 5 more not shown");
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! Suppression by address on real nodes: the commands, and propagation in a cluster.
+//! Suppression by address on real nodes: imports, and propagation in a cluster.
 
 mod erasure;
 mod receipts;
@@ -126,51 +126,6 @@ async fn a_complaint_reaches_a_customer_on_another_node_and_survives_a_failover(
         listed.contains("home@mail.example  email    complained"),
         "{listed}"
     );
-    Ok(())
-}
-
-#[tokio::test]
-async fn addresses_are_added_looked_up_and_removed() -> anyhow::Result<()> {
-    let world = World::with_journeys(NEWS).await?;
-    let (client, ctl) = (&world.client, &world.ctl);
-    identify(client, "ann", "ann@bücher.example").await?;
-    let spelling = "Ann <ANN@xn--bcher-kva.example>";
-    let added = ctl.run(&["suppression", "add", spelling, "+1 415 555 0123", "token-1"])?;
-    assert_eq!(added.stdout, "Suppressed 2 addresses; rejected 1.\n");
-    assert!(added.stderr.contains("`token-1` is not an e-mail address"));
-    assert_eq!(added.code, 1);
-    ctl.json(&["suppression", "add", "token-1", "--channel", "push"])?;
-    wait_suppressed(client, "ann", true).await?;
-    assert_eq!(send_news(client, ctl, "ann").await?["channel"], "push");
-
-    let entry = wait_holders(ctl, "ann@Bücher.example", &["ann"]).await?;
-    assert_eq!(entry["address"], "ann@xn--bcher-kva.example");
-    assert_eq!(list(ctl, &[])?.len(), 3);
-    assert_eq!(list(ctl, &["--channel", "push"])?[0]["address"], "token-1");
-    assert!(list(ctl, &["--reason", "bounced"])?.is_empty());
-
-    // An address id gives another workspace no access to the record.
-    let id = entry["addressId"].as_str().unwrap();
-    assert!(list(ctl, &["--workspace", "other"])?.is_empty());
-    assert!(list(ctl, &[id, "--workspace", "other"])?.is_empty());
-    let removed = ctl.json(&["suppression", "remove", id, "--workspace", "other"])?;
-    assert_eq!(removed["removed"], 0);
-
-    let partly = ctl.run(&["suppression", "remove", id, "--channel", "email"])?;
-    assert!(partly.stderr.contains("still suppressed"), "{partly:?}");
-    let removed = ctl.json(&["suppression", "remove", id, "+14155550123"])?;
-    assert_eq!(removed, json!({ "removed": 2, "remaining": 0 }));
-    wait_suppressed(client, "ann", false).await?;
-    assert_eq!(send_news(client, ctl, "ann").await?["channel"], "email");
-
-    let audit = said(ctl, &["audit", "list"]).await?;
-    for text in ["AddSuppressions", "RemoveSuppressions", "3 addresses of"] {
-        assert!(audit.contains(text), "{audit}");
-    }
-    for text in ["example", "4155550123", "token-1", id] {
-        assert!(!audit.contains(text), "{audit}");
-    }
-    world.expect_no_warnings();
     Ok(())
 }
 

@@ -369,3 +369,22 @@ async fn only_the_clock_of_a_device_is_corrected() -> anyhow::Result<()> {
     assert!(possible.contains(&received), "{events:?}");
     Ok(())
 }
+
+#[tokio::test]
+async fn a_rejected_batch_does_not_block_the_queue_of_a_mobile_sdk() -> anyhow::Result<()> {
+    let shop = Shop::start(&[]).await?;
+    for (key, channel, expected) in [
+        (&shop.server, "server", 400),
+        (&shop.server, "mobile", 200),
+        (&shop.browser.text, "", 200),
+    ] {
+        let call = json!({ "type": "track", "anonymousId": "v", "channel": channel });
+        let (status, body) = shop.post(key, "/v1/batch", &json!({ "batch": [call] }))?;
+        assert_eq!(
+            (status, &body["success"]),
+            (expected, &json!(false)),
+            "{body}"
+        );
+    }
+    Ok(())
+}

@@ -1,11 +1,13 @@
 //! Transactional messages on real nodes: the APIs, the CLI, reports, roles and a failover.
 
+use std::time::Duration;
+
 use futures::future::try_join_all;
 use journey_client::wire::{MessageStatus, Role};
-use journey_client::{Client, wire};
+use journey_client::{Client, WorkerMessage, wire};
 use journey_types::report::Metric;
 use serde_json::json;
-use tests::{ClusterProcess, Ctl, http_get, http_request, wait_until};
+use tests::{ClusterProcess, Ctl, http_get, http_post, http_request, wait_until};
 
 use crate::cluster_world::client_of;
 use crate::security::ClosedNode;
@@ -32,6 +34,17 @@ fn reset(customer: &str, key: &str) -> wire::SendMessageRequest {
         idempotency_key: key.to_owned(),
         data_json: r#"{"code":"s3cr3t"}"#.to_owned(),
         traits_json: json!({ "email": format!("{customer}@example.org") }).to_string(),
+        ..Default::default()
+    }
+}
+
+/// A file whose chunks all differ.
+fn file(size_bytes: usize) -> wire::Attachment {
+    let content: Vec<u8> = (0..251).cycle().take(size_bytes).collect();
+    wire::Attachment {
+        filename: "invoice.pdf".to_owned(),
+        content_type: "application/pdf".to_owned(),
+        content: content.into(),
         ..Default::default()
     }
 }
@@ -122,6 +135,68 @@ async fn a_message_is_sent_once_and_its_status_is_visible_everywhere() -> anyhow
     Ok(())
 }
 
+#[tokio::test]
+async fn an_email_reaches_a_named_recipient_with_copies_and_attachments() -> anyhow::Result<()> {
+    let url = "https://shop.example";
+    let world =
+        World::start_in(tempfile::tempdir()?, &["--dev-inbox", "--public-url", url]).await?;
+    let (client, http) = (&world.client, world.node.http());
+    publish(client, &DOCUMENTS.replace("max: 1,", "max: 9,")).await?;
+    let news = |key, to: &str| wire::SendMessageRequest {
+        purpose: "news".to_owned(),
+        to: to.to_owned(),
+        ..reset("ann", key)
+    };
+    let mut request = news("1", "guest@example.org");
+    request.cc.push("boss@example.org".to_owned());
+    request.attachments.push(file(10 << 20));
+    let (line, headers) = (
+        "POST /journey.v1.MessageService/SendMessage",
+        [("Content-Type", "application/json")],
+    );
+    let answer = http_request(http, line, &headers, &serde_json::to_vec(&request)?)?;
+    assert_eq!(answer.code, 200, "{}", answer.body);
+    let again = client.send_message(request.clone()).await?;
+    assert!(again.duplicate);
+    wait_for(client, &again.message_id, MessageStatus::Sent).await?;
+    let inbox = wire::GetInboxEmailRequest { id: 1 };
+    let email = client.get_inbox_email(inbox).await?.email.unwrap();
+    assert_eq!(email.recipient, "guest@example.org");
+    assert!(
+        email.attachments == request.attachments,
+        "the file has changed"
+    );
+    let header = |name: &str| {
+        &email
+            .headers
+            .iter()
+            .find(|it| it.name == name)
+            .unwrap()
+            .value
+    };
+    assert_eq!(header("Cc"), "boss@example.org");
+
+    let link = header("List-Unsubscribe").trim_matches(['<', '>']);
+    let page = http_post(
+        http,
+        link.strip_prefix(url).unwrap(),
+        "List-Unsubscribe=One-Click",
+    )?;
+    assert!(
+        page.code == 200 && !page.body.contains("/m/p/"),
+        "{}",
+        page.body
+    );
+    for (key, to, expected) in [
+        ("2", "guest@example.org", MessageStatus::Suppressed),
+        ("3", "", MessageStatus::Sent),
+    ] {
+        let sent = client.send_message(news(key, to)).await?;
+        wait_for(client, &sent.message_id, expected).await?;
+    }
+    Ok(())
+}
+
 /// The content's id covers the messages of all purposes, and the export has their statuses.
 async fn check_another_purpose(world: &World) -> anyhow::Result<()> {
     let (client, ctl, journey) = (&world.client, &world.ctl, "transactional:reset");
@@ -155,7 +230,10 @@ async fn check_another_purpose(world: &World) -> anyhow::Result<()> {
 
 async fn check_errors(world: &World) -> anyhow::Result<()> {
     type Change = fn(&mut wire::SendMessageRequest);
-    let cases: [(Change, &str); 8] = [
+    let cases: [(Change, &str); 11] = [
+        (|it| it.to = "ann".into(), "to: is not an e-mail address"),
+        (|it| it.to = "+4915112345678".into(), "to: no channel"),
+        (|it| it.attachments.push(file(0)), "file 1 has no content"),
         (|it| it.content.push('s'), "there is no content `resets`"),
         (|it| it.data_json.clear(), "cannot be rendered for `email`"),
         (|it| it.data_json = "[]".into(), "data_json"),
@@ -236,6 +314,9 @@ async fn ids_and_statuses_survive_merges_and_a_failover() -> anyhow::Result<()> 
         try_join_all(sends).await
     };
     let sent = send_all(&first).await?;
+    let mut invoice = reset("billed", "1");
+    invoice.attachments.push(file(1_500_000));
+    first.send_message(invoice.clone()).await?;
     let ctl = Ctl::new(&programs(), &cluster.addresses()[0]);
     for (n, customer) in customers.iter().take(4).enumerate() {
         // The id that sorts last survives a merge.
@@ -268,6 +349,18 @@ async fn ids_and_statuses_survive_merges_and_a_failover() -> anyhow::Result<()> 
         ..Default::default()
     };
     let report = other.report(request).await?;
-    assert_eq!(report.total(Metric::Queued), 13);
+    assert_eq!(report.total(Metric::Queued), 14);
+    let mut worker = other.work(wire::Subscribe::default()).await?;
+    let attached = async {
+        loop {
+            if let WorkerMessage::Effect(effect) = worker.next().await?
+                && effect.customer_id == "billed"
+            {
+                return anyhow::Ok(effect.attachments);
+            }
+        }
+    };
+    let attached = tokio::time::timeout(Duration::from_secs(100), attached).await??;
+    assert!(attached == invoice.attachments, "the file has changed");
     Ok(())
 }

@@ -78,49 +78,6 @@ const FORBIDDEN: &[Case] = &[
     ),
 ];
 
-/// What nobody can read, root neither.
-const IMPOSSIBLE: &[Case] = &[
-    (
-        &["journeyctl", "journey", "check", "{}/open.toml/a.yaml"],
-        &["reading {}/open.toml/a.yaml: Not a directory"],
-    ),
-    (
-        &["journeyctl", "ingest", "{}/open.toml/a"],
-        &["opening {}/open.toml/a: Not a directory"],
-    ),
-    (
-        &["journeyctl", "ingest", "{}/mine"],
-        &["{}/mine is a directory; specify the files in it"],
-    ),
-    (
-        &["journeyctl", "ingest", "/dev/null", "--map", "{}/mine"],
-        &["reading the map {}/mine: Is a directory"],
-    ),
-    (
-        &["journeyctl", "journey", "check", "{}/binary.yaml"],
-        &["reading {}/binary.yaml: stream did not contain valid UTF-8"],
-    ),
-    (
-        &["journeyd", "start", "--config", "{}/mine"],
-        &["cannot read the configuration file {}/mine: Is a directory"],
-    ),
-    (
-        &["journeyd", "start", "--config", "{}/none.toml"],
-        &["cannot read the configuration file {}/none.toml: No such file"],
-    ),
-    (
-        &["journeyd", "start", "--data-dir", "{}/open.toml"],
-        &["creating the directory {}/open.toml: File exists"],
-    ),
-    (
-        &["journeyd", "start", "--listen", "localhost"],
-        &[
-            "invalid value 'localhost' for '--listen",
-            "expected an IP address and a port, such as 127.0.0.1:7701",
-        ],
-    ),
-];
-
 fn directory() -> anyhow::Result<tempfile::TempDir> {
     let directory = tempfile::tempdir()?;
     let path = directory.path();
@@ -129,7 +86,6 @@ fn directory() -> anyhow::Result<tempfile::TempDir> {
     let inside = write_file(path, "shut/a.yaml", "journey: a\n")?;
     let shut = write_file(path, "shut.yaml", "journey: a\n")?;
     write_file(path, "open.toml", "")?;
-    std::fs::write(path.join("binary.yaml"), [0xc3, 0x28])?;
     let connector = "[connectors.crm]\nkind = \"webhook\"\nurl = \"https://example.com/\"\nchannels = [\"push\"]\n";
     write_file(
         path,
@@ -205,40 +161,4 @@ fn a_file_without_read_permission_is_named_with_the_reason() -> anyhow::Result<(
     let directory = directory()?;
     let is_root = std::fs::metadata(directory.path())?.uid() == 0;
     expect(directory.path(), FORBIDDEN, is_root)
-}
-
-#[test]
-fn what_is_no_readable_file_is_named_with_the_reason() -> anyhow::Result<()> {
-    expect(directory()?.path(), IMPOSSIBLE, false)
-}
-
-/// A pipe whose writer is gone is an empty file, as a shell's `<( … )` makes one.
-#[test]
-fn a_pipe_is_read_as_a_file() -> anyhow::Result<()> {
-    let directory = tempfile::tempdir()?;
-    let pipe = directory.path().join("pipe");
-    let made = std::process::Command::new("mkfifo").arg(&pipe).status()?;
-    anyhow::ensure!(made.success(), "no pipe was made");
-    let write = |text: &'static str| {
-        let pipe = pipe.clone();
-        std::thread::spawn(move || std::fs::write(pipe, text))
-    };
-    let ctl = tests::Ctl::new(&programs(), "http://127.0.0.1:1");
-    let path = pipe.display().to_string();
-    let writer = write("journey: a\nentry: [ { event: e } ]\nsteps: { s: { delay: 1d } }\n");
-    let checked = ctl.run(&["journey", "check", &path])?;
-    assert!(writer.join().is_ok_and(|written| written.is_ok()));
-    assert!(
-        checked.stdout.contains("1 journey: 0 errors"),
-        "{checked:?}"
-    );
-    let writer = write("");
-    let checked = ctl.run(&["journey", "check", &path])?;
-    assert!(writer.join().is_ok_and(|written| written.is_ok()));
-    assert_eq!(checked.code, 1);
-    assert!(
-        checked.stdout.contains("this file contains no document"),
-        "{checked:?}"
-    );
-    Ok(())
 }

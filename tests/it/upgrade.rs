@@ -21,7 +21,8 @@ fn upgrade(cluster: &mut ClusterProcess, at: usize, format: &str) -> anyhow::Res
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_format_is_finalized_once_every_node_reads_it() -> anyhow::Result<()> {
-    let mut cluster = ClusterProcess::start(&programs(), 2, PARTITIONS).await?;
+    let earlier = programs().with_environment("JOURNEY_TEST_FORMAT", "4");
+    let mut cluster = ClusterProcess::start(&earlier, 2, PARTITIONS).await?;
     let ctl = Ctl::new(&programs(), cluster.nodes()[0].address());
     let begins = ctl.run(&["upgrade", "status"])?;
     assert!(

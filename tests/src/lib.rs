@@ -18,6 +18,7 @@
 //!   Refusals         invalid inputs and faults with their expected errors, in `tests/refusals`
 //!   ReleaseDirectory    data stored by an earlier release, and that release's output for it
 //!   Ctl              runs journeyctl and captures the exit code, stdout and stderr
+//!   Shell            runs the commands of a transcript or of a page of the manual
 //! ```
 //!
 //! Entry points: [`NodeProcess`] and [`Ctl`].
@@ -35,6 +36,7 @@ mod hanging_engine;
 mod history;
 mod http;
 mod mail_server;
+mod markdown;
 mod node_process;
 mod node_report;
 mod receiver;
@@ -42,6 +44,7 @@ mod refusals;
 mod release;
 mod resize;
 mod tools;
+mod transcript;
 mod wait;
 
 pub use browser::{Browser, Tab};
@@ -58,6 +61,7 @@ pub use history::{History, JOURNEYS, LoadPlan, Nth, Trial, state_hashes};
 pub use http::{HttpAnswer, http_get, http_post, http_request};
 pub use journey_test_env::{long_tests_wanted, missing_tool, real_data, skip, slow_tests_wanted};
 pub use mail_server::{MailServer, ReceivedMail};
+pub use markdown::{Block, blocks, fence};
 pub use node_process::{NodeProcess, Programs};
 pub use node_report::{GroupNodes, groups_at_rest, node_report};
 pub use receiver::{ReceivedRequest, ReceiverProcess, run_receiver};
@@ -67,5 +71,6 @@ pub use release::{
     record_release, replay, report,
 };
 pub use resize::{resize, start_resize, wait_for_slots_left, wait_resized};
-pub use tools::{has_tool, tool};
+pub use tools::{has_gnu_shell, has_tool, tool};
+pub use transcript::{Comparison, HTTP_ADDRESS, Shell, print_json_fields, run_transcript};
 pub use wait::{wait_until, wait_while_it_moves};

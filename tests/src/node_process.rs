@@ -422,6 +422,10 @@ impl NodeProcess {
             .filter(|line| !line.contains(" wedged "))
             // Nor is how full or slow its disk is.
             .filter(|line| !line.contains("the disk is low") && !line.contains("the disk is slow"))
+            // Most tests send messages without a worker.
+            .filter(|line| !line.contains("effects are waiting: "))
+            // Most test nodes have no public URL; `safe_defaults` checks this warning.
+            .filter(|line| !line.contains("has no working unsubscribe link"))
             .cloned()
             .collect()
     }

@@ -22,6 +22,13 @@ pub fn tool(program: &str) -> Command {
     command
 }
 
+/// Returns whether the commands of a transcript can run. Stock macOS lacks these tools.
+#[must_use]
+pub fn has_gnu_shell() -> bool {
+    let probe = "((BASH_VERSINFO >= 5)) && timeout --version && sed --version && gzip --version";
+    has_tool("Bash 5 with the GNU utilities", "bash", &["-c", probe])
+}
+
 /// Returns whether `program` succeeds with the `probe` arguments. If it does not, reports `name` as
 /// a [`missing_tool`].
 #[must_use]

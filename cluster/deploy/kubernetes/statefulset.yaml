@@ -123,7 +123,7 @@ spec:
               mountPath: /etc/journeyd/auth
               readOnly: true
       volumes:
-        # Create both secrets before the first start. See docs/operations/deploying.md.
+        # Create both secrets before the first start. See docs/operations/deploy.md.
         - name: tls
           secret:
             secretName: journeyd-tls

@@ -1,11 +1,11 @@
 //! `[connectors.<name>]`: endpoints that the node itself delivers to.
 //!
-//! Connectors are configured on each node until `policy` documents support them. All nodes of a
-//! cluster should have the same connectors. Secret files are read once, at startup.
+//! All nodes of a cluster should have the same sections. Secret files are read once, at startup.
 
 mod check;
 mod endpoint;
 mod keys;
+mod stored;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -16,6 +16,7 @@ use serde::{Deserialize, Deserializer, de};
 pub(crate) use check::{channel_problems, problems};
 pub(super) use endpoint::http_options;
 pub(super) use journey_delivery::{HiddenText, password_of_file};
+pub(crate) use stored::{violation, violations};
 
 use crate::config::Millis;
 use crate::config::stream::StreamWebhookConfig;
@@ -48,6 +49,8 @@ pub struct ConnectorConfig {
     pub stream: Option<StreamWebhookConfig>,
     /// The kind and its settings.
     pub endpoint: EndpointConfig,
+    /// The secrets that a stored connector has in place of files. `None` for any other connector.
+    pub secrets: Option<BTreeMap<String, HiddenText>>,
 }
 
 /// `[connectors.<name>.retry]` and `[channels.<name>.retry]`

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::path::PathBuf;
 
-use journey_delivery::{Provider, SnsTopic};
+use journey_delivery::{HiddenText, Provider, SnsTopic};
 use journey_http::{
     HmacHeader, MappedWebhook, ReceiptVerifier, ReceiptWebhook, SignatureScheme, Verifier,
     WebhookEndpoint, WebhookEndpoints,
@@ -40,6 +40,9 @@ const SOURCE_PREFIX: &str = "webhook:";
 pub struct InboundWebhookConfig {
     verify: Preset,
     secret_file: Option<PathBuf>,
+    /// The secret of a stored connector's webhook.
+    #[serde(skip)]
+    stored_secret: Option<HiddenText>,
     workspace: Option<String>,
     document: Option<String>,
     tolerance: Option<Millis>,
@@ -93,6 +96,23 @@ pub(crate) fn endpoints(
 }
 
 impl InboundWebhookConfig {
+    /// The endpoint for the receipts of a stored connector, which has a secret or an SNS topic.
+    pub(crate) fn stored_endpoint(
+        provider: Provider,
+        workspace: &WorkspaceId,
+        credential: &str,
+    ) -> Result<WebhookEndpoint, String> {
+        let verify = toml::Table::from_iter([("verify".to_owned(), provider.name().into())]);
+        let mut config: Self = (verify.try_into()).map_err(|_| "the provider posts no receipts")?;
+        config.workspace = Some(workspace.to_string());
+        if provider == Provider::Ses {
+            config.topic = Some(credential.to_owned());
+        } else {
+            config.stored_secret = Some(credential.to_owned().into());
+        }
+        config.receipts(provider)
+    }
+
     /// Whether it receives the receipts of this provider for this workspace.
     pub(crate) fn receives(&self, provider: Provider, workspace: &WorkspaceId) -> bool {
         self.provider() == Some(provider) && self.workspace().is_ok_and(|it| it == *workspace)
@@ -176,6 +196,9 @@ impl InboundWebhookConfig {
             let problem = "`topic`, `endpoint` and `ca-file` apply only to `verify = \"ses\"`; \
                            remove them";
             return Err(problem.to_owned());
+        }
+        if let Some(secret) = &self.stored_secret {
+            return Verifier::new(scheme, secret.reveal(), tolerance.duration());
         }
         let path = self.secret_file.as_ref();
         let path = path.ok_or("set `secret-file` to the path of the file with the secret")?;

@@ -64,6 +64,21 @@ impl PublicConfig {
     }
 }
 
+impl Config {
+    /// Whether the public listener is on, or the public URL can lead to the console's port: it names
+    /// that port, or is left to the brand.
+    pub(crate) fn serves_public_url(&self) -> bool {
+        let url = self
+            .public
+            .url
+            .as_deref()
+            .map(|it| it.trim_end_matches('/'));
+        let console = self.http_listen.address().map(|it| it.port());
+        let names_console = |port: u16| url.is_none_or(|it| it.ends_with(&format!(":{port}")));
+        self.public.listen.address().is_some() || console.is_some_and(names_console)
+    }
+}
+
 /// The problems of `[public]` and of the inbound webhooks that it serves.
 pub(super) fn problems(config: &Config) -> Vec<String> {
     let public = &config.public;

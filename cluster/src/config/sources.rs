@@ -129,9 +129,10 @@ pub(crate) fn options(configs: &SourceConfigs) -> Result<Vec<SourceOptions>, Vec
         }
         problems.extend(own.iter().map(|it| format!("sources.{name}.{it}")));
     }
-    match problems.is_empty() {
-        true => Ok(sources),
-        false => Err(problems),
+    if problems.is_empty() {
+        Ok(sources)
+    } else {
+        Err(problems)
     }
 }
 

@@ -88,6 +88,7 @@ impl Config {
         let webhook = self.connectors.iter().find(|(_, it)| it.stream.is_some());
         problems.extend(self.stream.problems(webhook.map(|(name, _)| name)));
         problems.extend(backup::problems(self));
+        problems.extend(alert_problems(self));
         raft_problems(&self.raft, &mut problems);
         let storage = &self.storage;
         let sizes = [
@@ -196,4 +197,9 @@ fn disk_problems(disk: &DiskConfig, problems: &mut Vec<String>) {
             problems.push(format!("{upper_key} is not above {lower_key}"));
         }
     }
+}
+
+fn alert_problems(config: &Config) -> impl Iterator<Item = String> {
+    let unknown = (config.alerts.keys()).filter(|it| !config.connectors.contains_key(*it));
+    unknown.map(|it| format!("alerts.{it} needs a section [connectors.{it}]"))
 }

@@ -24,8 +24,8 @@ use self::clock::LaggingClock;
 use self::provider::Provider;
 use self::staff::Staff;
 use super::directory::DemoDirectory;
-use super::publish_samples;
 use super::shop::{BATCH_EVENTS_MAX, Shop};
+use super::{publish_samples, retry};
 use crate::config::{ChannelConfig, Config, Listen, Millis, RetryConfig};
 use crate::logging;
 use crate::node::RunningNode;
@@ -64,8 +64,8 @@ pub(super) async fn generate(
     };
     let config = private_config(config, directory.begin_history()?);
     let node = Box::pin(RunningNode::start_with(&config, &hooks)).await?;
-    let client = Client::connect(&format!("http://{}", node.address())).await?;
-    publish_samples(&client).await?;
+    let client = Client::lazy(&node.address().to_string())?;
+    retry(async || publish_samples(&client).await).await?;
     let mut shop = Shop::new(clock.now(), daily_visits, 0);
     shop.plan_history(clock.now(), span);
     let mut staff = Staff::new(&client, span);
@@ -114,9 +114,10 @@ fn private_config(config: &Config, data_dir: PathBuf) -> Config {
         data_dir,
         listen: any_port,
         http_listen: Listen::at(any_port),
-        partitions: match config.partitions == default.partitions {
-            true => PARTITIONS,
-            false => config.partitions,
+        partitions: if config.partitions == default.partitions {
+            PARTITIONS
+        } else {
+            config.partitions
         },
         storage: config.storage.clone(),
         disk: config.disk.clone(),
@@ -141,11 +142,13 @@ async fn ingest(client: &Client, shop: &mut Shop, clock: &LaggingClock) -> anyho
         let is_last = events.len() < BATCH_EVENTS_MAX;
         if !events.is_empty() {
             let mode = wire::IngestMode::Live.into();
-            let results = client.ingest(wire::IngestRequest { events, mode }).await?;
+            let request = wire::IngestRequest { events, mode };
+            let results = retry(async || client.ingest(request.clone()).await).await?;
             for result in results.results {
-                match result.status() == Status::Rejected {
-                    true => tracing::warn!(reason = result.reason, "generated event rejected"),
-                    false => n_accepted += 1,
+                if result.status() == Status::Rejected {
+                    tracing::warn!(reason = result.reason, "generated event rejected")
+                } else {
+                    n_accepted += 1
                 }
             }
         }

@@ -34,7 +34,7 @@ pub(super) async fn open_shop(
     {
         tracing::warn!(%error, "the demo's backup failed");
     }
-    let n_customers = count_customers(client).await?;
+    let n_customers = super::retry(async || count_customers(client).await).await?;
     let mut shop = Shop::new(SystemClock.now(), daily_visits, n_customers);
     shop.open_live(SystemClock.now(), agenda.unwrap_or_default());
     Ok(shop)

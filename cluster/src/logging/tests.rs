@@ -1,11 +1,13 @@
 //! The filters of the log, and the line that counts dropped lines.
 
+use std::io::Write as _;
+
 use tracing::Subscriber as _;
 use tracing_subscriber::filter::LevelFilter;
 use tracing_subscriber::layer::Identity;
 use tracing_subscriber::{EnvFilter, Layer as _, Registry};
 
-use super::{lost_line, subscriber};
+use super::{Escaping, lost_line, subscriber};
 use crate::config::{Config, LogFormat};
 use crate::log_level::filter_of;
 
@@ -39,4 +41,11 @@ fn what_is_lost_is_told_in_the_format_of_the_log() {
 fn what_is_shown_of_consensus_is_a_filter() {
     let filter = EnvFilter::try_new(journey_consensus::LOG_FILTER).unwrap();
     assert_eq!(filter.max_level_hint(), Some(LevelFilter::ERROR));
+}
+
+#[test]
+fn a_quoted_value_stays_on_its_line_and_cannot_control_a_terminal() {
+    let mut out = Escaping(Vec::new());
+    out.write_all(b"WARN name=\x1b[2J\nERROR forged\n").unwrap();
+    assert_eq!(out.0, b"WARN name=\\u001b[2J\\nERROR forged\n");
 }

@@ -31,6 +31,7 @@ use journey_partition::PartitionHandle;
 use journey_storage::RebuildFiles;
 use tokio::sync::watch;
 
+use super::accounts::add_accounts;
 use super::context::NodeContext;
 use super::observer::Observer;
 use super::security::Security;
@@ -77,7 +78,7 @@ impl Assembly<'_> {
                 let metadata = metadata.clone();
                 Arc::new(move || Arc::clone(metadata.borrow().former_incarnations()))
             },
-            is_restore_held: Arc::new(move || RestoreHold::is_active(&metadata.borrow())),
+            restore: Arc::new(move || RestoreHold::state(&metadata.borrow())),
         }));
         (context.local_member.partitions).get_or_init(|| Arc::downgrade(&partitions));
         let (hosted, metadata) = (
@@ -124,7 +125,7 @@ impl Assembly<'_> {
         partitions: &Arc<LocalPartitions>,
         routes: watch::Receiver<Arc<RouteTable>>,
         address: SocketAddr,
-        security: Security,
+        mut security: Security,
     ) -> Result<(Arc<Node>, Shared), NodeError> {
         let Self {
             config,
@@ -132,6 +133,7 @@ impl Assembly<'_> {
             observer,
             ..
         } = self;
+        add_accounts(&mut security.console.1, &security.access, context);
         let mode = (security.access.mode == AccessMode::Require, context.is_demo);
         let backups = Arc::new(Backups::new(
             config.backup.options(),
@@ -156,9 +158,9 @@ impl Assembly<'_> {
             election_timeout: config.raft.election_timeout_max.duration(),
             dialer: security.to_others,
             access: security.access,
-            surroundings: connectors::surroundings(&config.connectors)?,
-            connectors: connectors::configured(config)?,
+            connectors: connectors::registry(config)?,
             public_url,
+            serves_public_url: config.serves_public_url(),
             rates: rates_of(config),
             ingest_limits: IngestLimits {
                 events: config.limits.events_in_flight as usize,
@@ -175,9 +177,9 @@ impl Assembly<'_> {
             sources: sources::hosted(config)?,
             work_budget: partitions.work_budget().clone(),
         });
+        connectors::log_start(&config.connectors, &node);
         let shared = Shared {
             backups,
-            connectors: connectors::open(&config.connectors, &node)?,
             checkpointing: Arc::default(),
             comparisons: Arc::default(),
         };
@@ -226,6 +228,10 @@ impl Assembly<'_> {
             keys: context.data_directory.keys(),
         };
         journey_jobs::spawn_all(self.jobs, &parts, shared);
+        if !config.alerts.is_empty() {
+            let alerts = journey_server::HealthAlerts::new(Arc::clone(node), config.alerts.clone());
+            self.jobs.spawn(alerts);
+        }
         rebuild::spawn_jobs(self.jobs, config, context);
     }
 }

@@ -1,75 +1,131 @@
 //! Converts the configuration of connectors.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_delivery::{BreakerOptions, FlowOptions};
+use journey_delivery::{BreakerOptions, FlowOptions, KINDS, Provider};
 use journey_jobs::connectors::Connector;
 use journey_jobs::connectors::status::SharedStatus;
-use journey_model::Surroundings;
-use journey_node::connectors::{ConfiguredConnector, Connectors};
+use journey_node::connectors::{
+    ConfiguredConnector, ConnectorOpener, ConnectorRegistry, ConnectorSettings, Connectors,
+};
+use journey_node::error::Violation;
 use journey_node::node::Node;
 use journey_node::node_error::NodeError;
+use journey_node::warning_gate::WarningGate;
 use journey_partition::{DeliverySettings, RetryBudget};
 use journey_types::{Channel, ConnectorId, Destination, InvalidId, TimeSpan, WorkspaceId};
 
-use crate::config::{Config, ConnectorConfig, ConnectorConfigs, ConnectorRate, RetryConfig};
+use crate::config::{
+    Config, ConnectorConfig, ConnectorConfigs, ConnectorRate, InboundWebhookConfig, RetryConfig,
+    violation, violations,
+};
 
 /// The time from the end of a request until its outcome must be applied: 2 s for the dispatch, and
 /// the rest for a busy partition. A claim lasts for the request's timeout plus this.
 const SETTLE_SPAN_MS: u64 = 5_000;
 
-/// Opens the endpoint of each connector.
-pub(crate) fn configured(config: &Config) -> Result<Connectors, NodeError> {
-    let open = |(name, connector): (&String, &ConnectorConfig)| {
-        let opened = configure_one(config, name, connector);
-        Ok((name.clone(), opened.map_err(|reason| failed(name, reason))?))
-    };
-    config.connectors.iter().map(open).collect()
+/// Opens the connectors of the configuration.
+pub(crate) fn registry(config: &Config) -> Result<ConnectorRegistry, NodeError> {
+    let webhooks = config.inbound_webhooks.clone();
+    let opener = Opener { webhooks };
+    let public_url = config.public.parsed_url().map(|url| url.to_string());
+    let mut configured = Connectors::new();
+    for (name, connector) in &config.connectors {
+        let opened = opener.open_config(name, connector, public_url.as_deref());
+        let opened = opened.map_err(|problems| NodeError::Connector {
+            name: name.clone(),
+            reason: problems.join("; "),
+        })?;
+        configured.insert(name.clone(), Arc::new(opened));
+    }
+    Ok(ConnectorRegistry::new(configured, Box::new(opener)))
 }
 
-fn configure_one(
-    node: &Config,
-    name: &str,
-    config: &ConnectorConfig,
-) -> Result<ConfiguredConnector, String> {
-    let public_url = node.public.parsed_url();
-    let endpoint = config.open(public_url.map(|url| format!("{url}/v1/connectors/{name}")));
-    let endpoint = endpoint.map_err(|problems| problems.join("; "))?;
-    let invalid = |error: InvalidId| error.to_string();
-    let workspace = WorkspaceId::new(&config.workspace).map_err(invalid)?;
-    let channels: Result<_, _> = config.channels.iter().map(Channel::new).collect();
-    let provider = config.endpoint.provider();
-    let webhook = (node.inbound_webhooks.iter())
-        .find(|(_, webhook)| provider.is_some_and(|it| webhook.receives(it, &workspace)));
-    Ok(ConfiguredConnector {
-        kind: config.endpoint.kind.name,
-        status: SharedStatus::new(name),
-        endpoint: Arc::new(endpoint),
-        channels: channels.map_err(invalid)?,
-        provider,
-        receipt_webhook: webhook.map(|(name, _)| name.clone()),
-        stream: config.stream.as_ref().map(|it| it.options(config.retry)),
-        workspace,
-    })
+/// Opens connectors, and finds the webhook for their receipts.
+struct Opener {
+    webhooks: BTreeMap<String, InboundWebhookConfig>,
 }
 
-fn failed(name: &str, reason: String) -> NodeError {
-    let name = name.to_owned();
-    NodeError::Connector { name, reason }
+impl Opener {
+    fn open_config(
+        &self,
+        name: &str,
+        config: &ConnectorConfig,
+        public_url: Option<&str>,
+    ) -> Result<ConfiguredConnector, Vec<String>> {
+        let endpoint = config.open(public_url.map(|url| format!("{url}/v1/connectors/{name}")))?;
+        let invalid = |error: InvalidId| vec![error.to_string()];
+        let workspace = WorkspaceId::new(&config.workspace).map_err(invalid)?;
+        let channels: Result<_, _> = config.channels.iter().map(Channel::new).collect();
+        let provider = config.endpoint.provider();
+        let webhook = (self.webhooks.iter())
+            .find(|(_, webhook)| provider.is_some_and(|it| webhook.receives(it, &workspace)));
+        Ok(ConfiguredConnector {
+            kind: config.endpoint.kind.name,
+            is_stored: config.secrets.is_some(),
+            status: SharedStatus::new(name),
+            endpoint: Arc::new(endpoint),
+            channels: channels.map_err(invalid)?,
+            mail: config.endpoint.mail(),
+            provider,
+            receipt_webhook: webhook.map(|(name, _)| name.clone()),
+            receipt_endpoint: None,
+            flow: FlowOptions {
+                concurrency: config.concurrency,
+                rate: config.rate.map(ConnectorRate::get),
+                breaker: BreakerOptions {
+                    failures: config.breaker.failures,
+                    window: config.breaker.window.duration(),
+                    open_for: config.breaker.open_for.duration(),
+                },
+            },
+            claim_span: span(config.timeout.get() + SETTLE_SPAN_MS),
+            callback_warnings: WarningGate::default(),
+            stream: config.stream.as_ref().map(|it| it.options(config.retry)),
+            workspace,
+        })
+    }
 }
 
-/// Prepares the job of each connector.
-pub(crate) fn open(
-    configs: &ConnectorConfigs,
-    node: &Node,
-) -> Result<Vec<Arc<Connector>>, NodeError> {
+impl ConnectorOpener for Opener {
+    fn open(
+        &self,
+        name: &str,
+        settings: &ConnectorSettings,
+        public_url: Option<&str>,
+    ) -> Result<ConfiguredConnector, Vec<Violation>> {
+        let config = ConnectorConfig::of_stored(name, settings)?;
+        let opened = self.open_config(name, &config, public_url);
+        let mut connector = opened.map_err(|problems| violations(&problems))?;
+        for (key, is_of_ses) in [("receipts.secret", false), ("receipts.topic", true)] {
+            let Some(credential) = settings.get(key) else {
+                continue;
+            };
+            let provider = (connector.provider).filter(|it| (*it == Provider::Ses) == is_of_ses);
+            let provider = provider
+                .ok_or_else(|| violation(key, "does not apply to this provider; remove it"))?;
+            if self.webhooks.contains_key(name) {
+                let reason =
+                    format!("[inbound-webhooks.{name}] has the same URL; remove one of them");
+                return Err(violation(key, &reason));
+            }
+            let endpoint =
+                InboundWebhookConfig::stored_endpoint(provider, &connector.workspace, credential);
+            let endpoint = endpoint.map_err(|reason| violation(key, &reason))?;
+            connector.receipt_endpoint = Some(Box::new(endpoint));
+            connector.receipt_webhook = Some(name.to_owned());
+        }
+        Ok(connector)
+    }
+}
+
+/// Logs the connectors of the configuration, and those that journeys lack.
+pub(crate) fn log_start(configs: &ConnectorConfigs, node: &Node) {
     for (connector, journeys) in node.missing_connectors() {
         tracing::warn!(%connector, ?journeys, "published journeys call a connector that is not configured: their calls wait");
     }
-    let open = |(name, config): (&String, &ConnectorConfig)| {
-        let connector = open_one(name, config, &node.connectors()[name]);
-        let connector = connector.map_err(|error| failed(name, error.to_string()))?;
+    for (name, config) in configs {
         if let Some(mail) = config.endpoint.mail()
             && mail.is_return_path_too_long()
         {
@@ -80,34 +136,7 @@ pub(crate) fn open(
             );
         }
         tracing::info!(connector = name, channels = ?config.channels, "connector started");
-        Ok(Arc::new(connector))
-    };
-    configs.iter().map(open).collect()
-}
-
-fn open_one(
-    name: &str,
-    config: &ConnectorConfig,
-    configured: &ConfiguredConnector,
-) -> Result<Connector, InvalidId> {
-    Ok(Connector {
-        name: name.to_owned(),
-        kind: config.endpoint.kind.name,
-        endpoint: Arc::clone(&configured.endpoint),
-        workspace: configured.workspace.clone(),
-        destinations: destinations(name, config)?,
-        flow: FlowOptions {
-            concurrency: config.concurrency,
-            rate: config.rate.map(ConnectorRate::get),
-            breaker: BreakerOptions {
-                failures: config.breaker.failures,
-                window: config.breaker.window.duration(),
-                open_for: config.breaker.open_for.duration(),
-            },
-        },
-        claim_span: span(config.timeout.get() + SETTLE_SPAN_MS),
-        status: configured.status.clone(),
-    })
+    }
 }
 
 /// The destinations that a connector serves: its channels and, for a webhook, the calls to it.
@@ -120,29 +149,6 @@ fn destinations(name: &str, config: &ConnectorConfig) -> Result<Vec<Destination>
         destinations.push(Destination::Channel(Channel::new(channel)?));
     }
     Ok(destinations)
-}
-
-/// The connectors that journeys may reference. A `call` to a webhook that this node lacks is
-/// rejected at publish time.
-pub(crate) fn surroundings(configs: &ConnectorConfigs) -> Result<Surroundings, NodeError> {
-    let (mut connectors, mut http_connectors) = (BTreeSet::new(), BTreeSet::new());
-    for (name, config) in configs
-        .iter()
-        .filter(|(_, it)| it.endpoint.kind.takes_calls)
-    {
-        let connector = ConnectorId::new(name).map_err(|error| NodeError::Connector {
-            name: name.clone(),
-            reason: error.to_string(),
-        })?;
-        if config.endpoint.kind.takes_requests {
-            http_connectors.insert(connector.clone());
-        }
-        connectors.insert(connector);
-    }
-    Ok(Surroundings {
-        connectors: Some(connectors),
-        http_connectors,
-    })
 }
 
 /// The retry budgets of channels and connectors, for the partitions. A connector's budget takes
@@ -164,8 +170,13 @@ pub(crate) fn delivery_settings(config: &Config) -> Result<DeliverySettings, Nod
         })?;
         by_destination.extend(destinations.into_iter().map(|to| (to, budget)));
     }
+    let connectors = config.connectors.iter();
+    let connectors =
+        connectors.map(|(name, it)| Connector::worker_name(it.endpoint.kind.name, Some(name)));
+    let stored = KINDS.iter().map(|it| Connector::worker_name(it.name, None));
     Ok(DeliverySettings {
         by_destination,
+        connectors: connectors.chain(stored).collect(),
         ..DeliverySettings::default()
     })
 }

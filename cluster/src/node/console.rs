@@ -59,8 +59,19 @@ struct OwnConsole {
 
 impl ConsoleLinks for OwnConsole {
     fn open(&self, caller: Option<String>) -> Result<String, String> {
-        let path = self.console.open_path(caller);
-        Ok(format!("{}://{}{path}", self.scheme, self.address))
+        Ok(self.origin() + &self.console.open_path(caller))
+    }
+
+    fn origin(&self) -> String {
+        format!("{}://{}", self.scheme, self.address)
+    }
+
+    fn setup_url(&self) -> String {
+        self.origin() + &self.console.setup_path()
+    }
+
+    fn clear_caches(&self, progress: u64) {
+        self.console.clear_caches(progress);
     }
 }
 

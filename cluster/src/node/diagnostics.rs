@@ -5,6 +5,7 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use journey_node::diagnostics::Diagnostics;
+use journey_proto::v1::NodeSettings;
 
 use super::observed_node::ObserverState;
 use super::{http, metrics};
@@ -14,6 +15,7 @@ use crate::{log_level, logging};
 pub(crate) struct OwnDiagnostics {
     observed: Weak<ObserverState>,
     configuration: String,
+    settings: NodeSettings,
 }
 
 impl OwnDiagnostics {
@@ -21,6 +23,7 @@ impl OwnDiagnostics {
         Self {
             observed: Arc::downgrade(observed),
             configuration: config.redacted(),
+            settings: config.setup(),
         }
     }
 
@@ -53,9 +56,16 @@ impl Diagnostics for OwnDiagnostics {
         self.configuration.clone()
     }
 
+    fn settings(&self) -> NodeSettings {
+        self.settings.clone()
+    }
+
     fn log(&self) -> String {
         // An error can quote a configured URL.
-        without_logins(&logging::recent())
+        let log = without_logins(&logging::recent());
+        // The setup link would let an operator become an admin.
+        let lines = log.split_inclusive('\n');
+        lines.filter(|it| !it.contains("/console/setup?")).collect()
     }
 
     fn set_log_level(&self, level: &str, span: Option<Duration>) -> Result<String, String> {

@@ -19,7 +19,8 @@ const READ_PAUSE_MIN: Duration = Duration::from_secs(60);
 /// The initial retry delay while no keys are loaded.
 const RETRY_PAUSE: Duration = Duration::from_secs(2);
 
-/// Reloads the keys periodically, and early after a token with an unknown key.
+/// Fetches the identity provider's signing keys periodically, and early after a token with an
+/// unknown key.
 #[derive(Clone)]
 pub(crate) struct IdentityKeys {
     pub(super) config: JwtConfig,

@@ -79,7 +79,7 @@ impl InboxListener {
     }
 }
 
-/// Accepts SMTP connections.
+/// Receives the emails of the development inbox over SMTP.
 #[derive(Clone)]
 struct InboxServer {
     node: Arc<Node>,
@@ -119,7 +119,7 @@ impl Job for InboxServer {
     }
 }
 
-/// Removes the emails of erased customers.
+/// Removes the emails of erased customers from the development inbox.
 #[derive(Clone)]
 struct InboxErasure {
     node: Arc<Node>,

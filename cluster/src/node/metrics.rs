@@ -5,14 +5,13 @@ mod journeys;
 mod sources;
 mod stream;
 
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use journey_archive::ArchiveKind;
 use journey_customer::RelayLane;
 use journey_delivery::BreakerState;
-use journey_jobs::connectors::Connector;
+use journey_node::connectors::Connectors;
 use journey_node::disk::DiskLevel;
 use journey_node::metric_names::{MICROSECONDS, MetricName, MetricSink as _, PARTITION_METRICS};
 use journey_node::restore_hold::RestoreHold;
@@ -47,10 +46,14 @@ pub(crate) fn text(observed: &ObserverState) -> String {
         runtime(&mut text, &watched, observed);
         partitions(&mut text, &watched);
         relay(&mut text, &watched);
+        for ((channel, priority), wait) in &*observed.health.message_waits().lock() {
+            let labels = [("channel", channel.as_str()), ("priority", priority)];
+            text.value(&names::MESSAGE_WAIT, &labels, wait.as_secs_f64());
+        }
         journeys::export(&mut text, &watched);
         consensus(&mut text, &watched, observed);
         cluster::export(&mut text, &watched, observed);
-        connectors(&mut text, &watched.shared.connectors);
+        connectors(&mut text, &watched.node.connectors());
         sources::export(&mut text, watched.node.sources());
         stream::export(&mut text, &watched.node);
         backups(&mut text, &watched);
@@ -142,6 +145,8 @@ fn backups(text: &mut Exposition, watched: &ObservedNode) {
     );
     gauge(text, &names::BACKUP_SIZE, metrics.last_size_bytes);
     gauge(text, &names::BACKUP_FAILURES, metrics.n_failures);
+    let lag = watched.shared.backups.restore_log_lag();
+    gauge(text, &names::RESTORE_LOG_BEHIND, lag.as_secs());
     let is_held = RestoreHold::is_active(&watched.metadata.current());
     gauge(text, &names::RESTORE_HELD, u64::from(is_held));
 }
@@ -282,8 +287,8 @@ fn mailboxes(text: &mut Exposition, statuses: &[PartitionStatus]) {
     text.histogram(&names::MAILBOX_DEPTH, &[], &depth, 1.0);
 }
 
-fn connectors(text: &mut Exposition, connectors: &[Arc<Connector>]) {
-    for status in connectors.iter().map(|it| it.status.read()) {
+fn connectors(text: &mut Exposition, connectors: &Connectors) {
+    for status in connectors.values().map(|it| it.status.read()) {
         let name = ("connector", status.name.as_str());
         let mut one = |metric, n| text.value(metric, &[name], as_f64(n));
         one(&names::CONNECTOR_INFLIGHT, u64::from(status.n_in_flight));

@@ -92,6 +92,8 @@ impl Observer {
                 });
             })
             .map_err(|error| NodeError::Task(format!("the observer's thread: {error}")))?;
+        let capacity = HeartbeatLoad::new(config.raft.heartbeat_interval.duration(), n_cores());
+        shared.health.set_replicas_max(capacity.n_replicas_max);
         Ok(Self {
             shared,
             address,
@@ -166,7 +168,7 @@ impl Drop for Observer {
     }
 }
 
-/// Checks disk space, progress and leaders periodically, and updates the health.
+/// Checks free disk space, detects stalled components and missing leaders, and updates the health.
 #[derive(Clone)]
 struct Rounds {
     observed: Arc<ObserverState>,

@@ -26,7 +26,8 @@ pub(crate) fn bind(address: SocketAddr) -> Result<TcpListener, NodeError> {
     bind().map_err(|reason| NodeError::BindPeers { address, reason })
 }
 
-/// Serves the peer port. Run it on the consensus runtime, so that other work delays no heartbeat.
+/// Serves Raft and membership calls from other nodes. Run it on the consensus runtime, so that
+/// other work delays no heartbeat.
 #[derive(Clone)]
 pub(crate) struct PeerServer {
     pub(crate) own: Arc<LocalMember>,

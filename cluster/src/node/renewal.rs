@@ -10,7 +10,7 @@ use tokio_util::sync::CancellationToken;
 /// Interval between reloads. The files are small, and are renewed days before they expire.
 const RELOAD_INTERVAL: Duration = Duration::from_secs(60);
 
-/// Reloads the certificate files. If they are invalid, it logs once and keeps the old certificate.
+/// Loads renewed TLS certificates. If they are invalid, it logs once and keeps the old certificate.
 #[derive(Clone)]
 pub(crate) struct CertificateReload {
     /// The job's name.

@@ -70,9 +70,11 @@ impl Security {
         let to_itself = tls.as_ref();
         let to_itself = to_itself.map_or_else(Dialer::default, NodeTls::dialer_to_itself);
         let sign_in = SignInOptions {
+            admin_token: admin_tokens.first().cloned(),
             shared_secrets: admin_tokens,
             provider: config.auth.load_provider()?,
             has_tls: tls.is_some(),
+            accounts: None,
         };
         Ok(Self {
             tls,

@@ -34,13 +34,15 @@ use crate::config::Config;
 use crate::test_hooks::TestHooks;
 
 /// The jobs that run for as long as the node, sorted by name.
-const JOBS: [&str; 47] = [
+const JOBS: [&str; 54] = [
+    "abandoned-claims",
     "access-expiry",
     "aggregate-backfill",
     "archive-expiry",
     "archive-fetch",
     "archive-index",
     "backup-erasure",
+    "backup-health",
     "backup-schedule",
     "canary-guard",
     "catalog",
@@ -50,6 +52,7 @@ const JOBS: [&str; 47] = [
     "clock-sync",
     "connector:crm",
     "erasure",
+    "filter-erasure",
     "health-check",
     "identity-keys",
     "inbox",
@@ -65,6 +68,7 @@ const JOBS: [&str; 47] = [
     "public-certificate-reload",
     "quotas",
     "reconciler",
+    "recovery-replay",
     "rejected-events",
     "rejected-events-erasure",
     "relay",
@@ -77,10 +81,13 @@ const JOBS: [&str; 47] = [
     "scrub",
     "source-assignment",
     "source:files",
+    "stored-connectors",
     "stream-lag",
     "timer-index",
+    "unserved-effects",
     "usage",
     "version-retirement",
+    "warm-up",
     "workspace-deletion",
 ];
 

@@ -152,3 +152,30 @@ fn the_join_list_names_the_pods_of_the_set() {
     let join: Vec<&str> = join.map(|it| it.as_str().unwrap()).collect();
     assert_eq!(join, expected);
 }
+
+#[test]
+fn compose_starts_this_release_and_publishes_its_ports_on_loopback_only() {
+    let compose: Value = serde_saphyr::from_str(&read("compose.yaml")).unwrap();
+    let service = &compose["services"]["journeyd"];
+    let image = concat!("journeyd:", env!("CARGO_PKG_VERSION"));
+    assert_eq!(service["image"], image);
+    let command = service["command"].as_array().unwrap().iter();
+    let words = std::iter::once("journeyd").chain(command.map(|it| it.as_str().unwrap()));
+    let Command::Start(arguments) = Arguments::try_parse_from(words).unwrap().command else {
+        panic!("the command starts no node");
+    };
+    let config = load(Layers {
+        file: None,
+        environment: Vec::new(),
+        flags: arguments.flags(),
+    })
+    .unwrap();
+    let listeners = [
+        config.listen,
+        config.http_listen.address().unwrap(),
+        config.public.listen.address().unwrap(),
+    ];
+    assert!(listeners.iter().all(|it| it.ip().is_unspecified()));
+    let published = listeners.map(|it| format!("127.0.0.1:{0}:{0}", it.port()));
+    assert_eq!(service["ports"], Value::from(published.to_vec()));
+}

@@ -115,9 +115,10 @@ impl Archives {
             n_inserted,
             ..stored.version
         };
-        match stored.version == version {
-            true => stored,
-            false => MovedErasures::none(version),
+        if stored.version == version {
+            stored
+        } else {
+            MovedErasures::none(version)
         }
     }
 

@@ -75,9 +75,10 @@ impl Page {
                 index: Lsn::new(stored.lsn),
                 received_at: Timestamp::from_unix_ms(stored.received_at_ms),
                 sequence: Sequence::new(stored.sequence),
-                mode: match stored.is_history {
-                    true => IngestMode::History,
-                    false => IngestMode::Live,
+                mode: if stored.is_history {
+                    IngestMode::History
+                } else {
+                    IngestMode::Live
                 },
                 is_raised: stored.is_raised,
                 event: decode_event(&stored.event).map_err(undecodable)?,

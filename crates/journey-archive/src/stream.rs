@@ -9,7 +9,7 @@ use std::str::FromStr;
 use journey_codec::{Batch, Record, Turn, encode_event};
 use journey_customer::{
     ContactFact, Ending, EntrySource, FactBody, IdentityFact, InstanceEntered, InstanceFact,
-    InstanceRef, SteeringFact, TrackedMessage,
+    InstanceRef, OverrideFact, TrackedMessage,
 };
 use journey_types::{
     Amount, CustomerEvent, CustomerId, CustomerKey, EventId, EventName, Lsn, Sequence, SourceName,
@@ -209,7 +209,7 @@ fn record_of(fact: &FactBody) -> Option<(RecordType, Data)> {
         FactBody::Instance(InstanceFact::HoldoutEnded {
             instance, ending, ..
         }) => (RecordType::JourneyExited, exit(instance, ending, true)),
-        FactBody::Steering(SteeringFact::ExitUndone { instance, .. }) => {
+        FactBody::Overrides(OverrideFact::ExitUndone { instance, .. }) => {
             (RecordType::JourneyExitReverted, Data::of(instance))
         }
         FactBody::Instance(InstanceFact::GoalReached {

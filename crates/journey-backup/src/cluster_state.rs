@@ -85,6 +85,9 @@ pub struct AuditRecord {
     pub call: String,
     /// The object of the call.
     pub subject: String,
+    /// The ID of a call whose outcome is tracked. Since stored format 5.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub call_id: Option<std::num::NonZeroU64>,
     /// The digest of the previous entry, in hexadecimal.
     pub before: String,
 }

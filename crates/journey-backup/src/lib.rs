@@ -51,7 +51,9 @@ pub use location::Location;
 pub use manifest::{BackupFile, BackupName, Manifest, MarkedPartition, is_future_date};
 pub use partition_reader::PartitionReader;
 pub use reader::BackupReader;
-pub use restore_log::{LoggedOptOuts, OptOut, PartitionLog, RestoreLog, TokenLog};
+pub use restore_log::{
+    Change, ChangeKind, LoggedOptOuts, OptOut, PartitionLog, RestoreLog, TokenLog,
+};
 pub use retention::{chain_len, too_old};
 pub use s3::{RequestSigner, S3Credentials, S3Options};
 pub use store::Store;

@@ -19,6 +19,13 @@ pub const S3_BACKOFF_FIRST: Duration = Duration::from_millis(200);
 /// Maximum delay between retries, as in the AWS SDKs.
 pub const S3_BACKOFF_MAX: Duration = Duration::from_secs(20);
 
+/// Time for which each try of a request is repeated while S3 answers `SlowDown`, which lasts until
+/// S3 has scaled the prefix. All tries together wait for three minutes.
+pub const S3_SLOW_DOWN_TIME_MAX: Duration = Duration::from_secs(30);
+
+/// Maximum delay between those repetitions, so that a backup continues soon after the throttling.
+pub const S3_SLOW_DOWN_BACKOFF_MAX: Duration = Duration::from_secs(2);
+
 /// Time after which a request is not retried. Retries reuse a signature, which lasts 15 minutes.
 pub const S3_RETRY_TIME_MAX: Duration = Duration::from_secs(10 * 60);
 

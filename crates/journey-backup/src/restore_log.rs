@@ -1,8 +1,8 @@
-//! The restore log: the opt-outs and token revocations that a restore must not undo.
+//! The restore log: the refusals, merges, erasures and token revocations that a restore or a
+//! recovery must not undo.
 //!
 //! The log is a directory beside the backups, with one encrypted file for each partition and one
-//! for the tokens. Each write replaces a whole file. Erasures need no entries, because they change
-//! the backups themselves.
+//! for the tokens. Each write replaces a whole file.
 
 mod slots;
 
@@ -29,6 +29,9 @@ pub struct PartitionLog {
     pub erasures_up_to_ms: i64,
     /// The opt-outs that the oldest backup may lack.
     pub opt_outs: Vec<OptOut>,
+    /// The other changes that the oldest backup may lack. Release 0.3.0 ignores them.
+    #[serde(default)]
+    pub changes: Vec<Change>,
     /// The slots that the partition serves. The two times above apply to these slots.
     pub slots: Vec<Range<u16>>,
     /// The slots that have left the partition, until the file of their new partition covers them.
@@ -57,6 +60,48 @@ pub struct OptOut {
     pub recorded_by_ms: i64,
 }
 
+/// A change other than a customer's opt-out.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Change {
+    /// The slot of `subject`.
+    pub slot: u16,
+    /// The workspace of the customer or address.
+    pub workspace: String,
+    /// The ID of a customer or an address. For an erasure, the customer's pseudonym.
+    pub subject: String,
+    /// What has changed.
+    pub kind: ChangeKind,
+    /// The time of the change, in Unix milliseconds.
+    pub at_ms: i64,
+    /// The cluster had recorded the change by this time, so later backups contain it.
+    pub recorded_by_ms: i64,
+}
+
+/// The kinds of [`Change`]. A channel or purpose of `None` means all.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[expect(
+    missing_docs,
+    reason = "the fields are those of the stored restrictions"
+)]
+pub enum ChangeKind {
+    /// The customer was erased.
+    Erasure,
+    /// The customer was merged into another one.
+    Merge { into: String },
+    /// The address was suppressed. Its text is absent after an erasure.
+    Suppression {
+        address: Option<String>,
+        channel: Option<String>,
+        reason: String,
+    },
+    /// The owner of the address opted out.
+    AddressOptOut {
+        purpose: Option<String>,
+        channel: Option<String>,
+    },
+}
+
 /// The API tokens that were valid at one time. All other tokens from before that time are revoked.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TokenLog {
@@ -64,6 +109,9 @@ pub struct TokenLog {
     pub up_to_ms: i64,
     /// The IDs of the tokens.
     pub valid: Vec<String>,
+    /// The users' records by email address, so that no earlier password or role returns.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub users: BTreeMap<String, String>,
 }
 
 /// Reads and writes the restore log of one cluster.

@@ -33,6 +33,7 @@ mod source;
 mod stream;
 mod suppression;
 mod token;
+mod user;
 mod worker;
 mod workspace;
 mod write_key;
@@ -77,8 +78,8 @@ pub(crate) use self::incidents::{
     DeadLetterCommand, DeadLetterFilter, IncidentArguments, QuarantineCommand,
 };
 pub(crate) use self::journey::{
-    ControlArguments, EnrollArguments, JourneyCommand, JourneyTestArguments, JsonObject,
-    PreviewArguments, RecipientArguments, RetryArguments, SimulateArguments,
+    ApproveArguments, ControlArguments, EnrollArguments, JourneyCommand, JourneyTestArguments,
+    JsonObject, PreviewArguments, RecipientArguments, RetryArguments, SimulateArguments,
 };
 pub(crate) use self::mail::MailCommand;
 pub(crate) use self::mcp::McpArguments;
@@ -101,6 +102,7 @@ pub(crate) use self::suppression::{
     SuppressionCommand, SuppressionDefaults, SuppressionFilter, SuppressionReason,
 };
 pub(crate) use self::token::{RoleName, TokenCommand};
+pub(crate) use self::user::UserCommand;
 pub(crate) use self::worker::{WorkerArguments, WorkerFailure};
 pub(crate) use self::workspace::WorkspaceCommand;
 pub(crate) use self::write_key::{ScopeName, WriteKeyCommand};
@@ -339,6 +341,16 @@ pub enum Command {
     #[command(after_help = "Examples:
   journeyctl job list")]
     Job(JobCommand),
+    /// Check that the cluster is set up for production.
+    ///
+    /// Checks each step of docs/production.md on every node, and shows the fix for each missing
+    /// step. It logs in at the email provider, but sends no email. It needs the role `admin`.
+    ///
+    /// The exit code is 1 if a step is missing, or else 10 if a step could not be checked.
+    #[command(after_help = "Examples:
+  journeyctl doctor
+  journeyctl doctor --workspace outlet -o json")]
+    Doctor,
     /// Show live throughput, latency, nodes and the busiest partitions.
     #[command(after_help = "Examples:
   journeyctl top
@@ -373,6 +385,12 @@ pub enum Command {
   journeyctl token create shop-backend --role ingest
   journeyctl token list")]
     Token(TokenCommand),
+    /// Invite, list and remove the users of the console.
+    #[command(subcommand)]
+    #[command(after_help = "Examples:
+  journeyctl user invite ann@shop.example --name Ann --role admin
+  journeyctl user list")]
+    User(UserCommand),
     /// Create, list and revoke write keys for the HTTP tracking API.
     #[command(subcommand)]
     #[command(after_help = "Examples:
@@ -435,7 +453,7 @@ pub enum Command {
   journeyctl message list --journey welcome --status bounced
   journeyctl message test greeting --to me@example.org")]
     Message(MessageCommand),
-    /// Test the connectors of a node.
+    /// Add, change and test connectors.
     #[command(subcommand)]
     #[command(after_help = "Examples:
   journeyctl connector test mail --to you@shop.example")]

@@ -4,6 +4,7 @@ mod touchpoint_map;
 
 use std::process::ExitCode;
 
+use journey_client::Pages;
 use journey_client::wire::{Atlas, AtlasAdvice, AtlasJourney, GetAtlasRequest, StepEmotion};
 
 use crate::nodes::Nodes;
@@ -21,20 +22,10 @@ pub(crate) async fn run(
         touchpoint_map::show(&client, id, from.unwrap_or_default(), output).await?;
         return Ok(partial::warn(&client.partitions_missing()));
     }
-    let mut atlas = client.get_atlas(GetAtlasRequest::default()).await?;
-    while !atlas.next_page_token.is_empty() {
-        let request = GetAtlasRequest {
-            page_token: atlas.next_page_token,
-            ..Default::default()
-        };
-        let page = client.get_atlas(request).await?;
-        atlas.journeys.extend(page.journeys);
-        atlas.next_page_token = page.next_page_token;
-    }
-    match output.is_json() {
-        true => output.json(&partial::json(&atlas, &client.partitions_missing())?)?,
-        false => output.text(&text(&atlas))?,
-    }
+    let pages = Pages::new(GetAtlasRequest::default(), |it| client.get_atlas(it));
+    let atlas = pages.all().await?;
+    let json = partial::json(&atlas, &client.partitions_missing())?;
+    output.print(&json, text(&atlas))?;
     Ok(partial::warn(&client.partitions_missing()))
 }
 
@@ -82,9 +73,10 @@ fn tables(journeys: &[AtlasJourney]) -> String {
         let rows: Vec<_> = journeys.iter().filter(is_listed).map(row).collect();
         (!rows.is_empty()).then(|| table_text(&headings, rows))
     });
-    match journeys.is_empty() {
-        true => "no journeys are published".to_owned(),
-        false => Vec::from_iter(tables.into_iter().flatten()).join("\n\n"),
+    if journeys.is_empty() {
+        "no journeys are published".to_owned()
+    } else {
+        Vec::from_iter(tables.into_iter().flatten()).join("\n\n")
     }
 }
 
@@ -110,17 +102,21 @@ fn curves(journeys: &[AtlasJourney]) -> String {
             counted(n_unknown, "journey")
         );
     }
-    match lines.is_empty() {
-        true => lines,
-        false => format!("\n\nEmotional curves (mean valence, -1 to 1){lines}"),
+    if lines.is_empty() {
+        lines
+    } else {
+        format!("\n\nEmotional curves (mean valence, -1 to 1){lines}")
     }
 }
 
 fn row(journey: &AtlasJourney) -> Vec<String> {
     let reached = share(journey.goal_reached, journey.entered);
-    let with = |name: &str, number: String| match name.is_empty() || number.is_empty() {
-        true => name.to_owned(),
-        false => format!("{name} ({number})"),
+    let with = |name: &str, number: String| {
+        if name.is_empty() || number.is_empty() {
+            name.to_owned()
+        } else {
+            format!("{name} ({number})")
+        }
     };
     vec![
         journey.id.clone(),

@@ -31,23 +31,19 @@ pub(crate) async fn run(
 }
 
 fn list(entries: &[wire::AuditEntry], output: &Output) -> anyhow::Result<()> {
-    if output.is_json() {
-        return output.json(&entries);
-    }
-    if entries.is_empty() {
-        return output.text("the audit log is empty");
-    }
     let row = |entry: &wire::AuditEntry| {
         vec![
             entry.number.to_string(),
             instant(entry.at.as_ref()),
             entry.caller.clone(),
             entry.call.clone(),
+            entry.outcome.clone(),
             entry.subject.clone(),
         ]
     };
-    let columns = ["number", "at", "caller", "call", "details"];
-    output.table(&columns, entries.iter().map(row).collect())
+    let columns = ["number", "at", "caller", "call", "outcome", "details"];
+    let rows = entries.iter().map(row);
+    output.print_list(&entries, &columns, rows, "the audit log is empty")
 }
 
 /// What holds of the chain, or what does not.

@@ -59,18 +59,16 @@ async fn create(
         if !backup.full_reason.is_empty() {
             remark(format_args!("wrote a full backup: {}", backup.full_reason));
         }
-        if output.is_json() {
-            return output.json(&backup);
-        }
         let needs = if backup.base.is_empty() {
             String::new()
         } else {
             format!("; incremental, based on {}: keep both", backup.base)
         };
-        return output.text(&format!(
+        let text = format!(
             "backup {} in {}: {} customers, {} bytes, encrypted with key {}{needs}",
             backup.name, backup.place, backup.customers, backup.size_bytes, backup.key
-        ));
+        );
+        return output.print(&backup, text);
     }
     anyhow::bail!(CUT_OFF)
 }
@@ -124,20 +122,14 @@ async fn list(place: Option<Location>, nodes: &Nodes, output: &Output) -> anyhow
             asked.await?
         }
     };
-    if output.is_json() {
-        return output.json(&listed);
-    }
-    if listed.backups.is_empty() {
-        remark(format_args!("no backups found in {}", listed.place));
-    }
-    let row = |backup: wire::Backup| {
+    let row = |backup: &wire::Backup| {
         vec![
-            backup.name,
-            backup.began_at,
+            backup.name.clone(),
+            backup.began_at.clone(),
             backup.customers.to_string(),
             backup.size_bytes.to_string(),
-            backup.key,
-            backup.base,
+            backup.key.clone(),
+            backup.base.clone(),
         ]
     };
     let headings = [
@@ -148,7 +140,12 @@ async fn list(place: Option<Location>, nodes: &Nodes, output: &Output) -> anyhow
         "key",
         "based on",
     ];
-    output.table(&headings, listed.backups.into_iter().map(row).collect())
+    output.print_with(&listed, || {
+        if listed.backups.is_empty() {
+            remark(format_args!("no backups found in {}", listed.place));
+        }
+        output.table(&headings, listed.backups.iter().map(row).collect())
+    })
 }
 
 /// Opens a place from here; where a bucket is, the environment says.
@@ -166,18 +163,15 @@ async fn check(
     let key = BackupKey::read(key_file)?;
     let store = open(place)?;
     let verified = verify(store.clone(), backup.as_ref(), &key).await?;
-    let n_documents = verified.n_documents;
-    if output.is_json() {
-        return output.json(&store.to_wire(verified.manifest));
-    }
-    let manifest = verified.manifest;
-    output.text(&format!(
+    let (manifest, n_documents) = (verified.manifest, verified.n_documents);
+    let text = format!(
         "backup {} is intact: {} customers in {} partitions, {n_documents} documents, {} bytes",
         manifest.name,
         manifest.customers(),
         manifest.partitions.len(),
         manifest.size_bytes()
-    ))
+    );
+    output.print(&store.to_wire(manifest), text)
 }
 
 fn new_key(file: &Path, output: &Output) -> anyhow::Result<()> {

@@ -12,7 +12,7 @@ use serde_json::json;
 
 use crate::arguments::BroadcastCommand;
 use crate::nodes::Nodes;
-use crate::output::{Output, confirm, instant};
+use crate::output::{Output, confirm, instant, table_text};
 use crate::partial;
 
 pub(crate) async fn run(
@@ -47,12 +47,11 @@ pub(crate) async fn run(
             }
             broadcast::cancel(&client, &id, &requested_by).await?;
             let status = Status::read(&client, &id).await?;
-            match output.is_json() {
-                true => output.json(&status.json())?,
-                false => {
-                    output.text(&format!("{}; no further messages are sent", status.line()))?
-                }
-            }
+            let text = format!(
+                "{}; only the messages that are already dispatched can still arrive",
+                status.line()
+            );
+            output.print(&status.json(), text)?;
         }
     }
     Ok(ExitCode::SUCCESS)
@@ -151,14 +150,9 @@ async fn list(client: &Client, output: Output) -> anyhow::Result<()> {
     for journey in broadcast::list(client, PREFIX).await? {
         statuses.push(Status::among(client, &journey.id, &listed.operations).await?);
     }
-    if output.is_json() {
-        let broadcasts: Vec<_> = statuses.iter().map(Status::json).collect();
-        let json = json!({ "broadcasts": broadcasts });
-        return output.json(&partial::json(&json, &client.partitions_missing())?);
-    }
-    if statuses.is_empty() {
-        return output.text("no broadcasts; `journeyctl broadcast send` sends one");
-    }
+    let broadcasts: Vec<_> = statuses.iter().map(Status::json).collect();
+    let json = json!({ "broadcasts": broadcasts });
+    let json = partial::json(&json, &client.partitions_missing())?;
     let row = |status: &Status| {
         vec![
             name_of(&status.settings.id).to_owned(),
@@ -169,7 +163,8 @@ async fn list(client: &Client, output: Output) -> anyhow::Result<()> {
         ]
     };
     let headings = ["NAME", "STATE", "TIME", "ENTERED", "TITLE"];
-    output.table(&headings, statuses.iter().map(row).collect())
+    let empty = "no broadcasts; `journeyctl broadcast send` sends one";
+    output.print_list(&json, &headings, statuses.iter().map(row), empty)
 }
 
 async fn show(client: &Client, id: &str, output: Output) -> anyhow::Result<()> {
@@ -187,35 +182,30 @@ async fn show(client: &Client, id: &str, output: Output) -> anyhow::Result<()> {
         ("failed", results.failed),
         ("conversions", results.conversions),
     ];
-    if output.is_json() {
-        let mut json = status.json();
-        for (name, count) in counts {
-            json["results"][name] = count.into();
-        }
-        json["results"]["revenue"] = results.revenue().into();
-        let reason = |it: &wire::ObstacleCount| json!({ "code": it.code, "detail": it.detail, "text": it.text, "count": it.count });
-        json["skip_reasons"] = reasons.iter().map(reason).collect();
-        return output.json(&partial::json(&json, &client.partitions_missing())?);
+    let mut json = status.json();
+    for (name, count) in counts {
+        json["results"][name] = count.into();
     }
+    json["results"]["revenue"] = results.revenue().into();
+    let reason = |it: &wire::ObstacleCount| json!({ "code": it.code, "detail": it.detail, "text": it.text, "count": it.count });
+    json["skip_reasons"] = reasons.iter().map(reason).collect();
     let audience = match status.settings.audience.expression() {
         all if all.is_empty() => "all customers".to_owned(),
         expression => expression,
     };
     let (line, purpose, time) = (status.line(), &status.settings.purpose, status.time());
-    output.text(&format!(
-        "{line}\naudience: {audience}\npurpose: {purpose}\ntime: {time}"
-    ))?;
+    let header = format!("{line}\naudience: {audience}\npurpose: {purpose}\ntime: {time}");
     let mut rows = Vec::from(counts.map(|(name, n)| vec![name.to_owned(), n.to_string()]));
     rows.push(vec![
         "revenue".to_owned(),
         format!("{:.2}", results.revenue()),
     ]);
-    output.table(&["METRIC", "TOTAL"], rows)?;
-    if reasons.is_empty() {
-        return Ok(());
+    let mut lines = vec![header, table_text(&["METRIC", "TOTAL"], rows)];
+    if !reasons.is_empty() {
+        let rows = reasons
+            .into_iter()
+            .map(|it| vec![it.count.to_string(), it.text]);
+        lines.push(table_text(&["CUSTOMERS", "SKIP REASON"], rows.collect()));
     }
-    let rows = reasons
-        .into_iter()
-        .map(|it| vec![it.count.to_string(), it.text]);
-    output.table(&["CUSTOMERS", "SKIP REASON"], rows.collect())
+    output.print_lines(&partial::json(&json, &client.partitions_missing())?, lines)
 }

@@ -13,26 +13,12 @@ use crate::output::{Output, must_confirm};
 /// Things of one page of a list.
 const PAGE_SIZE: u32 = 500;
 
-/// Asks for one page after the other; `take` shows a page and names the next.
-pub(crate) async fn each_page<P, F>(
-    filter: wire::SetAsideFilter,
-    list: impl Fn(wire::ListSetAsideRequest) -> F,
-    mut take: impl FnMut(P) -> anyhow::Result<String>,
-) -> anyhow::Result<()>
-where
-    F: Future<Output = Result<P, ClientError>>,
-{
-    let mut page_token = String::new();
-    loop {
-        let request = wire::ListSetAsideRequest {
-            filter: Some(filter.clone()),
-            page_size: PAGE_SIZE,
-            page_token,
-        };
-        page_token = take(list(request).await?)?;
-        if page_token.is_empty() {
-            return Ok(());
-        }
+/// The request for the first page of a list.
+pub(crate) const fn list_request(filter: wire::SetAsideFilter) -> wire::ListSetAsideRequest {
+    wire::ListSetAsideRequest {
+        filter: Some(filter),
+        page_size: PAGE_SIZE,
+        page_token: String::new(),
     }
 }
 
@@ -97,9 +83,7 @@ fn show_report(
     done: &str,
     output: Output,
 ) -> anyhow::Result<ExitCode> {
-    if output.is_json() {
-        output.json(sum)?;
-    } else {
+    output.print_with(sum, || {
         let told = sum.results.iter();
         for result in told.filter(|result| is_dry || !result.note.is_empty()) {
             let note = if result.note.is_empty() { "" } else { ": " };
@@ -110,8 +94,8 @@ fn show_report(
             format!("{} would be {done}{more}", sum.matched)
         } else {
             format!("{} of {} {done}{more}", sum.done, sum.matched)
-        })?;
-    }
+        })
+    })?;
     Ok(if is_dry || sum.done == sum.matched {
         ExitCode::SUCCESS
     } else {

@@ -79,7 +79,11 @@ async fn health(
     loop {
         let health = look(nodes).await;
         let page = page_of(&health)?;
-        let is_healthy = health.health == word(ClusterHealth::Healthy);
+        // Waiting for workers could block the deployment that starts them.
+        let is_healthy = health.health == word(ClusterHealth::Healthy)
+            || (exit_when_healthy
+                && health.health == word(ClusterHealth::Degraded)
+                && journey_client::are_nodes_healthy(&health.findings));
         if is_healthy || !exit_when_healthy {
             let once = WatchArguments::default();
             show(&once, output, || async { page_of(&health) }).await?;

@@ -9,7 +9,7 @@ use serde_json::json;
 
 use crate::arguments::{ConfigCommand, Given, Said, TargetArguments};
 use crate::contexts::{Context, Contexts};
-use crate::output::{Output, remark};
+use crate::output::{Output, remark, table_text};
 
 pub(crate) fn run(
     command: &ConfigCommand,
@@ -52,11 +52,7 @@ pub(crate) fn run(
             format!("deleted context {name}{now}")
         }
     };
-    if output.is_json() {
-        list(&contexts, output)?;
-    } else {
-        output.text(&done)?;
-    }
+    output.print(&to_json(&contexts), done)?;
     Ok(ExitCode::SUCCESS)
 }
 
@@ -113,11 +109,12 @@ fn changed(
     })
 }
 
+fn to_json(contexts: &Contexts) -> serde_json::Value {
+    json!({ "current": contexts.name_in_use(), "contexts": contexts.all() })
+}
+
 fn list(contexts: &Contexts, output: Output) -> anyhow::Result<()> {
     let in_use = contexts.name_in_use();
-    if output.is_json() {
-        return output.json(&json!({ "current": in_use, "contexts": contexts.all() }));
-    }
     let row = |(name, context): (&String, &Context)| {
         let star = if in_use == Some(name) { "*" } else { "" };
         let workspace = context.workspace.clone().unwrap_or_default();
@@ -129,5 +126,6 @@ fn list(contexts: &Contexts, output: Output) -> anyhow::Result<()> {
         ]
     };
     let rows = contexts.all().iter().map(row).collect();
-    output.table(&["current", "name", "address", "workspace"], rows)
+    let headings = ["current", "name", "address", "workspace"];
+    output.print(&to_json(contexts), table_text(&headings, rows))
 }

@@ -10,10 +10,6 @@ use crate::output::Output;
 pub(crate) async fn run(nodes: &Nodes, output: &Output) -> anyhow::Result<ExitCode> {
     let client = nodes.connect().await?;
     let answer = client.open_console(wire::OpenConsoleRequest {}).await?;
-    if output.is_json() {
-        output.json(&answer)?;
-    } else {
-        output.text(&answer.url)?;
-    }
+    output.print(&answer, &answer.url)?;
     Ok(ExitCode::SUCCESS)
 }

@@ -85,17 +85,12 @@ fn print(
     decision: Option<&wire::ContactDecision>,
     reservation: Option<&wire::ContactReservation>,
 ) -> anyhow::Result<ExitCode> {
-    if output.is_json() {
-        output.json(response)?;
+    let lines = decision.map(decision_line).into_iter();
+    output.print_lines(response, lines.chain(reservation.map(reservation_line)))?;
+    Ok(if decision.is_none_or(|it| it.allowed) {
+        ExitCode::SUCCESS
     } else {
-        let lines = decision.map(decision_line).into_iter();
-        for line in lines.chain(reservation.map(reservation_line)) {
-            output.text(&line)?;
-        }
-    }
-    Ok(match decision.is_none_or(|it| it.allowed) {
-        true => ExitCode::SUCCESS,
-        false => ExitCode::from(DENIED),
+        ExitCode::from(DENIED)
     })
 }
 

@@ -43,15 +43,12 @@ pub(crate) async fn run(
         workspace: place.workspace,
     };
     let fact = client.set_context(request).await?;
-    if output.is_json() {
-        output.json(&fact)?;
-        return Ok(ExitCode::SUCCESS);
-    }
     let until = match &fact.until {
         Some(until) => format!(" until {}", instant(Some(until))),
         None => String::new(),
     };
-    output.text(&format!("{} is {}{until}", fact.name, fact.value_json))?;
+    let text = format!("{} is {}{until}", fact.name, fact.value_json);
+    output.print(&fact, text)?;
     Ok(ExitCode::SUCCESS)
 }
 
@@ -65,12 +62,6 @@ fn written(typed: &str) -> String {
 }
 
 fn list(facts: &[wire::ContextFact], output: &Output) -> anyhow::Result<()> {
-    if output.is_json() {
-        return output.json(&facts);
-    }
-    if facts.is_empty() {
-        return output.text("no global variables are declared: publish a `context` document");
-    }
     let row = |fact: &wire::ContextFact| {
         let by = fact.said.as_ref().map_or("", |said| said.by.as_str());
         vec![
@@ -82,5 +73,6 @@ fn list(facts: &[wire::ContextFact], output: &Output) -> anyhow::Result<()> {
         ]
     };
     let headings = ["variable", "value", "until", "set by", "default"];
-    output.table(&headings, facts.iter().map(row).collect())
+    let empty = "no global variables are declared: publish a `context` document";
+    output.print_list(&facts, &headings, facts.iter().map(row), empty)
 }

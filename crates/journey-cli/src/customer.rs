@@ -16,7 +16,7 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use anyhow::Context as _;
-use journey_client::{Client, read_map, wire};
+use journey_client::{Client, Pages, read_map, wire};
 use journey_customer::is_effect_withdrawal;
 use journey_event_files::{InputFile, Listed, read_customers};
 use serde_json::json;
@@ -141,22 +141,18 @@ async fn each_customer(
     segment: String,
     mut take: impl FnMut(wire::Customer) -> anyhow::Result<()>,
 ) -> anyhow::Result<()> {
-    let mut page_token = String::new();
-    loop {
-        let request = wire::ListCustomersRequest {
-            workspace: workspace.to_owned(),
-            page_size: EXPORT_PAGE_SIZE,
-            page_token,
-            segment: segment.clone(),
-            ..Default::default()
-        };
-        let page = client.list_customers(request).await?;
+    let request = wire::ListCustomersRequest {
+        workspace: workspace.to_owned(),
+        page_size: EXPORT_PAGE_SIZE,
+        segment,
+        is_export: true,
+        ..Default::default()
+    };
+    let mut pages = Pages::new(request, |it| client.list_customers(it));
+    while let Some(page) = pages.next().await? {
         page.customers.into_iter().try_for_each(&mut take)?;
-        if page.next_page_token.is_empty() {
-            return Ok(());
-        }
-        page_token = page.next_page_token;
     }
+    Ok(())
 }
 
 async fn instances(
@@ -164,31 +160,29 @@ async fn instances(
     workspace: &str,
     id: &str,
 ) -> anyhow::Result<Vec<wire::Instance>> {
-    let mut instances = Vec::new();
-    let mut page_token = String::new();
-    loop {
-        let request = wire::ListInstancesRequest {
-            workspace: workspace.to_owned(),
-            customer_id: id.to_owned(),
-            read: None,
-            page_token,
-        };
-        let page = client.list_instances(request).await?;
-        instances.extend(page.instances);
-        if page.next_page_token.is_empty() {
-            return Ok(instances);
-        }
-        page_token = page.next_page_token;
-    }
+    let request = wire::ListInstancesRequest {
+        workspace: workspace.to_owned(),
+        customer_id: id.to_owned(),
+        ..Default::default()
+    };
+    let pages = Pages::new(request, |it| client.list_instances(it));
+    Ok(pages.all().await?.instances)
 }
 
 async fn show(client: &Client, workspace: &str, id: String, output: Output) -> anyhow::Result<()> {
     let withdrawn = withdrawals(client, workspace, id.clone()).await?;
     let instances = instances(client, workspace, &id).await?;
     let customer = customer(client, workspace, id).await?;
-    if output.is_json() {
-        return output.json(&json!({ "customer": customer, "instances": instances }));
-    }
+    let json = json!({ "customer": customer, "instances": instances });
+    output.print_with(&json, || print(customer, &instances, withdrawn, output))
+}
+
+fn print(
+    customer: wire::Customer,
+    instances: &[wire::Instance],
+    withdrawn: Vec<wire::TimelineEntry>,
+    output: Output,
+) -> anyhow::Result<()> {
     let mut text = format!(
         "customer    {}\nworkspace   {}\npartition   {}\nupdated     {}\nsequence    {}\n",
         customer.customer_id,

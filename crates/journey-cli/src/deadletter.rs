@@ -3,11 +3,11 @@
 use std::process::ExitCode;
 
 use anyhow::Context as _;
-use journey_client::{Client, read_map, wire};
+use journey_client::{Client, Pages, read_map, wire};
 use journey_types::json_of_map;
 
 use crate::arguments::{DeadLetterCommand, DeadLetterFilter};
-use crate::bulk::{carry_out, confirm, each_page, held_text};
+use crate::bulk::{carry_out, confirm, held_text, list_request};
 use crate::nodes::Nodes;
 use crate::output::{Output, instant};
 
@@ -63,23 +63,15 @@ fn filter_of(filter: &DeadLetterFilter, workspace: &str) -> wire::SetAsideFilter
 async fn list(client: &Client, filter: wire::SetAsideFilter, output: Output) -> anyhow::Result<()> {
     let mut rows = Vec::new();
     let mut last = wire::ListDeadLettersResponse::default();
-    let ask = |request| client.list_dead_letters(request);
-    each_page(filter, ask, |page: wire::ListDeadLettersResponse| {
+    let mut pages = Pages::new(list_request(filter), |it| client.list_dead_letters(it));
+    while let Some(page) = pages.next().await? {
         for letter in &page.dead_letters {
-            if output.is_json() {
-                output.json(letter)?;
-            } else {
-                rows.push(row(letter));
-            }
+            output.print_json_only(letter)?;
+            rows.push(row(letter));
         }
         last = page;
-        Ok(std::mem::take(&mut last.next_page_token))
-    })
-    .await?;
-    if output.is_json() {
-        return Ok(());
     }
-    show(rows, last.held, &last.stopped_queues, output)
+    output.print_text_only(|| show(rows, last.held, &last.stopped_queues, output))
 }
 
 fn show(
@@ -142,9 +134,10 @@ async fn read(client: &Client, effect_id: String, output: Output) -> anyhow::Res
     let request = wire::GetDeadLetterRequest { effect_id };
     let letter = client.get_dead_letter(request).await?.dead_letter;
     let letter = letter.context("the node's response contains no dead letter")?;
-    if output.is_json() {
-        return output.json(&letter);
-    }
+    output.print_with(&letter, || print(&letter, output))
+}
+
+fn print(letter: &wire::DeadLetter, output: Output) -> anyhow::Result<()> {
     let mut text = format!(
         "id          {}\nkind        {}\nchannel     {}\ncustomer    {}\nworkspace   {}\njourney     {} v{}, step {}, instance {}\nemitted     {}\ndead since  {}\nreason      {}\n",
         letter.effect_id,
@@ -176,7 +169,7 @@ async fn read(client: &Client, effect_id: String, output: Output) -> anyhow::Res
         text.push_str(&format!("  {field}: {rendered}\n"));
     }
     if letter.input.is_some() {
-        let input = read_map(letter.input, &letter.input_json)?;
+        let input = read_map(letter.input.clone(), &letter.input_json)?;
         text.push_str(&format!("input       {}\n", json_of_map(&input)));
     }
     output.text(&text)?;

@@ -42,17 +42,14 @@ pub(crate) async fn run(
         files: parts.texts.len(),
         silent_nodes: parts.silent,
     };
-    if output.is_json() {
-        output.json(&written)?;
-    } else {
-        let files = counted(written.files, "file");
-        let silent: String = written
-            .silent_nodes
-            .iter()
-            .map(|node| format!("; node {node} did not answer"))
-            .collect();
-        output.text(&format!("{} holds {files}{silent}", written.file.display()))?;
-    }
+    let files = counted(written.files, "file");
+    let silent: String = written
+        .silent_nodes
+        .iter()
+        .map(|node| format!("; node {node} did not answer"))
+        .collect();
+    let text = format!("{} holds {files}{silent}", written.file.display());
+    output.print(&written, text)?;
     Ok(ExitCode::SUCCESS)
 }
 

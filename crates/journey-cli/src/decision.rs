@@ -10,7 +10,7 @@ use journey_types::{CustomerEvent, Value};
 
 use crate::arguments::DecisionCommand;
 use crate::nodes::Nodes;
-use crate::output::{Output, remark};
+use crate::output::{Output, remark, table_text};
 use crate::partial;
 use crate::seen_events::each_seen;
 
@@ -36,7 +36,8 @@ pub(crate) async fn run(
                 context: None,
                 context_json: input.unwrap_or_default(),
             };
-            print_choice(&nodes.connect().await?.decide(request).await?, output)?;
+            let choice = nodes.connect().await?.decide(request).await?;
+            output.print_with(&choice, || print_choice(&choice, output))?;
         }
         DecisionCommand::Report { name } => {
             let request = wire::GetLearnedRequest {
@@ -45,7 +46,7 @@ pub(crate) async fn run(
                 allow_partial: true,
             };
             let learned = nodes.connect().await?.get_learned(request).await?;
-            print_learned(&learned, output)?;
+            output.print_with(&learned, || print_learned(&learned, output))?;
             return Ok(partial::warn(&learned.partitions_missing));
         }
         DecisionCommand::Evaluate {
@@ -72,9 +73,6 @@ pub(crate) async fn run(
 }
 
 fn print_choice(choice: &wire::DecideResponse, output: Output) -> anyhow::Result<()> {
-    if output.is_json() {
-        return output.json(choice);
-    }
     match choice.arms.first() {
         None => output.text("show nothing")?,
         Some(first) => {
@@ -104,9 +102,6 @@ fn print_choice(choice: &wire::DecideResponse, output: Output) -> anyhow::Result
 }
 
 fn print_learned(learned: &wire::GetLearnedResponse, output: Output) -> anyhow::Result<()> {
-    if output.is_json() {
-        return output.json(learned);
-    }
     for outcome in &learned.bad_outcomes {
         crate::bad_outcomes::print(&crate::bad_outcomes::from_wire(outcome), output)?;
     }
@@ -150,28 +145,23 @@ fn print_evaluation(found: &Evaluation, output: Output) -> anyhow::Result<()> {
              `explore` for longer",
         );
     }
-    if output.is_json() {
-        return output.json(found);
-    }
     let plural = if found.decisions == 1.0 { "" } else { "s" };
-    output.text(&format!(
+    let summary = format!(
         "{} decision{plural}, effective sample size {:.0} for this policy",
         found.decisions, found.effective_decisions
-    ))?;
+    );
     let rows = [
         ("as logged", &found.logged),
         ("this policy, weighted", &found.weighted),
         ("this policy, self-normalised", &found.normalised),
     ];
-    output.table(
-        &["estimate", "reward", "95 % interval"],
-        rows.map(|(name, it)| {
-            vec![
-                name.to_owned(),
-                format!("{:.4}", it.value),
-                format!("{:.4} to {:.4}", it.low, it.high),
-            ]
-        })
-        .into(),
-    )
+    let rows = rows.map(|(name, it)| {
+        vec![
+            name.to_owned(),
+            format!("{:.4}", it.value),
+            format!("{:.4} to {:.4}", it.low, it.high),
+        ]
+    });
+    let table = table_text(&["estimate", "reward", "95 % interval"], rows.into());
+    output.print_lines(found, [summary, table])
 }

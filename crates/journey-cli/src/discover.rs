@@ -127,9 +127,12 @@ impl Reader<'_> {
             nodes: self.nodes,
             workspace: self.workspace,
         };
-        let take = |event| match selection.takes(&event) {
-            true => take(event),
-            false => Ok(()),
+        let take = |event| {
+            if selection.matches(&event) {
+                take(event)
+            } else {
+                Ok(())
+            }
         };
         self.n_bad_lines += each_of(origin, archived, take).await?;
         Ok(())

@@ -3,12 +3,12 @@
 use std::process::ExitCode;
 
 use anyhow::Context as _;
-use journey_client::{Client, wire};
+use journey_client::{Client, Pages, wire};
 use serde_json::json;
 
 use crate::arguments::{DocumentCommand, DocumentsArguments};
 use crate::nodes::Nodes;
-use crate::output::{Output, confirm, instant, remark};
+use crate::output::{Output, confirm, instant, remark, table_text};
 
 /// Documents of one page.
 const PAGE_SIZE: u32 = 1_000;
@@ -46,11 +46,7 @@ pub(crate) async fn run(
             };
             let document = nodes.connect().await?.get_document(request).await?.document;
             let document = document.context("the node's response contains no document")?;
-            if output.is_json() {
-                output.json(&document)?;
-            } else {
-                output.text(&document.source)?;
-            }
+            output.print_with(&document, || output.file(&document.source))?;
         }
     }
     Ok(ExitCode::SUCCESS)
@@ -93,24 +89,23 @@ impl Change {
                 "warning: journey {id} is not fully running; any pending entries wait until you restore and resume it"
             ));
         }
-        if output.is_json() {
-            output.json(&response)?;
-        } else if response.documents.is_empty() {
+        if response.documents.is_empty() {
             let state = if self == Self::Archive {
                 "already"
             } else {
                 "not"
             };
-            output.text(&format!("{named}: {state} archived; nothing changed"))?;
+            let text = format!("{named}: {state} archived; nothing changed");
+            output.print(&response, text)?;
         } else {
-            for wire::DocumentSummary { kind, id, .. } in &response.documents {
-                output.text(&match approve {
-                    true => format!(
-                        "approved: {kind} {id} can be {done} by another user within seven days"
-                    ),
-                    false => format!("{done} {kind} {id}"),
-                })?;
-            }
+            let line = |wire::DocumentSummary { kind, id, .. }: &_| {
+                if approve {
+                    format!("approved: {kind} {id} can be {done} by another user within seven days")
+                } else {
+                    format!("{done} {kind} {id}")
+                }
+            };
+            output.print_lines(&response, response.documents.iter().map(line))?;
         }
         Ok(ExitCode::SUCCESS)
     }
@@ -143,30 +138,22 @@ async fn all_pages(
     kind: &str,
     archived: bool,
 ) -> anyhow::Result<Vec<wire::Document>> {
-    let mut documents = Vec::new();
-    let mut page_token = String::new();
-    loop {
-        let request = wire::ListDocumentsRequest {
-            kind: kind.to_owned(),
-            page_size: PAGE_SIZE,
-            page_token,
-        };
-        let page = match archived {
-            true => client.list_archived_documents(request).await?,
-            false => client.list_documents(request).await?,
-        };
-        documents.extend(page.documents);
-        if page.next_page_token.is_empty() {
-            return Ok(documents);
+    let request = wire::ListDocumentsRequest {
+        kind: kind.to_owned(),
+        page_size: PAGE_SIZE,
+        page_token: String::new(),
+    };
+    let pages = Pages::new(request, |it| async move {
+        if archived {
+            client.list_archived_documents(it).await
+        } else {
+            client.list_documents(it).await
         }
-        page_token = page.next_page_token;
-    }
+    });
+    Ok(pages.all().await?.documents)
 }
 
 fn list(documents: &[wire::Document], output: Output) -> anyhow::Result<()> {
-    if output.is_json() {
-        return output.json(&json!({ "documents": documents }));
-    }
     // Who has one workspace, or none that matters, sees no column for it.
     let has_tenants = documents.iter().any(|it| !it.workspace.is_empty());
     let row = |document: &wire::Document| {
@@ -182,5 +169,6 @@ fn list(documents: &[wire::Document], output: Output) -> anyhow::Result<()> {
     };
     let mut headings = vec!["kind", "id", "version", "published", "file"];
     headings.extend(has_tenants.then_some("workspace"));
-    output.table(&headings, documents.iter().map(row).collect())
+    let table = table_text(&headings, documents.iter().map(row).collect());
+    output.print(&json!({ "documents": documents }), table)
 }

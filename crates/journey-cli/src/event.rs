@@ -7,6 +7,7 @@ mod rejected;
 mod tail;
 
 use std::io::{self, IsTerminal as _, Write};
+use std::iter::once;
 use std::path::Path;
 use std::process::ExitCode;
 
@@ -40,14 +41,10 @@ pub(crate) async fn run(
 
 async fn status(nodes: &Nodes, workspace: &str, output: Output) -> anyhow::Result<()> {
     let archive = describe(&nodes.connect().await?, workspace).await?;
-    if output.is_json() {
-        return output.json(&archive);
-    }
-    output.text(&completeness(
-        archive.complete_since.as_ref().map(wire_to_timestamp),
-    ))?;
-    let mut filling = archive.filling.iter();
-    filling.try_for_each(|label| output.text(&format!("{label} is being backfilled from it")))
+    let since = completeness(archive.complete_since.as_ref().map(wire_to_timestamp));
+    let line = |label| format!("{label} is being backfilled from it");
+    let lines = once(since).chain(archive.filling.iter().map(line));
+    output.print_lines(&archive, lines)
 }
 
 async fn export(
@@ -74,6 +71,7 @@ async fn export(
         until: arguments.until,
         names: arguments.names,
         customer: arguments.customer,
+        is_export: true,
     };
     let mut reader = ArchiveReader::open(nodes, workspace, selection).await?;
     match to {
@@ -89,13 +87,11 @@ async fn export(
     );
     if to.is_none() {
         remark(summary);
-        Ok(())
-    } else if output.is_json() {
-        let complete_since = reader.complete_since().map(|since| since.to_string());
-        output.json(&json!({ "events": reader.n_events(), "completeSince": complete_since }))
-    } else {
-        output.text(&summary)
+        return Ok(());
     }
+    let complete_since = reader.complete_since().map(|since| since.to_string());
+    let json = json!({ "events": reader.n_events(), "completeSince": complete_since });
+    output.print(&json, summary)
 }
 
 async fn write(

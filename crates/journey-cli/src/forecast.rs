@@ -40,15 +40,13 @@ pub(crate) async fn run(
         SAMPLING_MAX
     };
     let forecast = client.estimate_forecast(request, budget).await?;
-    if output.is_json() {
-        output.json(&forecast)?;
-    } else {
+    output.print_with(&forecast, || {
         output.text(&text(&forecast, arguments))?;
-        forecast
-            .notes
-            .iter()
-            .for_each(|note| remark(format!("warning: {note}")));
-    }
+        for note in &forecast.notes {
+            remark(format!("warning: {note}"));
+        }
+        Ok(())
+    })?;
     // A workspace is not created explicitly, so a misspelled name is an empty workspace.
     if forecast.is_exact() && forecast.sampled_customers == 0 {
         remark(format_args!(
@@ -150,17 +148,19 @@ fn summary(forecast: &Forecast, repeat_days: u32) -> String {
     let period = first
         .zip(last)
         .map(|(first, last)| format!("{first} to {last}"));
-    let cost = match live.cost > 0.0 {
-        true => format!(", at a cost of {:.2}", live.cost),
-        false => String::new(),
+    let cost = if live.cost > 0.0 {
+        format!(", at a cost of {:.2}", live.cost)
+    } else {
+        String::new()
     };
     let customers = people_text(forecast.sampled_customers);
-    let basis = match forecast.is_exact() {
-        true => format!("Computed from all {customers}"),
-        false => format!(
+    let basis = if forecast.is_exact() {
+        format!("Computed from all {customers}")
+    } else {
+        format!(
             "Estimated from {customers} ({:.1}% of all), with 95% margins; --all runs everybody",
             100.0 * forecast.sampled_share
-        ),
+        )
     };
     let events = match repeat_days {
         0 => "No new events are assumed; --repeat-days 7 repeats the last week".to_owned(),
@@ -176,9 +176,10 @@ fn summary(forecast: &Forecast, repeat_days: u32) -> String {
 
 fn difference(live: &Scenario, change: &Change, has_documents: bool) -> String {
     if change.affected_customers.value == 0 && (change.changed.cost - live.cost).abs() < 0.005 {
-        let hint = match has_documents {
-            true => " Customers inside a journey keep their version unless you migrate them.",
-            false => "",
+        let hint = if has_documents {
+            " Customers inside a journey keep their version unless you migrate them."
+        } else {
+            ""
         };
         return format!("With the change: no difference.{hint}");
     }
@@ -187,9 +188,10 @@ fn difference(live: &Scenario, change: &Change, has_documents: bool) -> String {
     } else {
         ""
     };
-    let cost = match live.cost > 0.0 || change.changed.cost > 0.0 {
-        true => format!(", cost {:+.2}", change.changed.cost - live.cost),
-        false => String::new(),
+    let cost = if live.cost > 0.0 || change.changed.cost > 0.0 {
+        format!(", cost {:+.2}", change.changed.cost - live.cost)
+    } else {
+        String::new()
     };
     format!(
         "With the change: {sign}{} messages{cost}. The messages of {} customers differ.",

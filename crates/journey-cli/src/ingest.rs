@@ -96,9 +96,10 @@ pub(crate) async fn run(
     let files = files_at(&arguments.files);
     ensure_readable(&files)?;
     let options = Options {
-        mode: match arguments.history {
-            true => wire::IngestMode::History,
-            false => wire::IngestMode::Live,
+        mode: if arguments.history {
+            wire::IngestMode::History
+        } else {
+            wire::IngestMode::Live
         },
         n_events_max: arguments.batch as usize,
         shows_progress: !output.is_json() && size_bytes(&files) > 0,
@@ -132,9 +133,10 @@ pub(crate) async fn send(
     } = options;
     // Fails at once if no node is reachable.
     let client = nodes.connect().await?;
-    let old_events = match mode == wire::IngestMode::History {
-        true => OldEvents::default(),
-        false => OldEvents::new(&client),
+    let old_events = if mode == wire::IngestMode::History {
+        OldEvents::default()
+    } else {
+        OldEvents::new(&client)
     };
     let addresses = nodes
         .addresses
@@ -281,33 +283,31 @@ fn report(totals: &Totals, elapsed: Duration, output: Output) -> anyhow::Result<
     let n_answered = totals.n_accepted + totals.n_duplicate;
     #[expect(clippy::cast_precision_loss, reason = "a rate for people")]
     let events_per_second = n_answered as f64 / elapsed.as_secs_f64().max(0.001);
-    if output.is_json() {
-        return output.json(&json!({
-            "read": totals.n_read(),
-            "accepted": totals.n_accepted,
-            "duplicate": totals.n_duplicate,
-            "rejected": totals.n_rejected,
-            "rejected_by_reason": totals.reasons,
-            "accepted_not_merged_yet": totals.n_not_merged,
-            "seconds": elapsed.as_secs_f64(),
-            "events_per_second": events_per_second,
-        }));
-    }
-    output.text(&format!(
+    let json = json!({
+        "read": totals.n_read(),
+        "accepted": totals.n_accepted,
+        "duplicate": totals.n_duplicate,
+        "rejected": totals.n_rejected,
+        "rejected_by_reason": totals.reasons,
+        "accepted_not_merged_yet": totals.n_not_merged,
+        "seconds": elapsed.as_secs_f64(),
+        "events_per_second": events_per_second,
+    });
+    let mut lines = vec![format!(
         "{} lines read: {} accepted, {} duplicate, {} rejected; {events_per_second:.0} events/s",
         totals.n_read(),
         totals.n_accepted,
         totals.n_duplicate,
         totals.n_rejected
-    ))?;
+    )];
     if totals.n_not_merged > 0 {
         let n = totals.n_not_merged;
-        output.text(&format!(
+        lines.push(format!(
             "  {n} accepted, not merged yet (they name two ids of one customer)"
-        ))?;
+        ));
     }
     for (reason, count) in &totals.reasons {
-        output.text(&format!("  {count} {reason}"))?;
+        lines.push(format!("  {count} {reason}"));
     }
-    Ok(())
+    output.print_lines(&json, lines)
 }

@@ -7,6 +7,7 @@ mod enroll;
 mod launch;
 pub(crate) mod preview;
 pub(crate) mod results;
+pub(crate) mod risks;
 mod skip_reasons;
 mod verdicts;
 
@@ -14,19 +15,19 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use journey_client::wire::diagnostic::Severity;
-use journey_client::{Client, wire};
+use journey_client::{Client, Pages, wire};
 use journey_model::{DirectiveText, Verb};
 use journey_types::{DefinitionVersion, StoredFormat, Timestamp};
 use serde_json::json;
 
 use self::control::ControlAction;
-use crate::arguments::{InsideArguments, JourneyCommand, PublishArguments};
+use crate::arguments::{ApproveArguments, InsideArguments, JourneyCommand, PublishArguments};
 use crate::document::Change;
 use crate::journey_status::held;
 use crate::nodes::Nodes;
-use crate::output::{Output, counted, instant};
+use crate::output::{Output, counted, instant, table_text};
 use crate::partial;
-use crate::{document_files, operation};
+use crate::{document_files, help_pages, operation};
 
 /// Journeys of one page.
 const PAGE_SIZE: u32 = 500;
@@ -61,11 +62,7 @@ pub(crate) async fn run(
             change(Change::Delete { yes }, documents).await
         }
         JourneyCommand::Diff { id, from, to } => edit::diff(&id, from, to, nodes, output).await,
-        JourneyCommand::Approve {
-            paths,
-            prune,
-            canary,
-        } => approve(&paths, prune, canary, nodes, output).await,
+        JourneyCommand::Approve(arguments) => approve(arguments, nodes, output).await,
         JourneyCommand::List => list(nodes, output).await,
         JourneyCommand::Show { id, version } => show(id, version, nodes, output).await,
         JourneyCommand::Enroll(arguments) => enroll::run(arguments, nodes, workspace, output).await,
@@ -114,12 +111,14 @@ async fn check(
 ) -> anyhow::Result<ExitCode> {
     let files = document_files::read(paths)?;
     let response = if online {
-        let request = wire::CheckJourneysRequest { files };
+        let request = wire::CheckJourneysRequest {
+            files: files.clone(),
+        };
         nodes.connect().await?.check_journeys(request).await?
     } else {
         check_here(&files)
     };
-    report_check(&response, output)
+    report_check(&files, &response, output)
 }
 
 /// Checks without a node, as if nothing were published yet.
@@ -139,6 +138,7 @@ fn check_here(files: &[wire::SourceFile]) -> wire::CheckJourneysResponse {
         schedules: schedules.collect(),
         diagnostics: report.diagnostics.iter().map(diagnostic_to_wire).collect(),
         documents: report.documents.iter().map(document_to_wire).collect(),
+        risks: Vec::new(),
     }
 }
 
@@ -173,6 +173,7 @@ fn is_error(diagnostic: &wire::Diagnostic) -> bool {
 }
 
 fn report_check(
+    files: &[wire::SourceFile],
     response: &wire::CheckJourneysResponse,
     output: Output,
 ) -> anyhow::Result<ExitCode> {
@@ -182,16 +183,12 @@ fn report_check(
         .filter(|diagnostic| is_error(diagnostic))
         .count();
     let n_warnings = response.diagnostics.len() - n_errors;
-    if output.is_json() {
-        output.json(response)?;
-    } else {
-        for diagnostic in &response.diagnostics {
-            output.text(&diagnostic.rendered)?;
-        }
-        for schedule in &response.schedules {
-            output.text(&schedule.rendered)?;
-        }
-        output.text(&verdict(&response.documents, n_errors, n_warnings))?;
+    let diagnostics = response.diagnostics.iter().map(|it| &it.rendered);
+    let schedules = response.schedules.iter().map(|it| &it.rendered);
+    let verdict = verdict(&response.documents, n_errors, n_warnings);
+    output.print_lines(response, diagnostics.chain(schedules).chain([&verdict]))?;
+    if !output.is_json() {
+        help_pages::print_for_diagnostics(files, &response.diagnostics);
     }
     Ok(if n_errors == 0 {
         ExitCode::SUCCESS
@@ -246,18 +243,25 @@ fn summary(documents: &[wire::DocumentSummary]) -> String {
     }
 }
 
-/// Draws every problem of files that the node would refuse, and answers the exit code then.
-async fn report_errors(
+/// Checks the files on the node, runs their tests, and returns the risks of publishing them. Prints
+/// the diagnostics and returns `None` if the files have errors.
+async fn review(
     client: &Client,
     files: &[wire::SourceFile],
+    require_tests: bool,
+    nodes: &Nodes,
     output: Output,
-) -> anyhow::Result<Option<ExitCode>> {
-    let files = files.to_vec();
-    let check = client
-        .check_journeys(wire::CheckJourneysRequest { files })
-        .await?;
-    let has_errors = check.diagnostics.iter().any(is_error);
-    has_errors.then(|| report_check(&check, output)).transpose()
+) -> anyhow::Result<Option<Vec<wire::PublishRisk>>> {
+    let request = wire::CheckJourneysRequest {
+        files: files.to_vec(),
+    };
+    let mut check = client.check_journeys(request).await?;
+    if check.diagnostics.iter().any(is_error) {
+        return report_check(files, &check, output).map(|_| None);
+    }
+    let of_tests = verdicts::before_publish(files, require_tests, nodes).await?;
+    check.risks.extend(of_tests);
+    Ok(Some(check.risks))
 }
 
 async fn publish(
@@ -268,23 +272,28 @@ async fn publish(
     let files = document_files::read(&arguments.paths)?;
     let client = nodes.connect().await?;
     // The publish checks again on its own.
-    if let Some(failure) = report_errors(&client, &files, output).await? {
-        return Ok(failure);
-    }
-    verdicts::before_publish(&files, arguments.require_tests, nodes).await?;
+    let Some(found) = review(&client, &files, arguments.require_tests, nodes, output).await? else {
+        return Ok(ExitCode::FAILURE);
+    };
+    risks::show(&found);
+    // A script goes on, unless it would silence a live journey without having seen a plan.
+    let is_accepted = arguments.yes || risks::ask(&found, "publish anyway?")?;
+    anyhow::ensure!(
+        is_accepted || arguments.plan.is_some() || !found.iter().any(|it| it.stops_messages),
+        "live journeys would stop sending messages, so nothing was published; keep the removed \
+         rules, give the policy another id, or add --yes to confirm"
+    );
     if arguments.plan.is_some() || arguments.canary.is_some() || arguments.prune {
         edit::publish(files, arguments, nodes, output).await?;
     } else {
         let request = wire::PublishJourneysRequest { files };
-        report_publish(&client.publish_journeys(request).await?, output)?;
+        let response = client.publish_journeys(request).await?;
+        output.print_with(&response, || report_publish(&response, output))?;
     }
     Ok(ExitCode::SUCCESS)
 }
 
 fn report_publish(response: &wire::PublishJourneysResponse, output: Output) -> anyhow::Result<()> {
-    if output.is_json() {
-        return output.json(response);
-    }
     for diagnostic in &response.diagnostics {
         output.text(&diagnostic.rendered)?;
     }
@@ -314,60 +323,53 @@ fn report_publish(response: &wire::PublishJourneysResponse, output: Output) -> a
 }
 
 async fn approve(
-    paths: &[PathBuf],
-    prune: bool,
-    canary: Option<journey_model::CanarySize>,
+    ApproveArguments {
+        paths,
+        prune,
+        canary,
+        yes,
+    }: ApproveArguments,
     nodes: &Nodes,
     output: Output,
 ) -> anyhow::Result<ExitCode> {
     let request = wire::ApproveJourneysRequest {
-        files: document_files::read(paths)?,
-        prune_directories: edit::pruned_directories(paths, prune)?,
+        files: document_files::read(&paths)?,
+        prune_directories: edit::pruned_directories(&paths, prune)?,
         canary: canary.map(|it| it.to_string()).unwrap_or_default(),
     };
     let client = nodes.connect().await?;
-    let approved = client.approve_journeys(request).await?;
-    if output.is_json() {
-        output.json(&approved)?;
-        return Ok(ExitCode::SUCCESS);
+    let Some(found) = review(&client, &request.files, false, nodes, output).await? else {
+        return Ok(ExitCode::FAILURE);
+    };
+    risks::show(&found);
+    if !yes {
+        risks::ask(&found, "approve anyway?")?;
     }
+    let approved = client.approve_journeys(request).await?;
     let documents = approved.documents.iter();
     let names: Vec<String> = documents
         .map(|document| format!("{} {}", document.kind, document.id))
         .collect();
     let how = canary.map(|size| format!(" once with `--canary {size}`"));
     let how = how.unwrap_or_default();
-    output.text(&format!(
+    let text = format!(
         "approved; another user can publish these{how} within seven days: {}",
         names.join(", ")
-    ))?;
+    );
+    output.print(&approved, text)?;
     Ok(ExitCode::SUCCESS)
 }
 
 async fn list(nodes: &Nodes, output: Output) -> anyhow::Result<ExitCode> {
     let client = nodes.connect().await?.with_partial_results();
-    let mut journeys = Vec::new();
-    let mut page_token = String::new();
-    loop {
-        let request = wire::ListJourneysRequest {
-            page_size: PAGE_SIZE,
-            page_token,
-            ..Default::default()
-        };
-        let page = client.list_journeys(request).await?;
-        journeys.extend(page.journeys);
-        if page.next_page_token.is_empty() {
-            break;
-        }
-        page_token = page.next_page_token;
-    }
-    if output.is_json() {
-        output.json(&partial::json(
-            &json!({ "journeys": journeys }),
-            &client.partitions_missing(),
-        )?)?;
-        return Ok(partial::warn(&client.partitions_missing()));
-    }
+    let request = wire::ListJourneysRequest {
+        page_size: PAGE_SIZE,
+        ..Default::default()
+    };
+    let pages = Pages::new(request, |it| client.list_journeys(it));
+    let journeys = pages.all().await?.journeys;
+    let missing = client.partitions_missing();
+    let json = partial::json(&json!({ "journeys": journeys }), &missing)?;
     let row = |journey: &wire::Journey| {
         vec![
             journey.id.clone(),
@@ -381,21 +383,19 @@ async fn list(nodes: &Nodes, output: Output) -> anyhow::Result<ExitCode> {
             state_of(journey),
         ]
     };
-    let rows = journeys.iter().map(row).collect();
-    output.table(
-        &[
-            "journey",
-            "version",
-            "published",
-            "entered",
-            "active",
-            "owner",
-            "title",
-            "state",
-        ],
-        rows,
-    )?;
-    Ok(partial::warn(&client.partitions_missing()))
+    let headings = [
+        "journey",
+        "version",
+        "published",
+        "entered",
+        "active",
+        "owner",
+        "title",
+        "state",
+    ];
+    let table = table_text(&headings, journeys.iter().map(row).collect());
+    output.print(&json, table)?;
+    Ok(partial::warn(&missing))
 }
 
 /// What operators have said of it, and who is on earlier versions.
@@ -440,7 +440,7 @@ async fn show(
         .chain(&journey.filters)
         .flat_map(|it| it.lines());
     let held: String = held.map(|line| format!("# {line}\n")).collect();
-    output.text(&format!("{held}{}", response.source))?;
+    output.file(&format!("{held}{}", response.source))?;
     Ok(ExitCode::SUCCESS)
 }
 

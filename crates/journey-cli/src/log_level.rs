@@ -46,12 +46,9 @@ pub(crate) async fn run(
             }
         }
     }
-    if output.is_json() {
-        output.json(&all_set)?;
-    } else {
-        for set in &all_set {
-            output.text(&format!("node {} logs {}", set.node, set.level))?;
-        }
-    }
+    let lines = all_set
+        .iter()
+        .map(|it| format!("node {} logs {}", it.node, it.level));
+    output.print_lines(&all_set, lines)?;
     Ok(code)
 }

@@ -147,11 +147,10 @@ async fn send(event: &CustomerEvent, nodes: &Nodes) -> anyhow::Result<wire::Even
 
 /// Nothing is to be done, and the mail server has nothing to do with it either.
 fn ignored(output: &Output, why: &str) -> anyhow::Result<ExitCode> {
-    if output.is_json() {
-        output.json(&json!({ "result": "ignored", "reason": why }))?;
-    } else {
+    output.print_with(&json!({ "result": "ignored", "reason": why }), || {
         remark(format_args!("journeyctl: this email is ignored: {why}"));
-    }
+        Ok(())
+    })?;
     Ok(ExitCode::SUCCESS)
 }
 
@@ -161,27 +160,25 @@ fn told(output: &Output, event: &CustomerEvent, result: &str) -> anyhow::Result<
         let value = event.properties.get(name).and_then(Value::as_text);
         value.unwrap_or_default()
     };
-    if output.is_json() {
-        output.json(&json!({
-            "result": result,
-            "event": event.name.as_str(),
-            "workspace": event.customer.workspace.as_str(),
-            "customer_id": customer,
-            "effect_id": text("effect_id"),
-            "reason": text("reason"),
-            "cause": event.properties.get("cause").and_then(Value::as_text),
-        }))?;
+    let json = json!({
+        "result": result,
+        "event": event.name.as_str(),
+        "workspace": event.customer.workspace.as_str(),
+        "customer_id": customer,
+        "effect_id": text("effect_id"),
+        "reason": text("reason"),
+        "cause": event.properties.get("cause").and_then(Value::as_text),
+    });
+    let known = if result == "duplicate" {
+        ", duplicate"
     } else {
-        let known = if result == "duplicate" {
-            ", duplicate"
-        } else {
-            ""
-        };
-        let reason = match text("reason") {
-            "" => String::new(),
-            reason => format!(": {reason}"),
-        };
-        output.text(&format!("{} of {customer}{reason}{known}\n", event.name))?;
-    }
+        ""
+    };
+    let reason = match text("reason") {
+        "" => String::new(),
+        reason => format!(": {reason}"),
+    };
+    let text = format!("{} of {customer}{reason}{known}\n", event.name);
+    output.print(&json, text)?;
     Ok(ExitCode::SUCCESS)
 }

@@ -94,13 +94,8 @@ async fn send_test(
         rendered,
     };
     let sent = nodes.connect().await?.send_test_message(request).await?;
-    if output.is_json() {
-        output.json(&sent)?;
-    } else {
-        let (to, connector) = (test.to, sent.connector);
-        output.text(&format!(
-            "sent {id} to {to} through connector {connector}\n"
-        ))?;
-    }
+    let (to, connector) = (test.to, &sent.connector);
+    let text = format!("sent {id} to {to} through connector {connector}");
+    output.print(&sent, text)?;
     Ok(ExitCode::SUCCESS)
 }

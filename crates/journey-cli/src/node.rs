@@ -12,11 +12,12 @@ use std::time::Duration;
 use anyhow::Context as _;
 use journey_client::wire;
 use journey_client::wire::cluster_node::State;
+use journey_types::TimeSpan;
 
 use crate::arguments::{ClockCommand, NodeCommand};
 use crate::asking::{CHANGE_MAX, LOOK_MAX, ask};
 use crate::nodes::Nodes;
-use crate::output::{Output, counted, must_confirm, remark, table_text};
+use crate::output::{Output, counted, must_confirm, remark, span, table_text};
 use crate::watching::{Page, show};
 
 /// Pause between two looks at a node that drains.
@@ -75,14 +76,11 @@ pub(crate) async fn run(
                     .await
             });
             let accepted = accepted.await?;
-            if output.is_json() {
-                output.json(&accepted)?;
-            } else if accepted.partitions == 0 {
-                output.text("no timers are waiting for the clock to be accepted")?;
-            } else {
-                let partitions = counted(accepted.partitions, "partition");
-                output.text(&format!("timers of {partitions} resumed"))?;
-            }
+            let text = match accepted.partitions {
+                0 => "no timers are waiting for the clock to be accepted".to_owned(),
+                n => format!("timers of {} resumed", counted(n, "partition")),
+            };
+            output.print(&accepted, text)?;
         }
         NodeCommand::Remove { node, yes } => {
             confirm_removal(node, yes)?;
@@ -96,15 +94,13 @@ pub(crate) async fn run(
 }
 
 fn tell(node: u64, changed: wire::ChangeNodeResponse, output: Output) -> anyhow::Result<()> {
-    if output.is_json() {
-        return output.json(&changed);
-    }
     let (now, state) = (
         if changed.changed { "now" } else { "already" },
         state_word(changed.state()),
     );
     let replicas = counted(changed.replicas, "replica");
-    output.text(&format!("node {node} is {now} {state}, with {replicas}"))
+    let text = format!("node {node} is {now} {state}, with {replicas}");
+    output.print(&changed, text)
 }
 
 /// What is for ever is asked about.
@@ -234,15 +230,9 @@ fn serves_word(node: &wire::ClusterNode) -> &'static str {
     }
 }
 
-/// A span in its two largest units.
+/// A duration without a space, so that scripts can split the table's columns.
 fn span_text(seconds: u64) -> String {
-    let (minutes, hours, days) = (seconds / 60, seconds / 3_600, seconds / 86_400);
-    match seconds {
-        0..60 => format!("{seconds}s"),
-        60..3_600 => format!("{minutes}m{}s", seconds % 60),
-        3_600..86_400 => format!("{hours}h{}m", minutes % 60),
-        _ => format!("{days}d{}h", hours % 24),
-    }
+    span(TimeSpan::from_duration(Duration::from_secs(seconds))).replace(' ', "")
 }
 
 #[cfg(test)]

@@ -9,8 +9,8 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use anyhow::Context as _;
-use journey_client::wire;
 use journey_client::wire::MessageStatus;
+use journey_client::{Pages, wire};
 use journey_model::{DirectiveText, Verb, read_change_set};
 use journey_wire::{add_effect, directive_from_wire, directive_to_wire};
 
@@ -119,16 +119,16 @@ pub(crate) async fn preview(
     directives: &[DirectiveText],
     nodes: &Nodes,
 ) -> anyhow::Result<wire::OperationEffect> {
-    let mut request = preview_request(directives);
+    let request = preview_request(directives);
+    let mut pages = Pages::new(request, |it| async move { preview_page(&it, nodes).await });
     let mut sum = wire::OperationEffect::default();
-    loop {
-        add_effect(&mut sum, preview_page(&request, nodes).await?);
-        if sum.next_page_token.is_empty() {
-            return Ok(sum);
+    while let Some(page) = pages.next().await? {
+        add_effect(&mut sum, page);
+        if !sum.next_page_token.is_empty() {
+            remark(format!("{} scanned", counted(sum.customers, "customer")));
         }
-        request.page_token.clone_from(&sum.next_page_token);
-        remark(format!("{} scanned", counted(sum.customers, "customer")));
     }
+    Ok(sum)
 }
 
 pub(crate) fn preview_request(directives: &[DirectiveText]) -> wire::PreviewOperationRequest {
@@ -159,12 +159,12 @@ pub(crate) async fn begin(
 ) -> anyhow::Result<Option<u32>> {
     if !care.now {
         let effect = preview.await?;
+        crate::output::warn(&effect.warnings);
         let intention = intention(directives, &effect, nodes).await?;
-        match (care.dry_run, output.is_json()) {
-            (true, true) => return output.json(&effect).map(|()| None),
-            (true, false) => return output.text(&intention).map(|()| None),
-            (false, _) => remark(intention),
+        if care.dry_run {
+            return output.print(&effect, intention).map(|()| None);
         }
+        remark(intention);
         if !care.yes {
             confirm("begin the operation")?;
         }
@@ -183,8 +183,12 @@ pub(crate) async fn begin(
         number,
         partitions_missing,
         unanswered,
+        warnings,
         ..
     } = started.await?;
+    if care.now {
+        crate::output::warn(&warnings);
+    }
     let missing: Vec<String> = partitions_missing.iter().map(u32::to_string).collect();
     anyhow::ensure!(
         missing.is_empty(),
@@ -192,9 +196,7 @@ pub(crate) async fn begin(
          responded; they apply it when they recover: `journeyctl op wait {number}`",
         missing.join(", ")
     );
-    if !output.is_json() {
-        output.text(&format!("operation {number} is in effect"))?;
-    }
+    output.note(&format!("operation {number} is in effect"))?;
     if unanswered > 0 {
         remark(format!(
             "workers still hold {} dispatched earlier",
@@ -237,6 +239,7 @@ async fn intention(
             lines.push(format!("{indent}{directive}"));
         }
     }
+    lines.extend(crate::journey::risks::lines(&effect.risks));
     lines.extend(changes_table(effect));
     let people = people_text(effect.people);
     lines.extend(is_counted.then(|| format!("would change instances of {people}")));
@@ -362,10 +365,11 @@ pub(crate) async fn followed(number: u32, nodes: &Nodes) -> anyhow::Result<wire:
 /// Waits, and says what it did.
 pub(crate) async fn wait(number: u32, nodes: &Nodes, output: Output) -> anyhow::Result<()> {
     let operation = followed(number, nodes).await?;
-    if output.is_json() {
-        return output.json(&operation);
-    }
-    let effect = operation.effect.unwrap_or_default();
+    output.print_with(&operation, || print_outcome(&operation, output))
+}
+
+fn print_outcome(operation: &wire::Operation, output: Output) -> anyhow::Result<()> {
+    let effect = operation.effect.clone().unwrap_or_default();
     for directive in operation
         .directives
         .iter()

@@ -187,9 +187,12 @@ fn replica_row(replica: &wire::PartitionReplica) -> Vec<String> {
         (true, false, true) => "follows",
         (true, false, false) => "has no leader",
     };
-    let known = |number: u64| match replica.answers {
-        true => number.to_string(),
-        false => "-".to_owned(),
+    let known = |number: u64| {
+        if replica.answers {
+            number.to_string()
+        } else {
+            "-".to_owned()
+        }
     };
     vec![
         replica.node.to_string(),
@@ -213,17 +216,15 @@ async fn transfer(nodes: &Nodes, partition: u32, to: u64, output: Output) -> any
         client.transfer_leader(request).await
     });
     let transferred = transferred.await?;
-    if output.is_json() {
-        return output.json(&transferred);
-    }
-    output.text(&if transferred.changed {
+    let text = if transferred.changed {
         format!(
             "node {} now leads partition {partition}; the previous leader was node {}",
             transferred.to_node, transferred.from_node
         )
     } else {
         format!("node {to} already leads partition {partition}")
-    })
+    };
+    output.print(&transferred, text)
 }
 
 #[cfg(test)]

@@ -3,10 +3,10 @@
 use std::process::ExitCode;
 
 use anyhow::Context as _;
-use journey_client::{Client, read_map, wire};
+use journey_client::{Client, Pages, read_map, wire};
 
 use crate::arguments::QuarantineCommand;
-use crate::bulk::{carry_out, confirm, each_page, held_text};
+use crate::bulk::{carry_out, confirm, held_text, list_request};
 use crate::nodes::Nodes;
 use crate::output::{Output, instant};
 
@@ -44,13 +44,12 @@ pub(crate) async fn run(
                 customer_id: customer.clone(),
             };
             let released = client.release_customer(request).await?;
-            if output.is_json() {
-                output.json(&released)?;
-            } else if released.was_parked {
-                output.text(&format!("{customer} is released"))?;
+            let state = if released.was_parked {
+                "is released"
             } else {
-                output.text(&format!("{customer} was not parked"))?;
-            }
+                "was not parked"
+            };
+            output.print(&released, format!("{customer} {state}"))?;
             Ok(ExitCode::SUCCESS)
         }
     }
@@ -67,25 +66,27 @@ fn filter_of(customer: Option<&str>, workspace: &str) -> wire::SetAsideFilter {
 async fn list(client: &Client, filter: wire::SetAsideFilter, output: Output) -> anyhow::Result<()> {
     let (mut rows, mut parked) = (Vec::new(), Vec::new());
     let mut held = wire::SetAsideSum::default();
-    let ask = |request| client.list_quarantined(request);
-    each_page(filter, ask, |page: wire::ListQuarantinedResponse| {
-        if output.is_json() {
-            for command in &page.commands {
-                output.json(command)?;
-            }
-            for customer in &page.parked {
-                output.json(customer)?;
-            }
+    let mut pages = Pages::new(list_request(filter), |it| client.list_quarantined(it));
+    while let Some(page) = pages.next().await? {
+        for command in &page.commands {
+            output.print_json_only(command)?;
+        }
+        for customer in &page.parked {
+            output.print_json_only(customer)?;
         }
         rows.extend(page.commands.iter().map(row));
         parked.extend(page.parked);
         held = page.held.unwrap_or_default();
-        Ok(page.next_page_token)
-    })
-    .await?;
-    if output.is_json() {
-        return Ok(());
     }
+    output.print_text_only(|| print_table(rows, parked, held, output))
+}
+
+fn print_table(
+    rows: Vec<Vec<String>>,
+    parked: Vec<wire::ParkedCustomer>,
+    held: wire::SetAsideSum,
+    output: Output,
+) -> anyhow::Result<()> {
     if rows.is_empty() {
         output.text("nothing is quarantined")?;
     } else {
@@ -128,9 +129,6 @@ async fn show(client: &Client, id: String, output: Output) -> anyhow::Result<()>
     let request = wire::GetQuarantinedRequest { id };
     let command = client.get_quarantined(request).await?.command;
     let command = command.context("the node's response contains no command")?;
-    if output.is_json() {
-        return output.json(&command);
-    }
     let mut text = format!(
         "id          {}\ncustomer    {}\nworkspace   {}\ncommand     {}\nsince       {}\nreason      {}\n",
         command.id,
@@ -155,10 +153,10 @@ async fn show(client: &Client, id: String, output: Output) -> anyhow::Result<()>
             command.journey, command.enroll_id
         ));
     }
-    let properties = read_map(command.properties, &command.properties_json)?;
-    let input = read_map(command.input, &command.input_json)?;
+    let properties = read_map(command.properties.clone(), &command.properties_json)?;
+    let input = read_map(command.input.clone(), &command.input_json)?;
     for (name, value) in properties.into_iter().chain(input) {
         text.push_str(&format!("  {name} = {value}\n"));
     }
-    output.text(&text)
+    output.print(&command, text)
 }

@@ -28,55 +28,50 @@ pub(crate) async fn run(
         }
         QueueCommand::Claim(arguments) => {
             let response = client.claim_task(arguments.into()).await?;
-            return confirm(&output, &response, "claimed");
+            return confirm(output, &response, "claimed");
         }
         QueueCommand::Release(arguments) => {
             let response = client.release_task(arguments.into()).await?;
-            return confirm(&output, &response, "released");
+            return confirm(output, &response, "released");
         }
         QueueCommand::Done { task, result } => {
             let request = wire::CompleteTaskRequest {
                 id: task,
                 result_json: result.unwrap_or_default(),
             };
-            return confirm(&output, &client.complete_task(request).await?, "done");
+            return confirm(output, &client.complete_task(request).await?, "done");
         }
     }
     let listed = client.list_queues(request.clone()).await?;
-    print(listed, &request, &output)?;
+    if listed.is_partial {
+        remark(
+            "the list may be incomplete: too many effects are waiting for workers to scan them all",
+        );
+    }
+    output.print_with(&listed, || print(&listed, &request, output))?;
     Ok(ExitCode::SUCCESS)
 }
 
 fn confirm(
-    output: &Output,
+    output: Output,
     response: &impl serde::Serialize,
     text: &str,
 ) -> anyhow::Result<ExitCode> {
-    match output.is_json() {
-        true => output.json(response)?,
-        false => output.text(text)?,
-    }
+    output.print(response, text)?;
     Ok(ExitCode::SUCCESS)
 }
 
 fn print(
-    listed: wire::ListQueuesResponse,
+    listed: &wire::ListQueuesResponse,
     request: &wire::ListQueuesRequest,
-    output: &Output,
+    output: Output,
 ) -> anyhow::Result<()> {
     let queue = &request.queue;
     let print_tasks = || {
         let mut tasks = listed.tasks.iter();
         tasks.try_for_each(|task| output.text(&described(task)))
     };
-    if listed.is_partial {
-        remark(
-            "the list may be incomplete: too many effects are waiting for workers to scan them all",
-        );
-    }
-    if output.is_json() {
-        output.json(&listed)?;
-    } else if request.only_mine {
+    if request.only_mine {
         let n_mine: u64 = listed.queues.values().map(|it| it.mine).sum();
         output.text(&format!("{} claimed by you", counted(n_mine, "task")))?;
         print_tasks()?;
@@ -90,9 +85,9 @@ fn print(
     } else if listed.queues.is_empty() {
         output.text("no published journey has a `task`")?;
     } else {
-        let rows = listed.queues.into_iter().map(|(name, it)| {
+        let rows = listed.queues.iter().map(|(name, it)| {
             let claimed = it.taken + it.claimed;
-            [name]
+            [name.clone()]
                 .into_iter()
                 .chain([it.open, it.overdue, it.escalated, claimed].map(|n| n.to_string()))
                 .collect()

@@ -121,11 +121,12 @@ impl<'a> ReportRequest<'a> {
     }
 
     fn print_csv(&self, text: String) -> anyhow::Result<()> {
-        self.output.text(&partial::csv(text, &self.missing))
+        self.output.file(&partial::csv(text, &self.missing))
     }
 
-    fn print_json(&self, document: &serde_json::Value) -> anyhow::Result<()> {
-        self.output.json(&partial::json(document, &self.missing)?)
+    fn print(&self, json: &serde_json::Value, text: impl AsRef<str>) -> anyhow::Result<()> {
+        self.output
+            .print(&partial::json(json, &self.missing)?, text)
     }
 
     /// Prints the report of a simulation. "Today" is the day on which virtual time ended.

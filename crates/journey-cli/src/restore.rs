@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::io::{IsTerminal as _, Write as _};
 use std::process::ExitCode;
 
-use journey_client::wire;
+use journey_client::{Pages, wire};
 use journey_types::Timestamp;
 use journey_wire::timestamp_to_wire;
 
@@ -23,11 +23,7 @@ pub(crate) async fn run(
     match command {
         RestoreCommand::Status { stopped_at } => {
             let found = review(nodes, request_of(stopped_at)).await?;
-            if output.is_json() {
-                output.json(&found)?;
-            } else {
-                output.text(&review_text(&found))?;
-            }
+            output.print(&found, review_text(&found))?;
         }
         RestoreCommand::Release(arguments) => release(arguments, nodes, output).await?,
     }
@@ -45,17 +41,19 @@ fn request_of(stopped_at: Option<PastInstant>) -> wire::ReviewRestoreRequest {
 /// Requests all pages and adds them up.
 async fn review(
     nodes: &Nodes,
-    mut request: wire::ReviewRestoreRequest,
+    request: wire::ReviewRestoreRequest,
 ) -> anyhow::Result<wire::ReviewRestoreResponse> {
     let mut by_step: BTreeMap<(String, String), wire::DueEffects> = BTreeMap::new();
-    let mut skipped = 0;
-    loop {
-        let page = ask(nodes, CHANGE_MAX, |client| {
+    let mut review = wire::ReviewRestoreResponse::default();
+    let mut pages = Pages::new(request, |request| {
+        ask(nodes, CHANGE_MAX, move |client| {
             let request = request.clone();
             async move { client.review_restore(request).await }
-        });
-        let page = page.await?;
-        skipped += page.skipped;
+        })
+    });
+    while let Some(page) = pages.next().await? {
+        review.hold = page.hold;
+        review.skipped += page.skipped;
         for more in page.due {
             let sum = by_step.entry((more.journey.clone(), more.step.clone()));
             sum.and_modify(|sum| {
@@ -64,16 +62,9 @@ async fn review(
             })
             .or_insert(more);
         }
-        if page.next_page_token.is_empty() {
-            return Ok(wire::ReviewRestoreResponse {
-                hold: page.hold,
-                due: by_step.into_values().collect(),
-                skipped,
-                next_page_token: String::new(),
-            });
-        }
-        request.page_token = page.next_page_token;
     }
+    review.due = by_step.into_values().collect();
+    Ok(review)
 }
 
 fn review_text(review: &wire::ReviewRestoreResponse) -> String {
@@ -86,9 +77,9 @@ fn review_text(review: &wire::ReviewRestoreResponse) -> String {
         (false, false) => "held",
     };
     let heading = format!(
-        "{state}: restored at {} from backup {}, which has data up to {}",
+        "{state}: restored at {} from {}, which has data up to {}",
         instant(hold.restored_at.as_ref()),
-        hold.backup,
+        journey_wire::restore_source(&hold.backup),
         instant(hold.backup_at.as_ref())
     );
     if review.due.is_empty() {
@@ -127,14 +118,13 @@ async fn release(arguments: ReleaseArguments, nodes: &Nodes, output: Output) -> 
         client.release_restore(request).await
     });
     let was_held = released.await?.was_held;
-    if output.is_json() {
-        return output.json(&serde_json::json!({ "wasHeld": was_held, "skipped": skipped }));
-    }
-    output.text(&match (was_held, sources_only) {
+    let json = serde_json::json!({ "wasHeld": was_held, "skipped": skipped });
+    let text = match (was_held, sources_only) {
         (false, _) => NOT_HELD.to_owned(),
         (true, true) => "sources released; the rest of the cluster is still held".to_owned(),
         (true, false) => format!("cluster released; {} skipped", counted(skipped, "message")),
-    })
+    };
+    output.print(&json, text)
 }
 
 /// Asks the user whether to skip the possible duplicates, if there are any.

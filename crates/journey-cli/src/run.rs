@@ -13,8 +13,8 @@ use crate::{
     atlas, audit, backup, broadcast, cluster, config, connector, console, contact, context,
     customer, deadletter, debug, decision, discover, document, event, ingest, job, journey,
     log_level, mail, message, node, operation, partition, quarantine, queue, restore, retention,
-    schema, segment, simulate, source, stream, suppression, token, top, upgrade, worker, workspace,
-    write_key,
+    schema, segment, simulate, source, stream, suppression, token, top, upgrade, user, worker,
+    workspace, write_key,
 };
 
 /// Parses the arguments (the first is the program's name), carries the command out, and says how it
@@ -46,6 +46,7 @@ pub fn run(arguments: Vec<OsString>) -> ExitCode {
         Err(error) if is_broken_pipe(&error) => ExitCode::SUCCESS,
         Err(error) => {
             remark(format_args!("journeyctl: {error:#}"));
+            crate::help_pages::print_for_error(&error);
             ExitCode::FAILURE
         }
     }
@@ -84,6 +85,7 @@ async fn carry_out(arguments: Arguments, given: Given) -> anyhow::Result<ExitCod
         Command::Document(command) => document::run(command, nodes, &output).await,
         Command::Mcp(arguments) => crate::mcp::run(arguments, &target).await,
         Command::Console => console::run(nodes, &output).await,
+        Command::Doctor => crate::doctor::run(nodes, workspace, output).await,
         Command::Cluster(command) => cluster::run(command, nodes, &output).await,
         Command::Node(command) => node::run(command, nodes, &output).await,
         Command::Upgrade(command) => upgrade::run(command, nodes, &output).await,
@@ -93,7 +95,7 @@ async fn carry_out(arguments: Arguments, given: Given) -> anyhow::Result<ExitCod
         Command::Quarantine(command) => quarantine::run(command, nodes, workspace, &output).await,
         Command::Worker(command) => worker::run(command, nodes, workspace, &output).await,
         Command::Message(command) => message::run(command, nodes, workspace, output).await,
-        Command::Connector(command) => connector::run(command, nodes, &output).await,
+        Command::Connector(command) => connector::run(command, nodes, workspace, &output).await,
         Command::Mail(command) => mail::run(command, nodes, &output).await,
         Command::Suppression(command) => suppression::run(command, nodes, workspace, output).await,
         Command::Op(command) => operation::run(command, nodes, output).await,
@@ -108,6 +110,7 @@ async fn carry_out(arguments: Arguments, given: Given) -> anyhow::Result<ExitCod
         Command::Simulate(command) => simulate::run(&command, nodes, workspace, &output).await,
         Command::Audit(command) => audit::run(command, nodes, &output).await,
         Command::Token(command) => token::run(command, nodes, &output).await,
+        Command::User(command) => user::run(command, nodes, &output).await,
         Command::WriteKey(command) => write_key::run(command, nodes, workspace, &output).await,
         Command::Config(command) => config::run(&command, &arguments.target, given, output),
         Command::Completion { shell } => complete(shell, output),

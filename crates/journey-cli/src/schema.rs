@@ -9,7 +9,7 @@ use std::process::ExitCode;
 use self::inventory::Inventory;
 use crate::arguments::SchemaCommand;
 use crate::nodes::Nodes;
-use crate::output::{Output, share};
+use crate::output::{Output, share, table_text};
 use crate::seen_events::each_seen;
 
 pub(crate) async fn run(
@@ -26,20 +26,17 @@ pub(crate) async fn run(
     })
     .await?;
     match command {
-        SchemaCommand::Infer(_) if output.is_json() => {
-            output.json(&serde_json::json!({ "schema": infer::document(&inventory) }))?
+        SchemaCommand::Infer(_) => {
+            let schema = infer::document(&inventory);
+            output.print(&serde_json::json!({ "schema": schema }), schema)?;
         }
-        SchemaCommand::Infer(_) => output.text(&infer::document(&inventory))?,
-        SchemaCommand::Sources(_) => sources(&inventory, output)?,
+        SchemaCommand::Sources(_) => output.print(&inventory.events, sources(&inventory))?,
         SchemaCommand::Gaps(_) => gaps::run(&inventory, nodes, workspace, output).await?,
     }
     Ok(ExitCode::from(u8::from(n_bad > 0)))
 }
 
-fn sources(inventory: &Inventory, output: Output) -> anyhow::Result<()> {
-    if output.is_json() {
-        return output.json(&inventory.events);
-    }
+fn sources(inventory: &Inventory) -> String {
     let mut rows = Vec::new();
     for (event, source, sent) in inventory.iter() {
         let row = |field: &str, types: String, filled: String| {
@@ -65,7 +62,7 @@ fn sources(inventory: &Inventory, output: Output) -> anyhow::Result<()> {
         }
     }
     rows.sort();
-    output.table(
+    table_text(
         &["source", "event", "events", "field", "type", "filled"],
         rows,
     )

@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use anyhow::Context as _;
-use journey_client::{Client, wire};
+use journey_client::{Client, Pages, wire};
 
 use crate::arguments::SegmentCommand;
 use crate::nodes::Nodes;
@@ -42,29 +42,12 @@ pub(crate) async fn run(
 }
 
 async fn segments(client: &Client) -> anyhow::Result<Vec<wire::Segment>> {
-    let mut segments = Vec::new();
-    let mut page_token = String::new();
-    loop {
-        let request = wire::ListSegmentsRequest {
-            page_token,
-            ..Default::default()
-        };
-        let page = client.list_segments(request).await?;
-        segments.extend(page.segments);
-        if page.next_page_token.is_empty() {
-            return Ok(segments);
-        }
-        page_token = page.next_page_token;
-    }
+    let pages = Pages::new(Default::default(), |it| client.list_segments(it));
+    Ok(pages.all().await?.segments)
 }
 
 fn list(segments: &[wire::Segment], missing: &[u32], output: &Output) -> anyhow::Result<()> {
-    if output.is_json() {
-        return output.json(&partial::json(&segments, missing)?);
-    }
-    if segments.is_empty() {
-        return output.text("no segments are published");
-    }
+    let json = partial::json(&segments, missing)?;
     let row = |segment: &wire::Segment| {
         vec![
             segment.id.clone(),
@@ -72,24 +55,16 @@ fn list(segments: &[wire::Segment], missing: &[u32], output: &Output) -> anyhow:
             segment.when.clone(),
         ]
     };
-    output.table(
-        &["segment", "customers", "when"],
-        segments.iter().map(row).collect(),
-    )?;
-    match segments
-        .iter()
-        .map(|segment| segment.partitions_behind)
-        .max()
-    {
-        Some(n_behind) if n_behind > 0 => output.text(&still_counting(n_behind)),
+    let headings = ["segment", "customers", "when"];
+    let empty = "no segments are published";
+    output.print_list(&json, &headings, segments.iter().map(row), empty)?;
+    match segments.iter().map(|it| it.partitions_behind).max() {
+        Some(n @ 1..) => output.note(&still_counting(n)),
         Some(_) | None => Ok(()),
     }
 }
 
 fn show(segment: &wire::Segment, missing: &[u32], output: &Output) -> anyhow::Result<()> {
-    if output.is_json() {
-        return output.json(&partial::json(segment, missing)?);
-    }
     let published_at = instant(segment.published_at.as_ref());
     let mut text = format!(
         "segment    {}\ncustomers  {}\nwhen       {}\nversion    {}, published {published_at}",
@@ -99,7 +74,7 @@ fn show(segment: &wire::Segment, missing: &[u32], output: &Output) -> anyhow::Re
         text.push('\n');
         text.push_str(&still_counting(segment.partitions_behind));
     }
-    output.text(&text)
+    output.print(&partial::json(segment, missing)?, text)
 }
 
 /// What is said while a publish is on its way through all customers.
@@ -120,31 +95,23 @@ async fn members(
     output: &Output,
 ) -> anyhow::Result<()> {
     let mut n_left = limit.unwrap_or(usize::MAX);
-    let mut page_token = String::new();
-    while n_left > 0 {
-        let request = wire::ListCustomersRequest {
-            workspace: workspace.to_owned(),
-            page_size: u32::try_from(n_left)
-                .unwrap_or(u32::MAX)
-                .min(MEMBERS_PAGE_SIZE),
-            page_token,
-            segment: segment.clone(),
-            only_ids: true,
-            ..Default::default()
-        };
-        let page = client.list_customers(request).await?;
-        for customer in &page.customers {
-            if output.is_json() {
-                output.json(&serde_json::json!({ "customer_id": customer.customer_id }))?;
-            } else {
-                output.text(&customer.customer_id)?;
-            }
+    let page_size = |n| MEMBERS_PAGE_SIZE.min(u32::try_from(n).unwrap_or(u32::MAX));
+    let request = wire::ListCustomersRequest {
+        workspace: workspace.to_owned(),
+        page_size: page_size(n_left),
+        segment,
+        only_ids: true,
+        ..Default::default()
+    };
+    let mut pages = Pages::new(request, |it| client.list_customers(it));
+    while n_left > 0
+        && let Some(page) = pages.next().await?
+    {
+        for id in page.customers.iter().map(|it| &it.customer_id) {
+            output.print(&serde_json::json!({ "customer_id": id }), id)?;
         }
         n_left -= page.customers.len().min(n_left);
-        if page.next_page_token.is_empty() {
-            return Ok(());
-        }
-        page_token = page.next_page_token;
+        pages.request.page_size = page_size(n_left);
     }
     Ok(())
 }

@@ -133,7 +133,7 @@ fn read_files(
 }
 
 fn name_flag(error: DryRunError) -> anyhow::Error {
-    if matches!(error, DryRunError::NothingAsked { .. }) {
+    if matches!(error, DryRunError::UnknownAnswerStep { .. }) {
         anyhow::Error::new(error).context("--answer")
     } else {
         error.into()

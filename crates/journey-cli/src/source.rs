@@ -18,17 +18,18 @@ pub(crate) async fn run(
 ) -> anyhow::Result<ExitCode> {
     let client = nodes.connect().await?;
     match command {
-        SourceCommand::List => list(&client, output).await?,
+        SourceCommand::List => {
+            let listed = client.list_sources(Default::default()).await?;
+            output.print_with(&listed, || list(&listed, output))?;
+        }
         SourceCommand::Show { name } => {
             let source = one(&client, &name).await?;
-            match output.is_json() {
-                true => output.json(&source)?,
-                false => show(&source, output)?,
-            }
+            output.print_with(&source, || show(&source, output))?;
         }
         SourceCommand::Record { name, place } => {
             let request = wire::ReadSourceRecordRequest { name, place };
-            record(&client.read_source_record(request).await?, output)?;
+            let found = client.read_source_record(request).await?;
+            output.print_with(&found, || record(&found))?;
         }
         SourceCommand::Resume { name, from, anew } => {
             let from = match from {
@@ -47,11 +48,7 @@ pub(crate) async fn run(
         SourceCommand::Forget { name } => {
             let said = format!("deleted the stored position of source {name}");
             let request = wire::ForgetSourceRequest { name };
-            let forgotten = client.forget_source(request).await?;
-            match output.is_json() {
-                true => output.json(&forgotten)?,
-                false => output.text(&said)?,
-            }
+            output.print(&client.forget_source(request).await?, said)?;
         }
     }
     Ok(ExitCode::SUCCESS)
@@ -67,11 +64,7 @@ async fn one(client: &Client, name: &str) -> anyhow::Result<wire::Source> {
     source.context("a source name is required; `journeyctl source list` lists all sources")
 }
 
-async fn list(client: &Client, output: Output) -> anyhow::Result<()> {
-    let listed = client.list_sources(Default::default()).await?;
-    if output.is_json() {
-        return output.json(&listed);
-    }
+fn list(listed: &wire::ListSourcesResponse, output: Output) -> anyhow::Result<()> {
     listed.gaps.iter().for_each(remark);
     if listed.sources.is_empty() {
         return output
@@ -163,22 +156,18 @@ fn show(source: &wire::Source, output: Output) -> anyhow::Result<()> {
 }
 
 /// The content goes to standard output byte by byte, so that it can be mended and sent again.
-fn record(record: &wire::SourceRecord, output: Output) -> anyhow::Result<()> {
-    if output.is_json() {
-        return output.json(record);
-    }
+fn record(record: &wire::SourceRecord) -> anyhow::Result<()> {
     let mut out = std::io::stdout().lock();
     if std::io::IsTerminal::is_terminal(&out) {
         // Whoever wrote it does not get to steer the terminal.
         let text = String::from_utf8_lossy(&record.content);
-        let steers = |c: char| c.is_control() && !matches!(c, '\n' | '\t');
-        writeln!(out, "{}", text.trim_end().replace(steers, "\u{fffd}"))?;
+        writeln!(out, "{}", journey_types::terminal_text(text.trim_end()))?;
     } else {
         out.write_all(&record.content)?;
     }
     out.flush()?;
     for problem in &record.problems {
-        remark(problem.replace(char::is_control, "\u{fffd}"));
+        remark(problem);
     }
     if record.problems.is_empty() {
         remark("the record is readable and valid under the published documents");
@@ -193,13 +182,7 @@ async fn resume(
 ) -> anyhow::Result<()> {
     let source = one(client, &request.name).await?;
     let moved = client.resume_source(request).await?;
-    if output.is_json() {
-        return output.json(&moved);
-    }
     let kind = source.nodes.first().map_or("", |on| &on.kind);
-    for watermark in &moved.watermarks {
-        let place = watermark_words(kind, watermark);
-        output.text(&format!("{} resumes from {place}", source.name))?;
-    }
-    Ok(())
+    let line = |it| format!("{} resumes from {}", source.name, watermark_words(kind, it));
+    output.print_lines(&moved, moved.watermarks.iter().map(line))
 }

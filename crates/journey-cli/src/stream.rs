@@ -203,20 +203,11 @@ async fn manage(
             (name, "deleted")
         }
     };
-    match output.is_json() {
-        true => output.json(&serde_json::json!({ "consumer": name, "result": result })),
-        false => output.text(&format!("consumer {name}: {result}")),
-    }
+    let json = serde_json::json!({ "consumer": name, "result": result });
+    output.print(&json, format!("consumer {name}: {result}"))
 }
 
 fn list(consumers: &[wire::StreamConsumer], output: Output) -> anyhow::Result<()> {
-    if output.is_json() {
-        return output.json(&consumers);
-    }
-    if consumers.is_empty() {
-        let text = "there are no consumers; create one with `journeyctl stream consumer create`";
-        return output.text(text);
-    }
     let row = |consumer: &wire::StreamConsumer| {
         let state = match consumer.state() {
             State::Unspecified => "unknown",
@@ -235,5 +226,6 @@ fn list(consumers: &[wire::StreamConsumer], output: Output) -> anyhow::Result<()
         ]
     };
     let columns = ["name", "state", "lag", "committed", "failure"];
-    output.table(&columns, consumers.iter().map(row).collect())
+    let empty = "there are no consumers; create one with `journeyctl stream consumer create`";
+    output.print_list(&consumers, &columns, consumers.iter().map(row), empty)
 }

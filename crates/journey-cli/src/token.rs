@@ -32,14 +32,13 @@ pub(crate) async fn run(
                 expires_at: holds_for.map(instant_after).transpose()?,
             };
             let made = client.create_token(request).await?;
-            if output.is_json() {
-                output.json(&made)?;
-            } else {
+            output.print_with(&made, || {
                 output.text(&made.text)?;
                 remark(
                     "the token is shown only once; clients send it as `authorization: Bearer …`",
                 );
-            }
+                Ok(())
+            })?;
         }
         TokenCommand::List => {
             let tokens = client.list_tokens(wire::ListTokensRequest {}).await?.tokens;
@@ -48,22 +47,17 @@ pub(crate) async fn run(
         TokenCommand::Revoke { id } => {
             let revoked = client.revoke_token(wire::RevokeTokenRequest { id }).await?;
             let token = revoked.token.unwrap_or_default();
-            if output.is_json() {
-                output.json(&token)?;
-            } else {
-                output.text(&format!("{} ({}) is revoked", token.id, token.name))?;
-            }
+            output.print(&token, format!("{} ({}) is revoked", token.id, token.name))?;
         }
         TokenCommand::Whoami => {
             let caller = client.get_caller(wire::GetCallerRequest {}).await?;
-            if output.is_json() {
-                output.json(&caller)?;
-            } else if caller.name.is_empty() {
-                output.text("authentication is disabled: all calls are allowed")?;
+            if caller.name.is_empty() {
+                output.print(&caller, "authentication is disabled: all calls are allowed")?;
             } else {
                 let workspaces = workspaces_of(&caller.workspaces);
                 let roles = words(&caller.roles);
-                output.text(&format!("{}: {roles}, in {workspaces}", caller.name))?;
+                let text = format!("{}: {roles}, in {workspaces}", caller.name);
+                output.print(&caller, text)?;
             }
         }
     }
@@ -71,12 +65,6 @@ pub(crate) async fn run(
 }
 
 fn list(tokens: &[wire::Token], output: &Output) -> anyhow::Result<()> {
-    if output.is_json() {
-        return output.json(&tokens);
-    }
-    if tokens.is_empty() {
-        return output.text("there are no tokens; create one with `journeyctl token create`");
-    }
     let row = |token: &wire::Token| {
         vec![
             token.id.clone(),
@@ -91,7 +79,8 @@ fn list(tokens: &[wire::Token], output: &Output) -> anyhow::Result<()> {
         ]
     };
     let columns = ["id", "name", "roles", "workspaces", "created", "expires"];
-    output.table(&columns, tokens.iter().map(row).collect())
+    let empty = "there are no tokens; create one with `journeyctl token create`";
+    output.print_list(&tokens, &columns, tokens.iter().map(row), empty)
 }
 
 fn workspaces_of(workspaces: &[String]) -> String {
@@ -102,7 +91,7 @@ fn workspaces_of(workspaces: &[String]) -> String {
     }
 }
 
-const fn role_of(name: RoleName) -> Role {
+pub(crate) const fn role_of(name: RoleName) -> Role {
     match name {
         RoleName::Ingest => Role::Ingest,
         RoleName::Worker => Role::Worker,
@@ -110,10 +99,11 @@ const fn role_of(name: RoleName) -> Role {
         RoleName::Operator => Role::Operator,
         RoleName::Care => Role::Care,
         RoleName::Admin => Role::Admin,
+        RoleName::Viewer => Role::Viewer,
     }
 }
 
-fn words(roles: &[i32]) -> String {
+pub(crate) fn words(roles: &[i32]) -> String {
     let word = |role: &i32| match Role::try_from(*role) {
         Ok(role) => role
             .as_str_name()

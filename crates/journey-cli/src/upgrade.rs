@@ -22,11 +22,7 @@ pub(crate) async fn run(
         UpgradeCommand::Status => status(nodes).await?,
         UpgradeCommand::Finalize => finalize(nodes).await?,
     };
-    if output.is_json() {
-        output.json(&upgrade)?;
-    } else {
-        output.text(&upgrade_text(&upgrade))?;
-    }
+    output.print(&upgrade, upgrade_text(&upgrade))?;
     Ok(ExitCode::SUCCESS)
 }
 

@@ -9,9 +9,6 @@ use serde_json::Value;
 use crate::arguments::WatchArguments;
 use crate::output::{Output, remark};
 
-/// Clears the terminal and moves to its top left.
-const CLEAR: &str = "\u{1b}[H\u{1b}[2J";
-
 /// Something to show, for people and for programs.
 #[derive(Debug)]
 pub(crate) struct Page {
@@ -30,7 +27,8 @@ where
     F: Future<Output = anyhow::Result<Page>>,
 {
     if !watch.watch {
-        return print(&look().await?, output);
+        let page = look().await?;
+        return output.print(&page.json, page.text);
     }
     let pause = Duration::from_secs(u64::from(watch.interval));
     let redraws = !output.is_json() && std::io::stdout().is_terminal();
@@ -38,23 +36,15 @@ where
         let seen = look().await;
         if redraws {
             let now = jiff::Zoned::now().strftime("%H:%M:%S").to_string();
-            output.text(&format!("{CLEAR}every {} s, now {now}\n", watch.interval))?;
+            output.clear_screen(&format!("every {} s, now {now}\n", watch.interval))?;
         }
         match seen {
-            Ok(page) => print(&page, output)?,
+            Ok(page) => output.print(&page.json, page.text)?,
             Err(error) => remark(format_args!("journeyctl: {error:#}")),
         }
-        if !redraws && !output.is_json() {
-            output.text("\n")?;
+        if !redraws {
+            output.note("\n")?;
         }
         tokio::time::sleep(pause).await;
-    }
-}
-
-fn print(page: &Page, output: Output) -> anyhow::Result<()> {
-    if output.is_json() {
-        output.json(&page.json)
-    } else {
-        output.text(&page.text)
     }
 }

@@ -4,7 +4,7 @@ mod delete;
 
 use std::process::ExitCode;
 
-use journey_client::{Client, wire};
+use journey_client::{Client, Pages, wire};
 use journey_types::size_text;
 use serde_json::json;
 
@@ -45,37 +45,30 @@ pub(crate) async fn run(
                 }),
             };
             let quota = nodes.connect().await?.set_quota(request).await?;
-            if output.is_json() {
-                output.json(&quota)?;
-            } else {
-                output.text(&format!("quota of {}: {}", said.name, words(&quota)))?;
-            }
+            output.print(&quota, format!("quota of {}: {}", said.name, words(&quota)))?;
         }
     }
     Ok(ExitCode::SUCCESS)
 }
 
 async fn list(client: &Client, output: &Output) -> anyhow::Result<()> {
-    let mut workspaces = Vec::new();
-    let mut request = wire::ListWorkspacesRequest {
+    let request = wire::ListWorkspacesRequest {
         page_size: PAGE_SIZE,
         ..Default::default()
     };
-    let n_counting = loop {
-        let page = client.list_workspaces(request.clone()).await?;
-        workspaces.extend(page.workspaces);
-        if page.next_page_token.is_empty() {
-            break page.partitions_counting;
-        }
-        request.page_token = page.next_page_token;
-    };
-    if output.is_json() {
-        let document = json!({
-            "workspaces": workspaces,
-            "partitionsCounting": n_counting,
-        });
-        return output.json(&partial::json(&document, &client.partitions_missing())?);
-    }
+    let pages = Pages::new(request, |it| client.list_workspaces(it));
+    let listed = pages.all().await?;
+    let (workspaces, n_counting) = (listed.workspaces, listed.partitions_counting);
+    let json = json!({ "workspaces": workspaces, "partitionsCounting": n_counting });
+    let json = partial::json(&json, &client.partitions_missing())?;
+    output.print_with(&json, || print_table(&workspaces, n_counting, *output))
+}
+
+fn print_table(
+    workspaces: &[wire::Workspace],
+    n_counting: u32,
+    output: Output,
+) -> anyhow::Result<()> {
     let row = |workspace: &wire::Workspace| {
         vec![
             workspace.name.clone(),
@@ -86,7 +79,7 @@ async fn list(client: &Client, output: &Output) -> anyhow::Result<()> {
     };
     let rows = workspaces.iter().map(row).collect();
     output.table(&["workspace", "customers", "size", "quota"], rows)?;
-    for workspace in &workspaces {
+    for workspace in workspaces {
         if let Some(deletion) = &workspace.deletion {
             output.text(&delete::progress_text(&workspace.name, deletion))?;
         }

@@ -34,7 +34,8 @@ pub(crate) async fn run(
                 origins: origin,
                 events_per_second,
             };
-            print_created(&client.create_write_key(request).await?, output)?;
+            let created = client.create_write_key(request).await?;
+            output.print_with(&created, || print_created(&created, output))?;
         }
         WriteKeyCommand::List => {
             let listed = client.list_write_keys(wire::ListWriteKeysRequest {});
@@ -43,20 +44,13 @@ pub(crate) async fn run(
         WriteKeyCommand::Revoke { id } => {
             let revoked = client.revoke_write_key(wire::RevokeWriteKeyRequest { id });
             let key = revoked.await?.key.unwrap_or_default();
-            if output.is_json() {
-                output.json(&key)?;
-            } else {
-                output.text(&format!("{} ({}) is revoked", key.id, key.name))?;
-            }
+            output.print(&key, format!("{} ({}) is revoked", key.id, key.name))?;
         }
     }
     Ok(ExitCode::SUCCESS)
 }
 
 fn print_created(created: &wire::CreateWriteKeyResponse, output: &Output) -> anyhow::Result<()> {
-    if output.is_json() {
-        return output.json(created);
-    }
     output.text(&created.text)?;
     if created.signing_secret.is_empty() {
         remark("the key is secret and is shown only once");
@@ -71,13 +65,6 @@ fn print_created(created: &wire::CreateWriteKeyResponse, output: &Output) -> any
 }
 
 fn list(keys: &[wire::WriteKey], output: &Output) -> anyhow::Result<()> {
-    if output.is_json() {
-        return output.json(&keys);
-    }
-    if keys.is_empty() {
-        let text = "there are no write keys; create one with `journeyctl write-key create`";
-        return output.text(text);
-    }
     let row = |key: &wire::WriteKey| {
         let (scope, origins) = match key.scope() {
             WriteKeyScope::Browser if key.origins.is_empty() => ("browser", "all".to_owned()),
@@ -110,5 +97,6 @@ fn list(keys: &[wire::WriteKey], output: &Output) -> anyhow::Result<()> {
         "created",
         "public key",
     ];
-    output.table(&columns, keys.iter().map(row).collect())
+    let empty = "there are no write keys; create one with `journeyctl write-key create`";
+    output.print_list(&keys, &columns, keys.iter().map(row), empty)
 }

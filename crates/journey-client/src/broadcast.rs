@@ -12,6 +12,7 @@ use ring::digest::{SHA256, digest};
 
 pub use self::results::{Results, skip_reasons};
 pub use self::state::State;
+use crate::Pages;
 use crate::client::Client;
 use crate::error::ClientError;
 
@@ -166,19 +167,12 @@ pub async fn get(client: &Client, id: &str) -> Result<wire::GetJourneyResponse, 
 /// # Errors
 /// If a call fails.
 pub async fn list(client: &Client, prefix: &str) -> Result<Vec<wire::Journey>, ClientError> {
-    let mut journeys: Vec<wire::Journey> = Vec::new();
-    let mut request = wire::ListJourneysRequest {
+    let request = wire::ListJourneysRequest {
         page_size: PAGE_SIZE,
         ..Default::default()
     };
-    loop {
-        let page = client.list_journeys(request.clone()).await?;
-        journeys.extend(page.journeys);
-        request.page_token = page.next_page_token;
-        if request.page_token.is_empty() {
-            break;
-        }
-    }
+    let pages = Pages::new(request, |it| client.list_journeys(it));
+    let mut journeys = pages.all().await?.journeys;
     journeys.retain(|journey| journey.id.starts_with(prefix));
     journeys.sort_by_key(|it| std::cmp::Reverse(it.published_at.map(|at| (at.seconds, at.nanos))));
     Ok(journeys)

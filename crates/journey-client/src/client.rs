@@ -1,7 +1,6 @@
 //! A connection to a node and its unary calls.
 
 use journey_proto::v1 as wire;
-use journey_proto::v1::access_service_client::AccessServiceClient;
 use journey_proto::v1::archive_service_client::ArchiveServiceClient;
 use journey_proto::v1::atlas_service_client::AtlasServiceClient;
 use journey_proto::v1::audit_service_client::AuditServiceClient;
@@ -45,10 +44,12 @@ pub struct Client {
 #[macro_use]
 mod macros;
 
+mod access;
 pub(crate) mod analysis;
 mod audiences;
 mod care;
 mod cluster;
+mod connectors;
 mod contacts;
 mod decisions;
 mod discovery;
@@ -166,10 +167,6 @@ impl Client {
             .max_decoding_message_size(DECODED_SIZE_BYTES_MAX)
     }
 
-    fn access_service(&self) -> AccessServiceClient<CallChannel> {
-        AccessServiceClient::new(self.channel.clone())
-    }
-
     fn ingest_service(&self) -> IngestServiceClient<CallChannel> {
         IngestServiceClient::new(self.channel.clone())
             .max_decoding_message_size(DECODED_SIZE_BYTES_MAX)
@@ -240,34 +237,6 @@ impl Client {
     unary!(
         /// Approves documents, so that another user can publish them.
         approve_journeys, journey_service, ApproveJourneysRequest => ApproveJourneysResponse
-    );
-    unary!(
-        /// Creates a token. Its secret is returned only once.
-        create_token, access_service, CreateTokenRequest => CreateTokenResponse
-    );
-    unary!(
-        /// Lists all tokens.
-        list_tokens, access_service, ListTokensRequest => ListTokensResponse
-    );
-    unary!(
-        /// Revokes a token.
-        revoke_token, access_service, RevokeTokenRequest => RevokeTokenResponse
-    );
-    unary!(
-        /// Creates a write key. Its secrets are returned only once.
-        create_write_key, access_service, CreateWriteKeyRequest => CreateWriteKeyResponse
-    );
-    unary!(
-        /// Lists all write keys.
-        list_write_keys, access_service, ListWriteKeysRequest => ListWriteKeysResponse
-    );
-    unary!(
-        /// Revokes a write key.
-        revoke_write_key, access_service, RevokeWriteKeyRequest => RevokeWriteKeyResponse
-    );
-    unary!(
-        /// Returns the caller's identity.
-        get_caller, access_service, GetCallerRequest => Caller
     );
     unary!(
         /// Sends one batch of events and waits until it is durable.

@@ -109,6 +109,24 @@ impl ClientError {
         matches!(self, Self::Refused { status } if status.code() == Code::Unauthenticated)
     }
 
+    /// The page of the manual that explains this kind of error, as a path in the repository. `None`
+    /// if the message already names the fix, as for an invalid field or an unknown id.
+    #[must_use]
+    pub fn help_page(&self) -> Option<&'static str> {
+        let Self::Refused { status } = self else {
+            return Some("docs/reference/reason-codes.md#connection-errors");
+        };
+        if self.is_unauthenticated() {
+            Some("docs/operations/security.md#tokens-and-roles")
+        } else if self.is_permission_denied() {
+            Some("docs/reference/permissions.md")
+        } else if self.is_retryable() || status.code() == Code::Internal {
+            Some("docs/reference/reason-codes.md#api-errors")
+        } else {
+            None
+        }
+    }
+
     /// Whether the call was rejected because of overload.
     pub(crate) fn is_overload(&self) -> bool {
         matches!(self, Self::Refused { status } if status.code() == Code::ResourceExhausted)
@@ -121,6 +139,17 @@ impl ClientError {
             return None;
         };
         status.get_details_retry_info()?.retry_delay
+    }
+
+    /// The invalid fields of a rejected request, each with its problem.
+    #[must_use]
+    pub fn violations(&self) -> Vec<(String, String)> {
+        let Self::Refused { status } = self else {
+            return Vec::new();
+        };
+        let details = status.get_details_bad_request().into_iter();
+        let violations = details.flat_map(|it| it.field_violations);
+        violations.map(|it| (it.field, it.description)).collect()
     }
 
     /// Converts the error of a call to a result for each of its events.

@@ -4,6 +4,8 @@
 //! `Σx` over the sample therefore estimates the total as `Σx / p`, with the variance
 //! `(1 − p) Σx² / p²` (Horvitz and Thompson).
 
+mod warm_up;
+
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
@@ -136,10 +138,17 @@ impl Forecast {
         if sample.0 < 1.0 && sampled_customers < SAMPLE_CUSTOMERS_MIN {
             notes.push("The sample is too small for reliable numbers and margins.".to_owned());
         }
+        let pages = if changed.is_empty() { &live } else { &changed };
+        let live = sample.scenario(&live, dates.len());
+        let days = &change.as_ref().map_or(&live, |it| &it.changed).days;
+        for (idx, warm_up) in pages.iter().take(1).flat_map(|it| &it.warm_ups).enumerate() {
+            let queued = sample.estimate(pages.iter().map(|it| it.warm_ups.get(idx)?.queued));
+            notes.push(warm_up::note(warm_up, queued.value, days, &dates));
+        }
         Self {
             sampled_customers,
             sampled_share: sample.0,
-            live: sample.scenario(&live, dates.len()),
+            live,
             change,
             notes,
             dates,

@@ -21,6 +21,7 @@ mod client;
 mod cluster;
 mod consent;
 mod customer_token;
+pub mod doctor;
 mod encoded;
 mod error;
 mod event_retry;
@@ -28,6 +29,7 @@ pub mod forecast;
 mod ingest;
 pub mod limits;
 mod operation_words;
+mod paging;
 pub mod received_words;
 pub mod report_table;
 mod source_words;
@@ -39,7 +41,7 @@ pub use client::Client;
 pub use client::analysis::ArchiveAnalysis;
 pub use client::partial::partial_result_text;
 pub use cluster::{ClusterClient, ClusterWorker, EventAnswer, EventAnswers, EventSender};
-pub use consent::ConsentAnswer;
+pub use consent::{ConsentAnswer, ConsentRow};
 pub use customer_token::sign_customer_token;
 pub use error::ClientError;
 pub use event_retry::should_retry_now;
@@ -48,11 +50,12 @@ pub use ingest::{IngestAck, IngestSession};
 pub use journey_proto::v1 as wire;
 pub use journey_transport::{Dialer, TlsError};
 pub use journey_wire::{
-    EventUnreadable, ExactFault, FindingSubject, add_effect, directive_from_wire,
-    directive_to_wire, event_from_archive, event_to_wire, exact_map, exact_value,
-    message_status_name, n_entered, read_map, read_value, slots_text, struct_from_map,
+    EventUnreadable, ExactFault, FindingSubject, add_effect, are_nodes_healthy,
+    directive_from_wire, directive_to_wire, event_from_archive, event_to_wire, exact_map,
+    exact_value, message_status_name, n_entered, read_map, read_value, slots_text, struct_from_map,
     timestamp_from_wire as wire_to_timestamp, timestamp_to_wire, value_from_wire, value_to_wire,
 };
 pub use operation_words::{UNKNOWN_DIRECTIVE, directives_of};
+pub use paging::{Merge, Paged, Pages};
 pub use source_words::{source_state_word, watermark_words};
 pub use worker::{WorkerMessage, WorkerSession};

@@ -4,6 +4,23 @@ use std::time::Duration;
 
 use journey_types::Backoff;
 
+/// An estimate continues past its time budget until it has read this many customers. Otherwise, a
+/// busy node would show sampling errors in a list of a few hundred.
+const SMALL_SAMPLE_CUSTOMERS: u64 = 2_000;
+/// The multiple of its time budget after which even a small sample ends, because a user is waiting.
+const SMALL_SAMPLE_BUDGETS_MAX: u32 = 4;
+
+/// Whether an estimate stops after reading `n_customers`.
+pub(crate) fn ends_sample(elapsed: Duration, budget: Duration, n_customers: u64) -> bool {
+    let is_small = n_customers < SMALL_SAMPLE_CUSTOMERS;
+    elapsed
+        >= budget.saturating_mul(if is_small {
+            SMALL_SAMPLE_BUDGETS_MAX
+        } else {
+            1
+        })
+}
+
 /// Maximum number of batches queued on one ingest stream: enough to hide commit latency, and few
 /// enough to bound memory. When the queue is full, the sender waits.
 pub const INGEST_BATCHES_IN_FLIGHT_MAX: usize = 64;
@@ -80,3 +97,17 @@ pub const CREDIT_DEFAULT: u32 = 100;
 /// How long a closing worker waits for the node to end the stream. The node first records the
 /// outcomes that it has received. After the timeout, the worker closes anyway.
 pub const STREAM_END_MAX: Duration = Duration::from_secs(5);
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_small_sample_gets_more_time() {
+        let second = Duration::from_secs(1);
+        assert!(ends_sample(second, second, SMALL_SAMPLE_CUSTOMERS));
+        assert!(!ends_sample(second, second, 308));
+        assert!(ends_sample(second * SMALL_SAMPLE_BUDGETS_MAX, second, 308));
+        assert!(!ends_sample(second, Duration::MAX, 0));
+    }
+}

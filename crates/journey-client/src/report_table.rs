@@ -106,9 +106,12 @@ impl ReportTable {
     /// The exact values of a row as text.
     pub fn values_of(&self, row: &ReportRow) -> impl Iterator<Item = String> {
         let values = self.metrics.iter().zip(&row.values);
-        values.map(|(metric, value)| match *metric == Metric::Revenue {
-            true => Amount::from_micros(*value).to_string(),
-            false => value.to_string(),
+        values.map(|(metric, value)| {
+            if *metric == Metric::Revenue {
+                Amount::from_micros(*value).to_string()
+            } else {
+                value.to_string()
+            }
         })
     }
 

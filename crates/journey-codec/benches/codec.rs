@@ -137,10 +137,10 @@ fn turn(state: &CustomerState, name: &str, key: i64) -> Decision {
         waves: &[],
         expected_values: &ExpectedValues::default(),
         canary_places: &journey_customer::CanaryPlaces::default(),
-        dwell_norms: &journey_customer::DwellNorms::default(),
+        dwell_norms: &journey_customer::DwellTimes::default(),
         learned: &journey_customer::Learned::default(),
         stored_format: StoredFormat::NEWEST,
-        is_restore_held: false,
+        restore: Default::default(),
         former_incarnations: &[],
     };
     let mode = IngestMode::Live;

@@ -267,6 +267,7 @@ pub(crate) fn fallback(key: CustomerKey) -> BoxedStrategy<Arc<FallbackScope>> {
                 entered_at,
                 vars,
                 requested_at: None,
+                envelope: None,
             })
         })
         .boxed()
@@ -407,7 +408,7 @@ fn profile_fact(key: CustomerKey) -> BoxedStrategy<FactBody> {
         }),
         of(text()).prop_map(|stage| FactBody::Profile(ProfileFact::LifecycleChanged { stage })),
         (text(), of(0.0..9.0)).prop_map(|(name, weight)| {
-            FactBody::Profile(ProfileFact::InterestTold { name, weight })
+            FactBody::Profile(ProfileFact::InterestUpdated { name, weight })
         }),
     ]
     .boxed()
@@ -527,7 +528,7 @@ fn ending_fact() -> BoxedStrategy<FactBody> {
             ending(),
         )
             .prop_map(|(instance, entered_at, left, flags, ending)| {
-                let (was_parked, is_inside_still) = flags;
+                let (was_parked, still_enrolled) = flags;
                 FactBody::Instance(InstanceFact::Ended {
                     arms: Vec::new(),
                     instance,
@@ -535,7 +536,7 @@ fn ending_fact() -> BoxedStrategy<FactBody> {
                     left,
                     was_parked,
                     ending,
-                    is_inside_still,
+                    still_enrolled,
                 })
             }),
     ]

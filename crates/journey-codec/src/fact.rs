@@ -6,6 +6,7 @@ mod care;
 mod contact;
 mod devices;
 mod effects;
+mod envelope;
 mod experiments;
 mod identity;
 mod learning;
@@ -17,11 +18,11 @@ mod steering;
 mod words;
 
 use journey_customer::{
-    AddressFact, ArmedTimer, BranchFact, CareFact, ContactFact, Conversion, Departure, EffectFact,
-    EndedJourney, Ending, Enrollment, EntryFact, EntrySource, ExperimentFact, FactBody, Feed,
-    HistoryFact, IdentityFact, IncidentFact, IncidentRef, InstanceEntered, InstanceFact,
-    InstanceRef, LearningFact, ProfileFact, QuarantinedCommand, RaisedEvent, StandingFact,
-    SteeringFact, TimerKind, TurnFact, Usage, WaitState,
+    AddressFact, ArmedTimer, BranchFact, CareFact, ConditionFact, ContactFact, Conversion,
+    Departure, EffectFact, EndedJourney, Ending, Enrollment, EntryFact, EntrySource,
+    ExperimentFact, FactBody, Feed, HistoryFact, IdentityFact, IncidentFact, IncidentRef,
+    InstanceEntered, InstanceFact, InstanceRef, LearningFact, OverrideFact, ProfileFact,
+    QuarantinedCommand, RaisedEvent, TimerKind, TurnFact, Usage, WaitState,
 };
 use journey_types::Generation;
 
@@ -74,8 +75,8 @@ families! {
     Turn(TurnFact),
     Incident(IncidentFact),
     Contact(ContactFact),
-    Standing(StandingFact),
-    Steering(SteeringFact),
+    Conditions(ConditionFact),
+    Overrides(OverrideFact),
     Identity(IdentityFact),
     Address(AddressFact),
     Care(CareFact),
@@ -135,7 +136,7 @@ kinds! {
                 3 => left,
                 4 => was_parked,
                 5 => ending,
-                6 => is_inside_still,
+                6 => still_enrolled,
                 20 => arms,
             },
             11 => VarChanged as "VarChanged" {
@@ -164,16 +165,16 @@ kinds! {
             32 => Retried as "InstanceRetried" {
                 1 => instance,
             },
-            33 => HeldBack as "InstanceHeldBack" {
+            33 => PauseHold as "InstanceHeldBack" {
                 1 => instance,
                 2 => runs_step,
-                3 => look_at,
+                3 => recheck_at,
             },
-            34 => EventKept as "EventKept" {
+            34 => EventBuffered as "EventKept" {
                 1 => instance,
                 2 => event,
             },
-            35 => EventNotKept as "EventNotKept" {
+            35 => EventDropped as "EventNotKept" {
                 1 => instance,
                 2 => event,
             },
@@ -188,13 +189,13 @@ kinds! {
                 2 => operation,
                 3 => by,
             },
-            37 => KeptEventTaken as "KeptEventTaken" {
+            37 => BufferedEventTaken as "KeptEventTaken" {
                 1 => instance,
             },
             42 => HoldoutEnded as "HoldoutEnded" {
                 1 => instance,
                 2 => ending,
-                3 => is_inside_still,
+                3 => still_enrolled,
             },
         }
     }
@@ -337,7 +338,7 @@ message! {
         6 => entry,
         7 => goals,
         8 => remembered_until,
-        9 => is_beside,
+        9 => is_secondary,
         10 => n_endings,
         11 => paused_total,
         12 => held_out_until,

@@ -29,6 +29,7 @@ mod purchases;
 mod reservations;
 mod rows;
 mod schedules;
+mod shared_addresses;
 mod shifts;
 mod skip_reasons;
 mod steering;

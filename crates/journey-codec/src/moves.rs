@@ -141,7 +141,7 @@ pub struct Census {
     pub counts: Vec<((JourneyId, DefinitionVersion), JourneyCounts)>,
 }
 
-/// A partition's slot move state. The default is that of an initial partition without moves.
+/// The state of a partition's slots. The default is that of an initial partition without moves.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Moves {
     /// The number of the last move that the partition has finished.
@@ -157,6 +157,10 @@ pub struct Moves {
     /// The slots that a partition which was added by a resize has never activated, in order. Empty
     /// in a partition that the cluster was founded with.
     pub not_activated: Vec<SlotRange>,
+    /// The slots that have lost customers to damage and await a repair. Since stored format 5.
+    pub damaged: Vec<SlotRange>,
+    /// The last entry that may have a turn of a lost customer.
+    pub damaged_through: Lsn,
 }
 
 /// Slots that are frozen.
@@ -188,6 +192,12 @@ impl Moves {
     #[must_use]
     pub fn serves(&self, slot: Slot) -> bool {
         !self.has_left(slot) && !self.awaited().any(|slots| slots.contains(slot))
+    }
+
+    /// Whether a customer of the slot who is not stored may have been lost to damage.
+    #[must_use]
+    pub fn is_damaged(&self, slot: Slot) -> bool {
+        self.damaged.iter().any(|slots| slots.contains(slot))
     }
 
     /// Whether the slot is frozen or released.

@@ -15,7 +15,7 @@ use tokio::sync::watch;
 use crate::applier::{Applier, Batch, CheckpointPosition, Received};
 use crate::log_storage::GroupLog;
 use crate::raft_types::{
-    Entry, EntryResponder, LeaderId, LogId, SnapshotMeta, StoredMembership, Types,
+    Entry, EntryResponder, LeaderId, LogId, Membership, SnapshotMeta, StoredMembership, Types,
 };
 use crate::record::Position;
 use crate::state_machine::{CommittedEntry, SnapshotSource};
@@ -23,9 +23,8 @@ use crate::state_machine::{CommittedEntry, SnapshotSource};
 /// One replica as openraft runs it.
 pub(crate) type RaftGroup = Raft<Types, Adapter>;
 
-/// A snapshot as openraft passes it. The content is boxed because a snapshot is openraft's largest
-/// command, and every group allocates room for 4,096 commands when it starts.
-pub(crate) type RaftSnapshot = Snapshot<LeaderId, u64, (), Box<SnapshotContent>>;
+/// A snapshot as openraft passes it.
+pub(crate) type RaftSnapshot = Snapshot<LeaderId, Membership, SnapshotContent>;
 
 /// The content of a snapshot.
 pub(crate) enum SnapshotContent {
@@ -161,7 +160,7 @@ impl Adapter {
 }
 
 impl RaftStateMachine<Types> for Adapter {
-    type SnapshotData = Box<SnapshotContent>;
+    type SnapshotData = SnapshotContent;
     type SnapshotBuilder = CheckpointBuilder;
 
     async fn applied_state(&mut self) -> io::Result<(Option<LogId>, StoredMembership)> {
@@ -192,9 +191,9 @@ impl RaftStateMachine<Types> for Adapter {
     async fn install_snapshot(
         &mut self,
         meta: &SnapshotMeta,
-        content: Box<SnapshotContent>,
+        content: SnapshotContent,
     ) -> io::Result<()> {
-        let (SnapshotContent::Received(received), Some(at)) = (*content, meta.last_log_id) else {
+        let (SnapshotContent::Received(received), Some(at)) = (content, meta.last_log_id) else {
             return Err(io::Error::other(
                 "no snapshot was received for installation",
             ));
@@ -225,7 +224,7 @@ impl RaftStateMachine<Types> for Adapter {
         if !self.progress.has_started.load(Ordering::Acquire) {
             return Ok(checkpoint.map(|meta| Snapshot {
                 meta,
-                snapshot: Box::new(SnapshotContent::Checkpoint),
+                snapshot: SnapshotContent::Checkpoint,
             }));
         }
         let opened = self.applier.open_snapshot().await;
@@ -236,19 +235,19 @@ impl RaftStateMachine<Types> for Adapter {
         Ok(Some(match opened {
             Ok((position, source)) => Snapshot {
                 meta: meta_of(&position),
-                snapshot: Box::new(SnapshotContent::Stream(position.encode(), source)),
+                snapshot: SnapshotContent::Stream(position.encode(), source),
             },
             // Returning an error or no snapshot would stop the group.
             Err(reason) => Snapshot {
                 meta: checkpoint.unwrap_or_default(),
-                snapshot: Box::new(SnapshotContent::None(reason)),
+                snapshot: SnapshotContent::None(reason),
             },
         }))
     }
 }
 
 impl RaftSnapshotBuilder<Types> for CheckpointBuilder {
-    type SnapshotData = Box<SnapshotContent>;
+    type SnapshotData = SnapshotContent;
 
     async fn build_snapshot(&mut self) -> io::Result<RaftSnapshot> {
         let checkpointed = self.applier.last_checkpoint().await;
@@ -261,7 +260,7 @@ impl RaftSnapshotBuilder<Types> for CheckpointBuilder {
         self.progress.n_checkpoints.send_modify(|count| *count += 1);
         Ok(Snapshot {
             meta,
-            snapshot: Box::new(SnapshotContent::Checkpoint),
+            snapshot: SnapshotContent::Checkpoint,
         })
     }
 }

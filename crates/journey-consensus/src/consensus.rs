@@ -1,10 +1,7 @@
 //! All groups of one node, on a runtime of their own so that nothing else delays a heartbeat.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::time::Duration;
 
-use parking_lot::Mutex;
 use tokio::runtime::{Handle, Runtime};
 use tokio::time::Instant;
 use tonic::service::Routes;
@@ -29,9 +26,6 @@ pub struct Consensus {
     peers: Peers,
     timeouts: PeerTimeouts,
     started: Instant,
-    election_max: Duration,
-    /// Groups that have run in this process, whether or not they run now.
-    have_run: Mutex<BTreeSet<GroupId>>,
 }
 
 impl Consensus {
@@ -104,8 +98,6 @@ impl Consensus {
                 backoff: options.heartbeat,
             },
             started: Instant::now(),
-            election_max: options.election_max,
-            have_run: Mutex::new(BTreeSet::new()),
         })
     }
 
@@ -125,8 +117,8 @@ impl Consensus {
 
     /// Starts this node's replica of a group: a new group with this replica as its only voter when
     /// its log is empty, else where it left off. Entries above the state machine's checkpoint index
-    /// are applied again once they are known to be committed. A replica with peers takes part one
-    /// election timeout after its process began.
+    /// are applied again once they are known to be committed. A restarted follower keeps its
+    /// leader's lease for one election timeout.
     ///
     /// # Errors
     /// When the replica cannot run safely: a log of another replica, state and log that do not
@@ -168,7 +160,6 @@ impl Consensus {
             runtime: self.runtime(),
             peers: self.peers.clone(),
             timeouts: self.timeouts,
-            quiet_until: self.quiet_until(group),
             heartbeat_origin: self.started,
         };
         let started = self.runtime.spawn(start(starting, state_machine)).await;
@@ -178,18 +169,6 @@ impl Consensus {
         })??;
         self.groups.lock().insert(group, handle.clone());
         Ok(handle)
-    }
-
-    /// One election timeout after process start, or from now if the group has already run in this
-    /// process.
-    fn quiet_until(&self, group: GroupId) -> Instant {
-        let is_first = self.have_run.lock().insert(group);
-        let since = if is_first {
-            self.started
-        } else {
-            Instant::now()
-        };
-        since + self.election_max
     }
 
     /// The running replica of that group, if it was started here.

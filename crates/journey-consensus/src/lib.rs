@@ -34,10 +34,8 @@ mod record;
 
 mod log_appends;
 mod log_storage;
-#[cfg(any(test, feature = "log-trial"))]
 mod log_trial;
 
-mod acknowledgments;
 mod adapter;
 mod applier;
 mod consensus;
@@ -59,7 +57,6 @@ pub use identifiers::{GroupId, ReplicaId};
 pub use log_appends::LogAppends;
 pub use log_filter::LOG_FILTER;
 pub use log_storage::{LogMetrics, LogStorage};
-#[cfg(any(test, feature = "log-trial"))]
 pub use log_trial::{TrialOutcome, log_trial};
 pub use metadata::{
     AuditChain, AuditDigest, AuditEntry, AuditNote, ClusterIdentity, JoinKey, KnownNode,

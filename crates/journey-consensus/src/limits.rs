@@ -187,6 +187,10 @@ pub(crate) const QUIESCENCE_ELECTIONS: u32 = 5;
 /// up to as long for a heartbeat. A leader notices a lost keepalive within two minimum timeouts.
 pub(crate) const KEEPALIVE_ELECTIONS: u32 = 2;
 
+/// Additional wait of a follower whose leader seems silent. After a stall of this node, it gives the
+/// messages that arrived meanwhile time to be read, so that a working leader is not replaced.
+pub(crate) const ELECTION_GRACE: Duration = Duration::from_millis(20);
+
 /// Maximum age of a transfer target's last response: several heartbeat intervals. A transfer to a
 /// replica that has been silent for longer is rejected.
 pub(crate) const HEARD_AGE_MAX: Duration = Duration::from_secs(1);
@@ -243,9 +247,9 @@ pub(crate) const CHECKPOINT_ASK_INTERVAL: Duration = Duration::from_millis(20);
 /// that checkpoint. After either timeout, the purge fails.
 pub(crate) const PURGE_WAIT_MAX: Duration = Duration::from_secs(10);
 
-/// Maximum size of one document's source text. A journey of a few hundred steps takes 30 KiB. A
-/// publish with a larger document is rejected.
-pub const DOCUMENT_SOURCE_SIZE_BYTES_MAX: usize = 256 * 1_024;
+/// Maximum size of one document's source text. The largest email template fits with its indentation.
+/// A publish with a larger document is rejected.
+pub const DOCUMENT_SOURCE_SIZE_BYTES_MAX: usize = 512 * 1_024;
 
 /// Maximum size of a document's kind, ID, hash and source name, each. A publish with a longer one
 /// is rejected.
@@ -313,12 +317,21 @@ pub const STREAM_CONSUMER_SIZE_BYTES_MAX: usize = 1_024 + 17 * PARTITIONS_MAX as
 /// Maximum size of the layout setting, whose slot map has up to 7 characters for each slot.
 pub const LAYOUT_SIZE_BYTES_MAX: usize = 1_024 + 7 * journey_types::N_SLOTS as usize;
 
+/// Maximum size of a stored connector after encryption. The largest secret, the key of a Firebase
+/// service account, takes about 3.5 KiB. A larger connector is rejected.
+pub const CONNECTOR_SIZE_BYTES_MAX: usize = 5 * 1_024;
+
+/// Maximum number of stored connectors, so that all settings fit in one checkpoint value. A further
+/// connector is rejected.
+pub const CONNECTORS_MAX: usize = 64;
+
 /// Maximum number of stream consumers in a cluster. Every node measures the lag of each consumer.
 /// A further consumer is rejected.
 pub const STREAM_CONSUMERS_MAX: usize = 64;
 const _: () = assert!(
     SETTINGS_MAX * (SETTING_NAME_SIZE_BYTES_MAX + SETTING_VALUE_SIZE_BYTES_MAX + 32)
         + STREAM_CONSUMERS_MAX * STREAM_CONSUMER_SIZE_BYTES_MAX
+        + CONNECTORS_MAX * (CONNECTOR_SIZE_BYTES_MAX - SETTING_VALUE_SIZE_BYTES_MAX)
         + LAYOUT_SIZE_BYTES_MAX
         + CLUSTER_NODES_MAX * (2 * ADDRESS_SIZE_BYTES_MAX + ZONE_SIZE_BYTES_MAX + 128)
         < journey_storage::limits::CHUNKED_VALUE_SIZE_BYTES_MAX,

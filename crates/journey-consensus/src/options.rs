@@ -72,20 +72,15 @@ impl ConsensusOptions {
         }
     }
 
-    /// The time after which openraft discards the response to a heartbeat. With a fifth of it for
-    /// the tick and one interval, it must stay below `election_min`. The second bound keeps the
-    /// tick shorter than an interval.
-    fn heartbeat_timeout(&self) -> Duration {
-        (self.election_min.saturating_sub(self.heartbeat) * 4 / 5).min(self.heartbeat * 4)
-    }
-
     /// openraft's configuration; timings are whole milliseconds inside the ranges checked before.
     pub(crate) fn raft_config(&self) -> openraft::Config {
         openraft::Config {
             cluster_name: "journeyd".to_owned(),
-            // `group/heartbeats.rs` sends the heartbeats, so openraft uses this only as their
-            // timeout and to derive its tick.
-            heartbeat_interval: millis(self.heartbeat_timeout()),
+            // `group/heartbeats.rs` sends the heartbeats, at the same instants in all groups.
+            enable_heartbeat: false,
+            heartbeat_interval: millis(self.heartbeat),
+            // `group/timers.rs` enables elections while one may be due.
+            enable_elect: false,
             election_timeout_min: millis(self.election_min),
             election_timeout_max: millis(self.election_max),
             install_snapshot_timeout: 60_000,
@@ -104,17 +99,11 @@ impl ConsensusOptions {
             allow_log_reversion: Some(true),
             // `group/heartbeats.rs` mutes a leader that reaches no quorum.
             quorum_loss_probe_interval: None,
-            // A restored leader can report ready with acknowledged entries still unapplied; a fresh
-            // election cannot.
+            // A restarted leader must not campaign before it is readmitted.
             enable_leader_restore: Some(false),
             ..openraft::Config::default()
         }
     }
-}
-
-/// The interval between heartbeats, [`ConsensusOptions::heartbeat`].
-pub(crate) fn heartbeat_interval(config: &openraft::Config) -> Duration {
-    Duration::from_millis((config.heartbeat_min_interval).unwrap_or(config.heartbeat_interval))
 }
 
 /// The time without a quorum or a leader after which a replica reports no leader.

@@ -21,7 +21,9 @@ impl RaftTypeConfig for Types {
     type Term = u64;
     type LeaderId = openraft::impls::leader_id_adv::LeaderId<u64, u64>;
     type Vote = openraft::Vote<Self::LeaderId>;
-    type Payload = EntryPayload<Proposal, u64, ()>;
+    type Membership = Membership;
+    type MembershipEdit = openraft::ChangeMembers<u64, ()>;
+    type Payload = EntryPayload<Proposal, Membership>;
     type Entry = alias::DefaultEntryOf<Self>;
     type AsyncRuntime = openraft::TokioRuntime;
     type Responder<T>

@@ -11,21 +11,35 @@ use std::fmt;
 use std::sync::Arc;
 
 use data_encoding::{BASE64URL_NOPAD, HEXLOWER};
+use journey_client::wire::{Caller, Role};
 use parking_lot::Mutex;
 use ring::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use ring::hmac;
 use ring::rand::{SecureRandom as _, SystemRandom};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value};
 
 pub use self::provider::OpenIdOptions;
 use self::provider::{Provider, Renewal};
-use crate::limits::{SESSION_SECONDS_MAX, TOKEN_SECONDS_MAX, TOKENS_MAX};
+use crate::limits::{SESSION_SECONDS_MAX, SETUP_SECONDS_MAX, TOKEN_SECONDS_MAX, TOKENS_MAX};
 
 /// The purpose for which the session key is derived from a secret.
 const PURPOSE: &[u8] = b"console sessions";
 /// Maximum length of a user's name. It matches the API's limit for the name of a task's agent.
 const USER_NAME_SIZE_BYTES_MAX: usize = 128;
+
+/// The node's part in a sign-in, for which the console has no API call.
+pub trait Accounts: fmt::Debug + Send + Sync {
+    /// Whether a user has set a password. The console then needs a login.
+    fn has_users(&self) -> bool;
+
+    /// Whether a valid ID token grants no access by itself.
+    fn lacks_roles(&self, id_token: &str) -> bool;
+
+    /// The credential for an ID token with the provider's `userinfo` response.
+    fn with_user_info(&self, id_token: &str, user_info: &Map<String, Value>) -> Option<String>;
+}
 
 /// How users sign in to the console.
 #[derive(Clone, Default)]
@@ -37,6 +51,10 @@ pub struct SignInOptions {
     pub provider: Option<OpenIdOptions>,
     /// Whether the console is served over HTTPS.
     pub has_tls: bool,
+    /// The token with which the first administrator is created.
+    pub admin_token: Option<String>,
+    /// `None` if the node has no users.
+    pub accounts: Option<Arc<dyn Accounts>>,
 }
 
 impl fmt::Debug for SignInOptions {
@@ -54,11 +72,13 @@ pub(crate) struct Access {
     keys: Vec<LessSafeKey>,
     links: Mutex<VecDeque<Link>>,
     pub(crate) provider: Option<Arc<Provider>>,
-    has_tls: bool,
+    options: SignInOptions,
+    /// The link that creates the first administrator.
+    setup: Mutex<Option<Link>>,
 }
 
 /// A sign-in link, which starts one session.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct Link {
     token: String,
     /// Unix time in seconds.
@@ -77,6 +97,12 @@ pub(crate) struct Session {
     pub(crate) until: i64,
     /// Set if `caller` is an ID token of the identity provider.
     pub(crate) renewal: Option<Renewal>,
+    /// Whether `caller` is the session of a user with a password.
+    #[serde(default)]
+    pub(crate) has_account: bool,
+    /// Whether the only role is `viewer`. Pages then omit their forms.
+    #[serde(default)]
+    pub(crate) is_viewer: bool,
 }
 
 impl Session {
@@ -87,6 +113,8 @@ impl Session {
             user: None,
             until: now() + SESSION_SECONDS_MAX,
             renewal: None,
+            has_account: false,
+            is_viewer: false,
         }
     }
 
@@ -97,6 +125,13 @@ impl Session {
         let name = &name[..name.floor_char_boundary(USER_NAME_SIZE_BYTES_MAX)];
         self.user = (!name.is_empty()).then(|| name.to_owned());
         self
+    }
+
+    /// Takes the name and the roles of the token's owner.
+    pub(crate) fn of(mut self, caller: &Caller) -> Self {
+        self.has_account = caller.user.is_some();
+        self.is_viewer = caller.roles == [i32::from(Role::Viewer)];
+        self.named(&caller.name)
     }
 
     /// Whether the provider's token has expired.
@@ -117,9 +152,35 @@ impl Access {
         Self {
             keys: shared.chain([own_secret]).map(key_of).collect(),
             links: Mutex::default(),
-            provider: options.provider.clone().map(Provider::new),
-            has_tls: options.has_tls,
+            provider: (options.provider.clone())
+                .map(|it| Provider::new(it, options.accounts.clone())),
+            options: options.clone(),
+            setup: Mutex::default(),
         }
+    }
+
+    /// Whether a user has set a password.
+    pub(crate) fn has_users(&self) -> bool {
+        (self.options.accounts.as_ref()).is_some_and(|it| it.has_users())
+    }
+
+    /// The token of a new setup link, which replaces the previous one.
+    pub(crate) fn new_setup_token(&self) -> String {
+        let token = HEXLOWER.encode(&random::<16>());
+        *self.setup.lock() = Some(Link {
+            token: token.clone(),
+            until: now() + SETUP_SECONDS_MAX,
+            caller: self.options.admin_token.clone(),
+        });
+        token
+    }
+
+    /// The session with which a valid setup link creates the first administrator.
+    pub(crate) fn setup_session(&self, token: &str) -> Option<Session> {
+        let mut setup = self.setup.lock();
+        setup.take_if(|link| link.until <= now() || self.has_users());
+        let link = setup.clone().filter(|link| link.token == token)?;
+        Some(Session::new(link.caller))
     }
 
     /// The token of a new sign-in link for that caller.

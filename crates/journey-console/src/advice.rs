@@ -5,20 +5,20 @@ use journey_client::wire::diagnostic::Severity;
 use journey_edit::Location;
 
 /// Rewords the diagnostics of `text`. Each is recognized by its position, not by its message.
-pub(crate) fn reword(text: &str, diagnostics: &mut [Diagnostic]) {
+///
+/// Removes the warning that `marketing` needs an opt-in, because that is the intended default.
+/// Returns whether there was one.
+pub(crate) fn reword(text: &str, diagnostics: &mut Vec<Diagnostic>) -> bool {
     let positions: Vec<_> = diagnostics.iter().map(|it| (it.line, it.column)).collect();
-    let locations = journey_edit::locate(text, &positions);
-    for (it, location) in diagnostics.iter_mut().zip(locations) {
-        let Some(at) = location.filter(|at| at.kind == "journey") else {
-            continue;
+    let mut locations = journey_edit::locate(text, &positions).into_iter();
+    diagnostics.retain_mut(|it| {
+        let Some(at) = locations.next().flatten().filter(|at| at.kind == "journey") else {
+            return true;
         };
         if it.severity() == Severity::Warning && is_marketing_purpose(text, &at) {
-            "Only customers who have opted in to `marketing` get these messages."
-                .clone_into(&mut it.message);
-            "Import consent with your list, or record it on a customer's page. For transactional \
-             messages, choose the purpose `service` in Journey settings."
-                .clone_into(&mut it.suggestion);
-        } else if it.severity() == Severity::Error && test_at(&at).is_some() {
+            return false;
+        }
+        if it.severity() == Severity::Error && test_at(&at).is_some() {
             it.message = format!("A test does not match the journey: {}", it.message);
             let fix =
                 "Undo your change, remove the test on the canvas, or edit it in the YAML view.";
@@ -27,7 +27,9 @@ pub(crate) fn reword(text: &str, diagnostics: &mut [Diagnostic]) {
                 own => format!("{fix} Hint: {own}"),
             };
         }
-    }
+        true
+    });
+    diagnostics.len() < positions.len()
 }
 
 /// The index of the journey test that contains a position.

@@ -49,7 +49,8 @@ async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
         }
         @if !answer.next_page_token.is_empty() { p { a href=(next) { "Next page" } } }
     };
-    Ok(Page::new(Section::Journeys, "Archived", main))
+    Ok(Page::new(Section::Journeys, "Archived", main)
+        .help("docs/journeys/live-journeys.md#archive-and-delete"))
 }
 
 fn row(document: &Document, may_change: bool) -> Markup {
@@ -113,11 +114,10 @@ async fn choices(app: App, visit: Visit) -> Result<Page, Fault> {
             }
         }
     };
-    Ok(Page::new(
-        Section::Journeys,
-        format!("Manage {kind} {id}"),
-        main,
-    ))
+    Ok(
+        Page::new(Section::Journeys, format!("Manage {kind} {id}"), main)
+            .help("docs/journeys/live-journeys.md#archive-and-delete"),
+    )
 }
 
 async fn carry_out(app: App, sent: Sent) -> Result<Done, Fault> {

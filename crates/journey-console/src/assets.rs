@@ -29,6 +29,7 @@ pub(crate) static STYLE: Asset = Asset {
         include_str!("assets/styles/operations.css"),
         include_str!("assets/styles/access.css"),
         include_str!("assets/styles/insights.css"),
+        include_str!("assets/styles/manual.css"),
     ),
 };
 pub(crate) static SCRIPT: Asset = Asset {

@@ -37,7 +37,7 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     };
     let (atlas, names) = futures::join!(app.client.get_atlas(request), Names::load(&app));
     let main = whole(&atlas?, &names, from.is_empty(), visit.may_change());
-    Ok(Page::new(Section::Atlas, "Atlas", main))
+    Ok(Page::new(Section::Atlas, "Reports", main))
 }
 
 fn whole(atlas: &Atlas, names: &Names, is_first_page: bool, may_change: bool) -> Markup {
@@ -52,10 +52,10 @@ fn whole(atlas: &Atlas, names: &Names, is_first_page: bool, may_change: bool) ->
     let journeys = atlas.journeys.iter();
     let (of_employees, of_customers): (Vec<_>, Vec<_>) =
         journeys.partition(|it| it.participants == "employees");
-    let subtitle = "Recommendations, by number of customers affected. Each button opens a dry run.";
+    let subtitle = "All journeys side by side, with recommendations. Each button opens a dry run.";
     let operations = html! { a.button href="/console/operations" { "Past operations" } };
     html! {
-        (ui::heading("Atlas", subtitle, &operations))
+        (ui::heading("Reports", subtitle, &operations))
         @if is_first_page && !(atlas.journeys.is_empty() && atlas.launch.is_empty()) {
             div.recommendations {
                 (ranking("Pause or restart", Icon::Pause, "No journey is failing, paused or stuck.", &atlas.pause_or_restart))
@@ -67,7 +67,7 @@ fn whole(atlas: &Atlas, names: &Names, is_first_page: bool, may_change: bool) ->
         @if atlas.journeys.is_empty() {
             (ui::empty(
                 "No journeys yet",
-                "The atlas compares your journeys, and recommends which ones to pause, accelerate or launch.",
+                "This page compares your journeys, and recommends which ones to pause, accelerate or launch.",
                 &html! { a.button.first href=(NEW_JOURNEY) { "Create a journey" } },
             ))
         } @else {

@@ -95,7 +95,7 @@ fn render(entries: &[AuditEntry], filter: &Filter<'_>) -> Markup {
     let mut matching = entries.iter().rev().filter(|it| filter.matches(it));
     let shown: Vec<_> = matching.by_ref().take(ENTRIES_PER_PAGE).collect();
     let oldest = matching.next().and(shown.last());
-    let subtitle = "Who requested which change. A request is listed even if it was then rejected.";
+    let subtitle = "Who requested which change or export, and whether it succeeded.";
     html! {
         (ui::heading(TITLE, subtitle, &html! {}))
         @if let Some(last) = entries.last() {
@@ -153,9 +153,14 @@ fn filter_form(entries: &[AuditEntry], filter: &Filter<'_>) -> Markup {
 
 fn table(entries: &[&AuditEntry]) -> Markup {
     html! { div.scroll tabindex="0" { table.stacked.audit {
-        thead { tr { th { "Action" } th { "Details" } th { "User" } th { "Time" } th.n { "Entry" } } }
+        thead { tr { th { "Action" } th { "Outcome" } th { "Details" } th { "User" } th { "Time" } th.n { "Entry" } } }
         tbody { @for entry in entries { tr {
             th scope="row" { (action_of(&entry.call).1) }
+            td data-label="Outcome" { @match entry.outcome.as_str() {
+                "" => {},
+                "OK" => span.tag.good { "OK" },
+                failure => { span.tag.bad { "Failed" } " " code { (failure) } },
+            } }
             td data-label="Details" { (entry.subject) }
             td data-label="User" { (user_of(entry)) }
             td data-label="Time" { (instant(entry.at.as_ref())) }

@@ -50,9 +50,10 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
         .client
         .get_backup_status(wire::GetBackupStatusRequest {});
     let status = status.await?;
-    let listed = match status.destination.is_empty() {
-        true => Ok(wire::ListBackupsResponse::default()),
-        false => app.client.list_backups(Default::default()).await,
+    let listed = if status.destination.is_empty() {
+        Ok(wire::ListBackupsResponse::default())
+    } else {
+        app.client.list_backups(Default::default()).await
     };
     let listed = listed.map(|it| it.backups).map_err(|it| it.to_string());
     let main = whole(&status, listed.as_deref(), now(), visit.may_change());
@@ -118,9 +119,10 @@ fn age_warning(status: &wire::BackupStatus, age: Option<Duration>) -> Option<Str
 }
 
 fn setup(status: &wire::BackupStatus) -> Markup {
-    let missing = match status.destination.is_empty() {
-        true => "no destination",
-        false => "no encryption key",
+    let missing = if status.destination.is_empty() {
+        "no destination"
+    } else {
+        "no encryption key"
     };
     let text = format!(
         "This node has {missing} for backups. Ask your administrator to add a directory or an S3 \

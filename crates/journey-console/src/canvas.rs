@@ -50,7 +50,9 @@ async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
         (editor)
         script src=(assets::CANVAS.address()) type="module" {}
     };
-    Ok(Page::new(Section::Drafts, "Canvas", main).wide())
+    Ok(Page::new(Section::Drafts, "Canvas", main)
+        .help("docs/journeys/console.md#canvas")
+        .wide())
 }
 
 fn no_journey(draft: &OpenDraft, title: &str, text: &str) -> Markup {
@@ -83,7 +85,10 @@ async fn editor(app: &App, visit: &Visit, draft: &OpenDraft, documents: &[Docume
         condition::suggestions(app),
     );
     let diagram = Diagram::of(&journey.value, &subjects);
-    let problems = Problems::of(canvas, &diagram, &draft.text, checked);
+    let suggestions = suggestions.with_draft(documents);
+    let warnings = condition::warnings(app, &draft.text, &suggestions).await;
+    let problems =
+        Problems::of(canvas, &diagram, &draft.text, checked).with(canvas, &diagram, warnings);
     let selection = Selection::of(visit).within(&diagram);
     let aside = Aside {
         canvas,

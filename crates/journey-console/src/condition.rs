@@ -1,15 +1,20 @@
-//! The condition builder: a fieldset with rows of which all or any must match.
+//! The condition builder: a fieldset with rows and groups of which all or any must match.
 //!
 //! The form always ends in a blank row, and a checkbox removes a row, so it works without
 //! JavaScript. `condition.js` hides the controls and operators that do not fit a row.
 
 pub(crate) mod field_cache;
 mod suggestions;
+pub(crate) mod tracking;
+mod warnings;
 
-use journey_edit::condition::{Condition, Group, OPERATORS, Operand, Operator, Row, Subject};
+use journey_edit::condition::{
+    Condition, Group, OPERATORS, Operand, Operator, Row, Subject, message_name,
+};
 use maud::{Markup, html};
 
 pub(crate) use self::suggestions::{Suggestions, datalists, suggestions};
+pub(crate) use self::warnings::{Warning, warnings};
 use crate::duration::{duration_input, duration_of};
 use crate::fault::Fault;
 use crate::ui::{Icon, icon, select};
@@ -39,6 +44,7 @@ impl Scope {
             Subject::Trait
             | Subject::Event
             | Subject::Total
+            | Subject::Message
             | Subject::Journey
             | Subject::Consent
             | Subject::Lifecycle
@@ -46,6 +52,9 @@ impl Scope {
         }
     }
 }
+
+/// The value of `subject` that marks a group in a form.
+const GROUP: &str = "group";
 
 /// The controls for an expression. The page also needs [`datalists`].
 pub(crate) fn builder(
@@ -55,45 +64,111 @@ pub(crate) fn builder(
     scope: Scope,
     suggestions: &Suggestions,
 ) -> Markup {
-    let Condition { is_any, mut rows } = Condition::parse(expression);
-    let blank = Row {
-        subject: match scope {
-            Scope::Event => Subject::EventProperty,
-            Scope::Segment | Scope::Customer | Scope::Journey => Subject::Trait,
-        },
-        ..Row::default()
+    let list = List {
+        scope,
+        suggestions,
+        is_group: false,
     };
-    rows.resize(rows.len().max(1) + 1, blank);
-    let is_offered = |it: &Subject| {
-        let is_empty = *it == Subject::Segment && suggestions.segments.is_empty();
-        (scope.offers(*it) && !is_empty) || rows.iter().any(|row| row.subject == *it)
-    };
-    let subjects: Vec<Subject> = Subject::ALL.into_iter().filter(is_offered).collect();
-    let joints = [("all", "all conditions"), ("any", "any condition")];
-    html! { fieldset.condition {
-        legend { (legend) }
-        input type="hidden" name={ (name) ".source" } value=(expression);
-        label.condition-match {
-            span { "Match" }
-            (select(&format!("{name}.match"), &joints, if is_any { "any" } else { "all" }))
-        }
-        div.condition-rows { @for (idx, row) in rows.iter().enumerate() {
-            div.condition-row.spare[idx + 1 == rows.len()] role="group"
-                aria-label={ "Condition " (idx + 1) } {
-                (controls(&format!("{name}.{idx}"), row, &subjects))
+    html! { fieldset.condition { legend { (legend) } (list.render(name, expression)) } }
+}
+
+/// The rows of the builder or of one group. A group inside a group is shown as an expression.
+#[derive(Clone, Copy)]
+struct List<'s> {
+    scope: Scope,
+    suggestions: &'s Suggestions,
+    is_group: bool,
+}
+
+impl List<'_> {
+    fn render(self, name: &str, expression: &str) -> Markup {
+        let Condition { is_any, mut rows } = Condition::parse(expression);
+        let blank = Row {
+            subject: match self.scope {
+                Scope::Event => Subject::EventProperty,
+                Scope::Segment | Scope::Customer | Scope::Journey => Subject::Trait,
+            },
+            ..Row::default()
+        };
+        let n_rows_min = if self.is_group { 2 } else { 1 };
+        rows.resize(rows.len().max(n_rows_min) + 1, blank);
+        let Suggestions {
+            segments, messages, ..
+        } = self.suggestions;
+        let is_offered = |it: &Subject| {
+            let is_empty = (*it == Subject::Segment && segments.is_empty())
+                || (*it == Subject::Message && messages.is_empty());
+            (self.scope.offers(*it) && !is_empty) || rows.iter().any(|row| row.subject == *it)
+        };
+        let subjects: Vec<Subject> = Subject::ALL.into_iter().filter(is_offered).collect();
+        let joints = [("all", "all conditions"), ("any", "any condition")];
+        html! {
+            input type="hidden" name={ (name) ".source" } value=(expression);
+            label.condition-match {
+                span { "Match" }
+                (select(&format!("{name}.match"), &joints, if is_any { "any" } else { "all" }))
             }
+            div.condition-rows {
+                @for (idx, row) in rows.iter().enumerate() {
+                    @if !self.is_group && row.group().is_some() { (self.group(name, idx, &row.name)) }
+                    @else {
+                        div.condition-row.spare[idx + 1 == rows.len()] role="group"
+                            aria-label={ "Condition " (idx + 1) } {
+                            (controls(&format!("{name}.{idx}"), row, &subjects, self.suggestions))
+                        }
+                    }
+                }
+                @if !self.is_group { (self.group(name, rows.len(), "")) }
+            }
+            div.condition-actions.needs-script {
+                button type="button" data-add=".condition-row" {
+                    (icon(Icon::Plus)) @if self.is_group { "Add to group" } @else { "Add condition" }
+                }
+                @if !self.is_group {
+                    button type="button" data-add=".condition-group" { (icon(Icon::Plus)) "Add group" }
+                }
+            }
+            @if !self.is_group {
+                small.hint.no-script { "To add a condition, fill in the empty row. Empty rows are ignored." }
+            }
+        }
+    }
+
+    /// An empty `expression` gives the hidden group that the script copies.
+    fn group(self, name: &str, idx: usize, expression: &str) -> Markup {
+        let (prefix, is_spare) = (format!("{name}.{idx}"), expression.is_empty());
+        let inner = Self {
+            is_group: true,
+            ..self
+        };
+        html! { div.condition.condition-group.spare[is_spare] role="group" aria-label={ "Group " (idx + 1) } {
+            input type="hidden" name={ (prefix) ".subject" } value=(GROUP);
+            (inner.render(&prefix, expression))
+            (remove_box(&prefix, "Remove group"))
         } }
-        button.condition-add.needs-script type="button" { (icon(Icon::Plus)) "Add condition" }
-        small.hint.no-script { "To add a condition, fill in the empty row. Empty rows are ignored." }
+    }
+}
+
+fn remove_box(prefix: &str, label: &str) -> Markup {
+    html! { label.condition-remove title=(label) {
+        input type="checkbox" name={ (prefix) ".remove" } aria-label=(label);
+        span.needs-script { (icon(Icon::Close)) }
+        span.no-script { "Remove" }
     } }
 }
 
-fn controls(prefix: &str, row: &Row, subjects: &[Subject]) -> Markup {
+fn controls(prefix: &str, row: &Row, subjects: &[Subject], suggestions: &Suggestions) -> Markup {
     let name = |part: &str| format!("{prefix}.{part}");
     let is_expression = row.subject == Subject::Expression;
-    let (field, expression) = match is_expression {
-        true => ("", row.name.as_str()),
-        false => (row.name.as_str(), ""),
+    let (field, expression) = if is_expression {
+        ("", row.name.as_str())
+    } else {
+        (row.name.as_str(), "")
+    };
+    let (field, message) = if row.subject == Subject::Message {
+        ("", field)
+    } else {
+        (field, "")
     };
     let mut groups: Vec<Group> = OPERATORS.iter().map(|it| it.group).collect();
     groups.dedup();
@@ -109,6 +184,13 @@ fn controls(prefix: &str, row: &Row, subjects: &[Subject]) -> Markup {
         }
         input data-part="name" name=(name("name")) value=(field) aria-label="Condition field"
             placeholder="Name" list=[suggestions::list_of(row.subject)] autocomplete="off";
+        select data-part="message" name=(name("message")) aria-label="Message" {
+            option value="" { "Choose a message" }
+            @for (id, label) in &suggestions.messages { option value=(id) selected[id == message] { (label) } }
+            @if !message.is_empty() && !suggestions.messages.contains_key(message) {
+                option value=(message) selected { (message_name(message)) }
+            }
+        }
         input data-part="property" name=(name("property")) value=(row.property)
             aria-label="Property to add up" placeholder="Property to add up"
             list=[suggestions::list_of(Subject::EventProperty)] autocomplete="off";
@@ -131,11 +213,8 @@ fn controls(prefix: &str, row: &Row, subjects: &[Subject]) -> Markup {
         }
         textarea.needs-script[!is_expression] data-part="expression" name=(name("expression"))
             aria-label="Expression" rows="2" spellcheck="false" { (expression) }
-        label.condition-remove title="Remove condition" {
-            input type="checkbox" name=(name("remove")) aria-label="Remove condition";
-            span.needs-script { (icon(Icon::Close)) }
-            span.no-script { "Remove" }
-        }
+        small.hint.needs-script data-part="hint" {}
+        (remove_box(prefix, "Remove condition"))
     }
 }
 
@@ -150,6 +229,10 @@ fn operand_name(operator: &Operator) -> Option<&'static str> {
 
 /// The expression in the controls of [`builder`]; empty if there are no rows.
 pub(crate) fn read(sent: &Sent, name: &str) -> Result<String, Fault> {
+    read_list(sent, name, false)
+}
+
+fn read_list(sent: &Sent, name: &str, is_group: bool) -> Result<String, Fault> {
     let mut condition = Condition {
         is_any: sent.field(&format!("{name}.match")) == "any",
         rows: Vec::new(),
@@ -157,15 +240,31 @@ pub(crate) fn read(sent: &Sent, name: &str) -> Result<String, Fault> {
     for idx in 0_usize.. {
         let field = |part: &str| sent.field(&format!("{name}.{idx}.{part}")).to_owned();
         let id = field("subject");
+        if id == GROUP && !is_group {
+            if field("remove").is_empty() {
+                let inner = read_list(sent, &format!("{name}.{idx}"), true);
+                let inner = inner
+                    .map_err(|it| Fault::unusable(format!("Group {}: {}", idx + 1, it.text())))?;
+                condition.rows.extend((!inner.is_empty()).then(|| Row {
+                    subject: Subject::Expression,
+                    name: inner,
+                    ..Row::default()
+                }));
+            }
+            continue;
+        }
         let Some(subject) = Subject::ALL.into_iter().find(|it| it.id() == id) else {
             break;
         };
         let expression = field("expression");
         let mut row = Row {
             subject,
-            name: match subject == Subject::Expression && !expression.trim().is_empty() {
-                true => expression,
-                false => field("name"),
+            name: if subject == Subject::Expression && !expression.trim().is_empty() {
+                expression
+            } else if subject == Subject::Message {
+                field("message")
+            } else {
+                field("name")
             },
             operator: field("operator"),
             value: field("value"),
@@ -215,6 +314,42 @@ mod tests {
         assert_eq!(
             read(&Sent::of(fields.to_vec()), "c").unwrap(),
             r#"history.absent("order placed", "30d") || intent.leave > 0.5"#
+        );
+    }
+
+    #[test]
+    fn a_group_has_its_own_joint_and_keeps_its_text() {
+        let source = "customer.traits.a&&(customer.traits.b||customer.traits.c)";
+        let read_with = |last: &str| {
+            let mut fields = vec![
+                ("c.source".to_owned(), source),
+                ("c.1.subject".to_owned(), "group"),
+                (
+                    "c.1.source".to_owned(),
+                    "customer.traits.b||customer.traits.c",
+                ),
+                ("c.1.match".to_owned(), "any"),
+                ("c.2.subject".to_owned(), "group"),
+            ];
+            for (row, name, operator) in
+                [("0", "a", "true"), ("1.0", "b", "true"), ("1.1", "c", last)]
+            {
+                let parts = [("subject", "trait"), ("name", name), ("operator", operator)];
+                fields.extend(parts.map(|(part, value)| (format!("c.{row}.{part}"), value)));
+            }
+            let fields = fields
+                .into_iter()
+                .map(|(name, value)| (name, value.to_owned()));
+            read(&Sent::of(fields.collect()), "c").map_err(|it| it.text().to_owned())
+        };
+        assert_eq!(read_with("true").unwrap(), source);
+        assert_eq!(
+            read_with("false").unwrap(),
+            "customer.traits.a && (customer.traits.b || isTrue(customer.traits.c == false))"
+        );
+        assert_eq!(
+            read_with("is").unwrap_err(),
+            "Group 2: Condition 2: enter a value."
         );
     }
 }

@@ -86,7 +86,25 @@ impl Console {
     /// they call the node with that token.
     #[must_use]
     pub fn open_path(&self, caller: Option<String>) -> String {
+        if caller.is_none() && self.app.needs_login() {
+            return sign_in::SIGN_IN.to_owned();
+        }
         sign_in::open_path(&self.app.access.new_token(caller))
+    }
+
+    /// The path of a one-time page that creates the first administrator.
+    #[must_use]
+    pub fn setup_path(&self) -> String {
+        format!(
+            "{}?token={}",
+            sign_in::SETUP,
+            self.app.access.new_setup_token()
+        )
+    }
+
+    /// Drops cached customer data after an erasure, unless the last call had the same `progress`.
+    pub fn clear_caches(&self, progress: u64) {
+        self.pages.clear_caches(progress);
     }
 }
 
@@ -96,6 +114,7 @@ fn make_pages(app: App) -> Router {
         .route("/", get(home))
         .route("/console", get(home))
         .merge(assets::routes())
+        .merge(crate::manual::routes())
         .merge(journeys::routes())
         .merge(atlas::routes())
         .merge(crate::forecast::routes())
@@ -124,6 +143,7 @@ fn make_pages(app: App) -> Router {
         .merge(crate::operations::routes())
         .merge(crate::delivery::routes())
         .merge(crate::backups::routes())
+        .merge(crate::settings::routes())
         .merge(crate::keys::routes())
         .merge(crate::audit::routes())
         .with_state(app)

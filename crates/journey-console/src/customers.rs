@@ -1,7 +1,9 @@
 //! Customers: the search, lists, the page of one customer, and the message log.
 
+mod activity;
 mod changes;
 mod contact;
+mod edit;
 mod emotion;
 mod explained;
 mod inbox;
@@ -13,6 +15,7 @@ mod predictions;
 mod profile;
 mod progress;
 mod search;
+mod subscriptions;
 mod timeline;
 mod timeline_table;
 mod waiting;
@@ -23,13 +26,17 @@ use crate::app::App;
 use crate::download::file;
 use crate::live::{change, view};
 
-pub(crate) use self::list::{Choice, table, table_if_available};
+pub(crate) use self::list::{Choice, link, table, table_if_available};
 
 pub(crate) fn routes() -> Router<App> {
     Router::new()
         .route("/console/customers", view(search::show))
         .route("/console/customers/download", file(list::download))
         .route("/console/customers/{workspace}/{id}", view(one::show))
+        .route(
+            "/console/customers/{workspace}/{id}/edit",
+            view(edit::show).merge(change(edit::save)),
+        )
         .route("/console/message-log", view(message_log::list))
         .route(
             "/console/customers/{workspace}/{id}/messages/{effect}",

@@ -52,11 +52,16 @@ fn problems(status: &wire::DeliveryStatus) -> Vec<String> {
                 Kind::Queue => (format!("No worker takes the queue “{name}”"), "Calls"),
                 Kind::Webhook => (format!("No connector is named “{name}”"), "Calls"),
             };
-            let place = match status.unreported_nodes.is_empty() {
-                true => "",
-                false => " on the nodes that responded",
+            let place = if status.unreported_nodes.is_empty() {
+                ""
+            } else {
+                " on the nodes that responded"
             };
+            let workspaces = destination.unserved_workspaces.join("”, “");
             match destination.unserved_journeys.len() as u64 {
+                0 if !workspaces.is_empty() => {
+                    format!("{problem} in the workspace “{workspaces}”. {waiting} wait.")
+                }
                 0 => format!("{problem}{place}. {waiting} wait."),
                 n => format!("{problem}{place}. It is used by {}.", counted(n, "journey")),
             }
@@ -70,6 +75,7 @@ fn problems(status: &wire::DeliveryStatus) -> Vec<String> {
 /// A backlog can remain from an earlier version, when no journey uses the destination any more.
 fn is_unserved(destination: &wire::DeliveryDestination) -> bool {
     !destination.unserved_journeys.is_empty()
+        || !destination.unserved_workspaces.is_empty()
         || (destination.workers == 0 && destination.connectors.is_empty())
 }
 
@@ -121,9 +127,10 @@ fn destination(destination: &wire::DeliveryDestination, names: &Names) -> Markup
         Kind::Queue => "queue",
         Kind::Webhook => "HTTP calls",
     };
-    let journeys = match destination.unserved_journeys.is_empty() {
-        true => &destination.journeys,
-        false => &destination.unserved_journeys,
+    let journeys = if destination.unserved_journeys.is_empty() {
+        &destination.journeys
+    } else {
+        &destination.unserved_journeys
     };
     let n_others = destination.journeys.len() - journeys.len().min(JOURNEYS_NAMED_MAX);
     let is_taken = destination.workers > 0 || !destination.connectors.is_empty();

@@ -51,13 +51,13 @@ fn refused(current: &str, question: &Question, fault: &Fault) -> Page {
         (question.form())
         p.trouble role="alert" { (fault.text()) }
     };
-    Page::new(Section::Discovery, "Discovery", main)
+    Page::new(Section::Discovery, "Process mining", main)
 }
 
 fn heading(current: &str, workspace: &str) -> Markup {
     html! {
-        h1 { "Discovery" }
-        nav.tools aria-label="Discovery" {
+        h1 { "Process mining" }
+        nav.tools aria-label="Process mining" {
             @for (address, name) in [(MAP, "Process map"), (ZONES, "Heat maps"), (CHANGES, "Anomalies")] {
                 a href=(with_query(address, &[("workspace", workspace)]))
                     aria-current=[(address == current).then_some("page")] { (name) }

@@ -46,6 +46,7 @@ pub(crate) struct Download {
 #[derive(Debug)]
 enum Rows {
     Sheet(Sheet),
+    Csv(Sheet),
     JsonLines(String),
 }
 
@@ -55,6 +56,7 @@ impl Download {
             name: String::new(),
             rows: match kind {
                 "jsonl" => Rows::JsonLines(String::new()),
+                "csv" => Rows::Csv(Sheet::default()),
                 _ => Rows::Sheet(Sheet::default()),
             },
             n_rows: 0,
@@ -78,7 +80,7 @@ impl Download {
         }
         self.n_rows += 1;
         match &mut self.rows {
-            Rows::Sheet(sheet) => self.size_bytes += sheet.push(row.cells()),
+            Rows::Sheet(sheet) | Rows::Csv(sheet) => self.size_bytes += sheet.push(row.cells()),
             Rows::JsonLines(lines) => {
                 let line = serde_json::to_string(row);
                 lines.push_str(&line.expect("what came over the wire has names and plain values"));
@@ -102,6 +104,7 @@ impl Download {
                 "xlsx",
                 sheet.into_bytes(),
             ),
+            Rows::Csv(sheet) => ("text/csv; charset=utf-8", "csv", sheet.csv().into_bytes()),
             Rows::JsonLines(lines) => ("application/jsonl", "jsonl", lines.into_bytes()),
         };
         let disposition = disposition(&self.name, ending);
@@ -125,7 +128,7 @@ pub(crate) fn disposition(name: &str, ending: &str) -> String {
     format!("attachment; filename=\"{plain}.{ending}\"; filename*=UTF-8''{full}.{ending}")
 }
 
-/// Gives a list away as a file: `?as=jsonl`, else a spreadsheet.
+/// Gives a list away as a file: `?as=csv`, `?as=jsonl`, else a spreadsheet.
 pub(crate) fn file<C, F>(collect: C) -> MethodRouter<App>
 where
     C: Fn(App, Visit, Download) -> F + Clone + Send + Sync + 'static,
@@ -152,6 +155,7 @@ pub(crate) fn links(address: &str) -> Markup {
     html! {
         p.quiet {
             "Export: "
+            a href=(with_query(address, &[("as", "csv")])) download { "CSV" } ", "
             a href=(address) download { "spreadsheet" } ", "
             a href=(with_query(address, &[("as", "jsonl")])) download { "JSON Lines" }
             ". " (most) ". The file name shows whether the export was truncated."

@@ -14,7 +14,7 @@ mod toolbar;
 
 use std::collections::BTreeSet;
 
-use journey_client::{ClientError, wire};
+use journey_client::{ClientError, Pages, wire};
 
 pub(crate) use self::editor::{DRAFTS, Editor, address, document_names, kind_name, name_of};
 pub(crate) use self::toolbar::{edit_button, include_button, revision_field, toolbar};
@@ -45,9 +45,10 @@ pub(crate) async fn find(app: &App, visit: &Visit) -> Result<Option<OpenDraft>, 
 /// Reads the draft, and rejects a form that shows an earlier revision.
 pub(crate) async fn open_unchanged(app: &App, sent: &Sent) -> Result<OpenDraft, Fault> {
     let draft = open(app, &sent.visit).await?;
-    match sent.field("revision").parse() == Ok(draft.revision) {
-        true => Ok(draft),
-        false => Err(stale(&draft)),
+    if sent.field("revision").parse() == Ok(draft.revision) {
+        Ok(draft)
+    } else {
+        Err(stale(&draft))
     }
 }
 
@@ -95,19 +96,12 @@ pub(crate) async fn delete(app: &App, draft: &OpenDraft) -> Result<(), Fault> {
 
 /// All drafts that the caller can see, without the sources of their bases.
 pub(crate) async fn all(app: &App) -> Result<Vec<OpenDraft>, Fault> {
-    let mut drafts = Vec::new();
-    let mut request = wire::ListDraftsRequest {
+    let request = wire::ListDraftsRequest {
         page_size: LISTED_AT_ONCE,
         page_token: String::new(),
     };
-    loop {
-        let page = app.client.list_drafts(request.clone()).await?;
-        drafts.extend(page.drafts);
-        if page.next_page_token.is_empty() {
-            return Ok(drafts);
-        }
-        request.page_token = page.next_page_token;
-    }
+    let pages = Pages::new(request, |it| app.client.list_drafts(it));
+    Ok(pages.all().await?.drafts)
 }
 
 /// The ids of one kind that are published, archived or used in a draft.

@@ -7,9 +7,6 @@ use maud::{Markup, html};
 
 pub(crate) use self::frames::{FRAMES, Frames};
 
-/// The channel whose messages are shown as emails.
-pub(crate) const EMAIL: &str = "email";
-
 /// The fields that are shown as the subject or the body. All others are listed by name.
 const MAIN_FIELDS: [&str; 5] = ["subject", "body", "body_format", "html", "text"];
 

@@ -6,8 +6,13 @@ use journey_client::ClientError;
 use journey_edit::EditError;
 use maud::html;
 
+use crate::links::learn_more;
 use crate::page::{Page, Section};
 use crate::prose::prose;
+
+/// How a visitor or a viewer gets the right to make changes.
+pub(crate) const READ_ONLY: &str = "To make changes, ask an admin for a role. On a new node, open the \
+    setup link in its log, or run `journeyctl console`.";
 
 /// What went wrong, in words that say what to do.
 #[derive(Debug)]
@@ -16,6 +21,8 @@ pub(crate) struct Fault {
     title: &'static str,
     text: String,
     link: Option<(&'static str, String)>,
+    /// The page of the manual that explains the error.
+    help: &'static str,
 }
 
 impl Fault {
@@ -26,6 +33,7 @@ impl Fault {
             title: "Not found",
             text: text.into(),
             link: None,
+            help: "docs/journeys/console.md#pages",
         }
     }
 
@@ -36,6 +44,7 @@ impl Fault {
             title: "Request failed",
             text: text.into(),
             link: None,
+            help: "docs/journeys/troubleshooting.md",
         }
     }
 
@@ -46,6 +55,7 @@ impl Fault {
             title: "Conflicting change",
             text: text.into(),
             link: None,
+            help: "docs/journeys/console.md#work-with-others",
         }
     }
 
@@ -60,8 +70,9 @@ impl Fault {
         Self {
             status: StatusCode::FORBIDDEN,
             title: "Read-only access",
-            text: "To make changes, run `journeyctl console` and open its sign-in link.".to_owned(),
+            text: READ_ONLY.to_owned(),
             link: None,
+            help: "docs/journeys/console.md#sign-in",
         }
     }
 
@@ -73,7 +84,12 @@ impl Fault {
 
 impl From<ClientError> for Fault {
     fn from(error: ClientError) -> Self {
-        let fault = Self::unusable(error.to_string());
+        let fault = Self {
+            help: error
+                .help_page()
+                .unwrap_or("docs/reference/reason-codes.md#api-errors"),
+            ..Self::unusable(error.to_string())
+        };
         let (status, title, link) = if error.is_not_found() {
             (StatusCode::NOT_FOUND, "Not found", None)
         } else if error.is_permission_denied() {
@@ -113,8 +129,9 @@ impl IntoResponse for Fault {
                 (prose(&self.text))
                 @if let Some((label, address)) = &self.link { " " a href=(address) { (label) } }
             }
+            p { (learn_more(self.help)) }
         };
-        let page = Page::new(Section::None, self.title, main);
+        let page = Page::new(Section::None, self.title, main).help(self.help);
         // Whoever met a fault is not told of rights too.
         (self.status, page.into_html(None, true)).into_response()
     }

@@ -9,7 +9,7 @@ use axum::Router;
 use axum::routing::post;
 use journey_client::forecast::{Forecast, Scenario};
 use journey_client::wire::ForecastRequest;
-use journey_customer::words_of_refusal;
+use journey_customer::describe_reason;
 use maud::{Markup, html};
 
 pub(crate) use self::change::{panel, publish_panel};
@@ -54,9 +54,10 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     };
     let forecast = app.client.estimate_forecast(request, SAMPLING_TIME_MAX);
     let (forecast, names) = futures::join!(forecast, Names::load(&app));
-    let subtitle = match repeats {
-        true => "The messages that your customers get if they repeat their last week.",
-        false => "The messages that your customers get if no new events arrive.",
+    let subtitle = if repeats {
+        "The messages that your customers get if they repeat their last week."
+    } else {
+        "The messages that your customers get if no new events arrive."
     };
     let main = html! {
         (ui::heading("Forecast", subtitle, &html! {}))
@@ -113,7 +114,7 @@ fn holds(live: &Scenario, names: &Names) -> Markup {
             tbody { @for hold in live.holds.iter().take(ROWS_MAX) { tr {
                 td {
                     (names.journey_link(&hold.journey))
-                    div.sentence.quiet { (prose(&words_of_refusal(&hold.reason))) }
+                    div.sentence.quiet { (prose(&describe_reason(&hold.reason))) }
                 }
                 td.n { (number(hold.deferred)) } td.n { (number(hold.skipped)) }
             } } }

@@ -1,8 +1,13 @@
 //! Numbers, instants and durations as people read them.
 
+use std::time::Duration;
+
 use journey_client::message_status_name;
 use journey_client::wire::MessageStatus;
 use journey_client::wire_to_timestamp;
+use journey_types::{
+    CustomerId, DurationStyle, IdentifierKind, PercentStyle, duration_text, share_text,
+};
 use maud::{Markup, html};
 
 /// `1,400,000`.
@@ -20,16 +25,13 @@ pub(crate) fn count(n: u64) -> String {
 
 /// `12 %`; nothing of nothing is nothing.
 pub(crate) fn share(part: u64, whole: u64) -> String {
-    if whole == 0 {
-        return String::new();
-    }
-    #[expect(clippy::cast_precision_loss, reason = "shown with one digit")]
-    let percent = 100.0 * part as f64 / whole as f64;
-    if percent > 0.0 && percent < 9.95 {
-        format!("{percent:.1} %")
+    let is_small = part > 0 && 100.0 * part as f64 / (whole as f64) < 9.95;
+    let style = if is_small {
+        PercentStyle::Tenths
     } else {
-        format!("{percent:.0} %")
-    }
+        PercentStyle::Whole
+    };
+    share_text(part, whole, style).replace('%', " %")
 }
 
 /// `1 node`, `1,200 nodes`.
@@ -45,9 +47,7 @@ pub(crate) fn counted(n: impl Into<u64>, noun: &str) -> String {
 pub(crate) fn span(seconds: u64) -> String {
     match seconds {
         0..60 => "less than a minute".to_owned(),
-        60..3_600 => counted(seconds / 60, "minute"),
-        3_600..86_400 => counted(seconds / 3_600, "hour"),
-        _ => counted(seconds / 86_400, "day"),
+        _ => duration_text(Duration::from_secs(seconds), DurationStyle::Words),
     }
 }
 
@@ -62,6 +62,50 @@ pub(crate) fn size(size_bytes: u64) -> String {
     let size = size_bytes as f64 / (1_u64 << (10 * power)) as f64;
     let digits = usize::from(size < 10.0);
     format!("{size:.digits$} {}", UNITS[power as usize - 1])
+}
+
+/// The text with its first letter in upper case.
+pub(crate) fn with_capital(text: &str) -> String {
+    let mut letters = text.chars();
+    let first = letters.next().into_iter().flat_map(char::to_uppercase);
+    first.chain(letters).collect()
+}
+
+/// `Cart reminder` for `cart_reminder`.
+pub(crate) fn capitalized(id: &str) -> String {
+    with_capital(&id.replace('_', " "))
+}
+
+/// `SMS` for `sms`, and `Web push` for `web_push`.
+pub(crate) fn channel_label(channel: &str) -> String {
+    match channel {
+        "sms" => "SMS".to_owned(),
+        "whatsapp" => "WhatsApp".to_owned(),
+        other => capitalized(other),
+    }
+}
+
+/// `Quiet teams` for `quiet_teams`. A single word stays as it is, because it is often an acronym.
+pub(crate) fn segment_name(id: &str) -> String {
+    if id.contains('_') {
+        capitalized(id)
+    } else {
+        id.to_owned()
+    }
+}
+
+/// `ann@example.org` for `email:ann@example.org`.
+pub(crate) fn identifier(id: &str) -> String {
+    let Ok(id) = CustomerId::new(id) else {
+        return id.to_owned();
+    };
+    let text = id.without_prefix();
+    match id.kind() {
+        IdentifierKind::Anonymous => format!("Visitor {text}"),
+        IdentifierKind::Device => format!("Device {text}"),
+        IdentifierKind::Email | IdentifierKind::Phone if !text.is_empty() => text.to_owned(),
+        IdentifierKind::Email | IdentifierKind::Phone | IdentifierKind::Customer => id.to_string(),
+    }
 }
 
 /// An instant, which the script shows in the reader's zone.

@@ -48,7 +48,7 @@ async fn page(_: App, visit: Visit) -> Result<Page, Fault> {
             }
         }
     };
-    Ok(Page::new(Section::Journeys, "New journey", main))
+    Ok(Page::new(Section::Journeys, "New journey", main).help("docs/journeys/console.md#canvas"))
 }
 
 fn tile(template: &Template, is_checked: bool) -> Markup {

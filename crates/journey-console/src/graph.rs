@@ -42,9 +42,10 @@ impl Layouts {
     /// only the table.
     pub(crate) async fn draw(&self, diagram: &Diagram, marks: &Marks) -> Markup {
         let sketch = Sketch::of(diagram, marks);
-        let wait = match marks.is_canvas {
-            true => CANVAS_LAYOUT_WAIT_MAX,
-            false => LAYOUT_WAIT_MAX,
+        let wait = if marks.is_canvas {
+            CANVAS_LAYOUT_WAIT_MAX
+        } else {
+            LAYOUT_WAIT_MAX
         };
         let layout = match sketch.shape() {
             Err(reason) => Err(reason),

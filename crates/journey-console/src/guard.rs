@@ -37,10 +37,11 @@ const HEADERS: [(HeaderName, &str); 4] = [
 
 /// Passes a request on with its [`Session`], or responds with the reason why not.
 pub(crate) async fn admit(State(app): State<App>, request: Request, next: Next) -> Response<Body> {
-    let refused = refusal_of(request.method(), request.headers(), app.asks_for_token);
+    let needs_login = app.needs_login();
+    let refused = refusal_of(request.method(), request.headers(), needs_login);
     let mut response = match refused {
         Some(reason) => (StatusCode::FORBIDDEN, reason).into_response(),
-        None => with_session(&app, request, next).await,
+        None => with_session(&app, needs_login, request, next).await,
     };
     let headers = response.headers_mut();
     for (name, value) in HEADERS {
@@ -50,14 +51,15 @@ pub(crate) async fn admit(State(app): State<App>, request: Request, next: Next) 
     response
 }
 
-async fn with_session(app: &App, mut request: Request, next: Next) -> Response {
+async fn with_session(app: &App, needs_login: bool, mut request: Request, next: Next) -> Response {
     let session = app.access.session(request.headers());
-    let session = session.filter(|it| it.caller.is_some() == app.asks_for_token);
+    let session = session.filter(|it| it.caller.is_some() == needs_login);
     let is_public = sign_in::is_public(request.uri().path());
     let Some(mut session) = session else {
-        return match app.asks_for_token && !is_public {
-            true => sign_in::required(&app.access, request, None).await,
-            false => next.run(request).await,
+        return if needs_login && !is_public {
+            sign_in::required(&app.access, request, None).await
+        } else {
+            next.run(request).await
         };
     };
     let mut cookies = None;
@@ -100,9 +102,10 @@ async fn renewed(app: &App, session: &Session) -> Result<Session, ProviderError>
 
 /// The time until a stream needs a new token.
 fn stream_end_of(renewal: &Renewal) -> Duration {
-    let end = match renewal.due_at > now() {
-        true => renewal.due_at,
-        false => renewal.expires_at,
+    let end = if renewal.due_at > now() {
+        renewal.due_at
+    } else {
+        renewal.expires_at
     };
     Duration::from_secs(u64::try_from(end - now()).unwrap_or(0))
 }
@@ -121,11 +124,11 @@ fn ending(body: Body, after: Duration) -> Body {
 /// A page elsewhere can have its own name lead to this address, and a browser then takes the console
 /// for a part of that page; but the browser says which name it asked for. Numbers are nobody's names.
 /// Where everybody has to sign in, such a page has no session, and every name will do.
-fn refusal_of(method: &Method, headers: &HeaderMap, asks_for_token: bool) -> Option<&'static str> {
+fn refusal_of(method: &Method, headers: &HeaderMap, needs_login: bool) -> Option<&'static str> {
     let host = headers.get(HOST).and_then(|host| host.to_str().ok());
     let authority = host.and_then(|host| host.parse::<Authority>().ok());
     let Some(authority) =
-        authority.filter(|authority| asks_for_token || is_own_name(authority.host()))
+        authority.filter(|authority| needs_login || is_own_name(authority.host()))
     else {
         return Some(
             "Host name rejected to prevent DNS rebinding. Use `localhost` or an IP address.\n",

@@ -1,6 +1,7 @@
 //! The home page: today's results, the busiest journeys and the problems that need attention.
 
 mod attention;
+mod checklist;
 
 use std::cmp::Reverse;
 use std::time::Duration;
@@ -22,7 +23,7 @@ use crate::trends::{DAYS, Trends};
 use crate::ui::{Icon, heading, icon};
 use crate::visit::Visit;
 
-/// A refresh makes about 60 API calls.
+/// A refresh makes about 70 API calls.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(5);
 /// More journeys would not fit on one screen. The list of journeys has the rest.
 const JOURNEYS_SHOWN: usize = 6;
@@ -56,10 +57,11 @@ pub(crate) fn routes() -> Router<App> {
 
 async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     let zone = visit.time_zone();
-    let (rows, trends, mut problems) = join!(
+    let (rows, trends, mut problems, checklist) = join!(
         first_page(&app.client),
         Trends::read(&app.client, "*", zone),
         attention::of_cluster(&app),
+        Box::pin(checklist::panel(&app)),
     );
     // The cluster's problems matter most when the journeys cannot be read.
     let rows = rows.map_err(Fault::from);
@@ -75,6 +77,7 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     let main = html! {
         (heading("Today", &subtitle, &actions))
         @if app.is_demo { p.callout { "This is a demo. All customers and their activity are generated." } }
+        (checklist)
         @if let Some(trends) = &trends { (trends.today()) }
         div.split.home {
             div { @match &rows {

@@ -22,8 +22,7 @@ use axum::http::StatusCode;
 use axum::response::Redirect;
 use axum::routing::post;
 use journey_client::wire::GetCallerRequest;
-use journey_event_files::InputFile;
-use journey_model::{ImportMapping, ImportOptions};
+use journey_event_files::{ImportMapping, ImportOptions, InputFile};
 use journey_types::{Timestamp, WorkspaceId};
 use tokio::time::timeout;
 
@@ -100,12 +99,13 @@ async fn upload(State(app): State<App>, visit: Visit, form: Multipart) -> Result
 
 async fn receive(mut form: Multipart) -> Result<InputFile, Fault> {
     let unreadable = |error: axum::extract::multipart::MultipartError| {
-        Fault::unusable(match error.status() == StatusCode::PAYLOAD_TOO_LARGE {
-            true => format!(
+        Fault::unusable(if error.status() == StatusCode::PAYLOAD_TOO_LARGE {
+            format!(
                 "The file is larger than {} MiB. Split it into several files.",
                 LIST_SIZE_BYTES_MAX >> 20
-            ),
-            false => format!("The upload failed: {}", error.body_text()),
+            )
+        } else {
+            format!("The upload failed: {}", error.body_text())
         })
     };
     let field = form.next_field().await.map_err(unreadable)?;
@@ -180,10 +180,11 @@ async fn start(app: App, sent: Sent) -> Result<Done, Fault> {
 
 async fn discard(app: App, sent: Sent) -> Result<Done, Fault> {
     let upload = find(&app, &sent.visit).await?;
-    match app.uploads.remove_idle(&upload.id) {
-        true => Ok(Done::well(IMPORT, format!("Discarded {}.", upload.name))),
-        false => Err(Fault::conflict(
+    if app.uploads.remove_idle(&upload.id) {
+        Ok(Done::well(IMPORT, format!("Discarded {}.", upload.name)))
+    } else {
+        Err(Fault::conflict(
             "This import is running, so it cannot be discarded.",
-        )),
+        ))
     }
 }

@@ -24,7 +24,8 @@ const REVOKE: &str = "/console/keys/revoke";
 pub(crate) const WRITE_KEYS: &str = "/console/write-keys";
 pub(crate) const ADMINS_ONLY: &str = "Only an admin can view and change keys.";
 
-const ROLES: [(Role, &str, &str); 6] = [
+pub(crate) const ROLES: [(Role, &str, &str); 7] = [
+    (Role::Viewer, "Viewer", "Reads journeys and reports."),
     (
         Role::Author,
         "Author",

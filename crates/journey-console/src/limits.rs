@@ -7,11 +7,16 @@ use std::time::Duration;
 pub(crate) const STREAMS_MAX: usize = 64;
 /// Refresh interval of an open page. Users do not read faster than this.
 pub(crate) const LOOK_INTERVAL: Duration = Duration::from_secs(1);
+/// Time limit for the checks of the setup checklist. They wait for unreachable nodes, and the home
+/// page must load during an outage.
+pub(crate) const CHECKLIST_TIME_MAX: Duration = Duration::from_secs(2);
 /// Maximum number of unused sign-in links. The oldest link is evicted first.
 pub(crate) const TOKENS_MAX: usize = 64;
 /// Lifetime of a sign-in link: long enough to copy it, and short enough that a forgotten link is
 /// harmless.
 pub(crate) const TOKEN_SECONDS_MAX: i64 = 600;
+/// Lifetime of the link that creates the first administrator, which someone may have to pass on.
+pub(crate) const SETUP_SECONDS_MAX: i64 = 24 * 3_600;
 /// Lifetime of a session with write access: a working week and its weekend. After it, the user must
 /// sign in again.
 pub(crate) const SESSION_SECONDS_MAX: i64 = 7 * 24 * 3600;

@@ -3,6 +3,7 @@
 use maud::{Markup, html};
 
 use crate::address::{path, with_query};
+use crate::format::{identifier, segment_name};
 
 /// The start page of the console.
 pub(crate) const HOME: &str = "/console/home";
@@ -34,7 +35,7 @@ pub(crate) fn customer_address(workspace: &str, id: &str) -> String {
 
 /// A customer, by id.
 pub(crate) fn customer(workspace: &str, id: &str) -> Markup {
-    html! { a href=(customer_address(workspace, id)) { (id) } }
+    html! { a href=(customer_address(workspace, id)) { (identifier(id)) } }
 }
 
 /// A journey, by id.
@@ -51,19 +52,56 @@ pub(crate) fn titled_journey(id: &str, title: &str) -> Markup {
         "" => id,
         title => title,
     };
-    let address = match id.starts_with(journey_types::JourneyId::TRANSACTIONAL_PREFIX) {
-        true => path(&["console", "transactional"]),
-        false => path(&["console", "journeys", id]),
+    let address = if id.starts_with(journey_types::JourneyId::TRANSACTIONAL_PREFIX) {
+        path(&["console", "transactional"])
+    } else {
+        path(&["console", "journeys", id])
     };
     html! { a href=(address) { (name) } }
 }
 
 /// A step of a journey, with those who are there.
 pub(crate) fn step(journey: &str, step: &str) -> Markup {
-    html! { a href=(path(&["console", "journeys", journey, "steps", step])) { (step) } }
+    titled_step(journey, step, step)
+}
+
+/// A step of a journey, by its name.
+pub(crate) fn titled_step(journey: &str, step: &str, name: &str) -> Markup {
+    html! { a href=(path(&["console", "journeys", journey, "steps", step])) { (name) } }
 }
 
 /// A segment, by id.
 pub(crate) fn segment(id: &str) -> Markup {
-    html! { a href=(path(&["console", "segments", id])) { (id) } }
+    titled_segment(id, &segment_name(id))
+}
+
+/// A segment, by its title.
+pub(crate) fn titled_segment(id: &str, title: &str) -> Markup {
+    html! { a href=(path(&["console", "segments", id])) { (title) } }
+}
+
+/// The table of contents of the manual.
+pub(crate) const MANUAL_INDEX: &str = "docs/README.md";
+
+/// The address of a page of the manual, by its path in the repository.
+pub(crate) fn manual(page: &str) -> String {
+    format!("/console/{page}")
+}
+
+/// The link from an error to the page of the manual that explains it.
+pub(crate) fn learn_more(page: &str) -> Markup {
+    html! { a href=(manual(page)) target="_blank" { "Learn more" } }
+}
+
+/// The tabs of Settings.
+pub(crate) const SENDER: &str = "/console/settings";
+pub(crate) const PROVIDERS: &str = "/console/settings/providers";
+pub(crate) const RULES: &str = "/console/settings/rules";
+pub(crate) const TEAM: &str = "/console/settings/team";
+
+/// The address of the Settings form for a document, if its kind has one.
+pub(crate) fn form_address(kind: &str, id: &str) -> Option<String> {
+    let mut tabs = [("brand", SENDER), ("policy", RULES)].into_iter();
+    let (_, address) = tabs.find(|it| it.0 == kind)?;
+    Some(with_query(address, &[("id", id)]))
 }

@@ -130,6 +130,8 @@ struct Watched {
     visit: Visit,
     view: Handler<Visit, Page>,
     ticks: Interval,
+    /// The first user ends the streams of anonymous visitors.
+    needed_login: bool,
     /// What was told last.
     told: String,
     _permit: OwnedSemaphorePermit,
@@ -142,6 +144,7 @@ fn stream_of(app: App, visit: Visit, view: Handler<Visit, Page>) -> Response {
     let mut ticks = interval(LOOK_INTERVAL);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let watched = Watched {
+        needed_login: app.needs_login(),
         app,
         visit,
         view,
@@ -159,6 +162,9 @@ fn changes(watched: Watched) -> impl Stream<Item = Result<Event, Infallible>> {
     stream::unfold(watched, async |mut watched| {
         loop {
             watched.ticks.tick().await;
+            if watched.needed_login != watched.app.needs_login() {
+                return None;
+            }
             let page = render(&watched.view, watched.app.clone(), watched.visit.clone()).await;
             let (kind, text) = match page {
                 Ok(page) => {

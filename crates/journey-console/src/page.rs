@@ -10,7 +10,7 @@ use maud::{DOCTYPE, Markup, html};
 pub(crate) use self::navigation::Section;
 use crate::assets;
 use crate::limits::LOOK_INTERVAL;
-use crate::links::HOME;
+use crate::links::{self, HOME};
 use crate::notices::Notice;
 use crate::ui::{Icon, icon};
 
@@ -24,6 +24,8 @@ pub(crate) struct Page {
     refresh: Option<Duration>,
     frame: Frame,
     user: Option<String>,
+    /// The page of the manual that the Help link opens.
+    help: &'static str,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -43,7 +45,14 @@ impl Page {
             refresh: None,
             frame: Frame::Normal,
             user: None,
+            help: section.help(),
         }
+    }
+
+    /// Sets the target of the Help link, for a page whose subject is not that of its section.
+    pub(crate) fn help(mut self, page: &'static str) -> Self {
+        self.help = page;
+        self
     }
 
     /// Makes the page update itself.
@@ -120,6 +129,8 @@ impl Page {
                             img src=(assets::ICON.address()) alt="" width="26" height="26"; "journeyd"
                         }
                         @if !is_bare { (tools(self.user.as_deref(), may_change)) }
+                        // A new tab keeps the input of an open form.
+                        a.help href=(links::manual(self.help)) target="_blank" { (icon(Icon::Question)) "Help" }
                     }
                     @if !is_bare { (navigation::sidebar(self.section)) }
                     div #notice role="status" { @if let Some(notice) = notice {
@@ -140,15 +151,17 @@ impl Page {
 fn tools(user: Option<&str>, may_change: bool) -> Markup {
     html! {
         form.search action="/console/customers" role="search" aria-label="Customers" {
-            input type="search" name="id" placeholder="Find a customer by email or id"
+            input type="search" name="id" placeholder="Find a customer by name or email"
                 aria-label="Search customers" accesskey="s";
             button { (icon(Icon::Search)) span.visually-hidden { "Search" } }
         }
         @if let Some(user) = user {
-            form.account method="post" action="/console/sign-out" { (user) button { "Sign out" } }
+            form.account method="post" action="/console/sign-out" {
+                a href="/console/account" title="Account" { (user) } button { "Sign out" }
+            }
         }
         @if !may_change {
-            span.tag.reading title="To make changes, run `journeyctl console` and open its sign-in link" {
+            span.tag.reading title=(crate::fault::READ_ONLY) {
                 "read-only"
             }
         }

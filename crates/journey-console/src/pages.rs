@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use axum::Router;
 use axum::extract::{Request, State};
@@ -27,6 +28,8 @@ pub(crate) struct Pages {
     dialer: Dialer,
     make: MakePages,
     by_caller: Mutex<BTreeMap<Option<String>, Router>>,
+    /// The progress of erasures when the caches were last cleared.
+    cleared_at: AtomicU64,
 }
 
 impl Pages {
@@ -37,7 +40,17 @@ impl Pages {
             dialer,
             make,
             by_caller: Mutex::default(),
+            cleared_at: AtomicU64::new(0),
         })
+    }
+
+    pub(crate) fn clear_caches(&self, progress: u64) {
+        if self.cleared_at.swap(progress, Ordering::Relaxed) != progress {
+            self.app.fields.clear();
+            self.app.frames.clear();
+            // The routers own the caches of single pages.
+            self.by_caller.lock().clear();
+        }
     }
 
     /// What sessions are begun with.
@@ -45,9 +58,13 @@ impl Pages {
         &self.app.access
     }
 
-    /// Whether the node requires a token.
-    pub(crate) fn asks_for_token(&self) -> bool {
-        self.app.asks_for_token
+    pub(crate) fn needs_login(&self) -> bool {
+        self.app.needs_login()
+    }
+
+    /// A client without a token.
+    pub(crate) const fn client(&self) -> &Client {
+        &self.app.client
     }
 
     /// A client that shows this token.

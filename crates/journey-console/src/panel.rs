@@ -3,9 +3,12 @@
 //! Each subject is described once, as calls to a [`Form`]. The same description renders the
 //! controls and applies a submitted form.
 
+mod brand;
 mod controls;
+pub(crate) mod document;
 mod form;
 mod messages;
+mod policy;
 mod request;
 mod rows;
 mod schedule;
@@ -84,16 +87,21 @@ fn render(text: &str, surroundings: &Surroundings<'_>, subject: &Subject) -> Res
         @if let Some(reason) = &locked { p.callout.warn { (reason) } }
         fieldset.fields.settings disabled[locked.is_some()] {
             (form.markup)
-            @if !form.others.is_empty() { details.others {
-                summary { "Other settings" }
-                p.hint { "These settings stay as they are. Change them in the YAML view." }
-                dl { @for (name, value) in &form.others {
-                    dt { (name) }
-                    dd { code { (value) } }
-                } }
-            } }
+            (others(&form))
         }
     })
+}
+
+/// The fields that have no control.
+fn others(form: &Form<'_>) -> Markup {
+    html! { @if !form.others.is_empty() { details.others {
+        summary { "Other settings" }
+        p.hint { "These settings stay as they are. Change them in the YAML view." }
+        dl { @for (name, value) in &form.others {
+            dt { (name) }
+            dd { code { (value) } }
+        } }
+    } } }
 }
 
 fn describe<'a>(surroundings: &'a Surroundings<'a>, subject: &Subject) -> Result<Form<'a>, Fault> {

@@ -122,9 +122,10 @@ async fn answer(
 
 /// What a node says of itself is not for customers.
 fn failure(error: &ClientError, words: &Words, wants_json: bool) -> Response {
-    let (status, text) = match error.is_retryable() {
-        true => (StatusCode::SERVICE_UNAVAILABLE, words.later),
-        false => (StatusCode::NOT_FOUND, words.invalid),
+    let (status, text) = if error.is_retryable() {
+        (StatusCode::SERVICE_UNAVAILABLE, words.later)
+    } else {
+        (StatusCode::NOT_FOUND, words.invalid)
     };
     if wants_json {
         let body = serde_json::json!({ "error": text }).to_string();

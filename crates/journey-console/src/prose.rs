@@ -18,6 +18,11 @@ pub(crate) fn prose(text: &str) -> Markup {
     }
 }
 
+/// The warnings of a response, each in a callout.
+pub(crate) fn warnings(warnings: &[String]) -> Markup {
+    html! { @for warning in warnings { p.callout.warn { "Warning: " (prose(warning)) "." } } }
+}
+
 /// A text whose instants follow the reader's clock.
 pub(crate) fn with_instants(text: &str) -> Markup {
     let digits = text.match_indices(|c: char| c.is_ascii_digit());

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use journey_client::Client;
 use journey_dry_run::Compiled;
 use journey_model::{Catalog, PublishedDocument, Source};
+use journey_types::ChannelKind;
 use parking_lot::Mutex;
 use tokio::task::spawn_blocking;
 
@@ -27,7 +28,24 @@ struct WithDraft {
     compiled: Compiled,
 }
 
+/// The kind of a channel in a workspace. An empty `workspace` selects the shared policies.
+pub(crate) fn kind_of(catalog: &Catalog, workspace: &str, channel: &str) -> ChannelKind {
+    let own = catalog.by_workspace.get(workspace);
+    own.map_or(catalog, |it| it).policies.kind_of(channel)
+}
+
 impl Published {
+    /// The kind of a channel. Only its name counts for a caller who may not read the policies.
+    pub(crate) async fn kind_of(
+        &self,
+        client: &Client,
+        workspace: &str,
+        channel: &str,
+    ) -> ChannelKind {
+        let compiled = self.compiled(client).await.unwrap_or_default();
+        kind_of(&compiled.catalog, workspace, channel)
+    }
+
     /// The newest version of every document that the caller may read.
     pub(crate) async fn compiled(&self, client: &Client) -> Result<Compiled, Fault> {
         let documents = self.library.all(client).await?;

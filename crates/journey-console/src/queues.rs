@@ -115,7 +115,7 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
         Ok(listed) => listed,
         Err(error) => {
             let text = "Tasks contain personal data. You need the care role for this workspace.";
-            return needs_role(error, Section::Queues, "Queues", text);
+            return needs_role(error, Section::Queues, "Support tasks", text);
         }
     };
     let queues = listed.queues.iter().rev();
@@ -130,7 +130,7 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
         button { "Show" }
     } };
     let main = html! {
-        (ui::heading("Queues", "Customers who need a person, the most urgent first.", &workspace_form))
+        (ui::heading("Support tasks", "Customers who need a person, the most urgent first.", &workspace_form))
         @if listed.queues.is_empty() {
             (ui::empty(
                 "No queues yet",
@@ -139,7 +139,7 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
             ))
         } @else { (content(&listed, selection, &visit)) }
     };
-    Ok(Page::new(Section::Queues, "Queues", main))
+    Ok(Page::new(Section::Queues, "Support tasks", main))
 }
 
 fn content(listed: &ListQueuesResponse, selection: Selection<'_>, visit: &Visit) -> Markup {

@@ -10,7 +10,7 @@ use maud::{Markup, html};
 
 use crate::address::{path, with_query};
 use crate::app::App;
-use crate::condition::{self, Scope};
+use crate::condition::{self, Scope, Suggestions};
 use crate::drafts::{self, Editor};
 use crate::fault::Fault;
 use crate::live::{Done, change, view};
@@ -57,7 +57,13 @@ async fn create(app: App, sent: Sent) -> Result<Done, Fault> {
     let taken = drafts::taken_ids(&app, KIND).await?;
     let id = journey_edit::id_from_title(sent.field("name"), |id| taken.contains(id));
     let when = or_everyone(sent.field("when"));
-    let segment = Value::map([(KIND, id.as_str().into()), ("when", when.into())]);
+    let mut segment = Value::map([(KIND, id.as_str().into())]);
+    // A title needs stored format 5, so a name that the id already spells has none.
+    let name = sent.field("name").trim();
+    if !name.is_empty() && name != crate::format::segment_name(&id) {
+        segment.set("title", name.into());
+    }
+    segment.set("when", when.into());
     let draft = drafts::create(&app, journey_edit::append("", &segment)?).await?;
     Ok(Done::quiet(drafts::address(
         &draft.id,
@@ -94,12 +100,9 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
         "" => visit.asked("workspace"),
         own => own,
     };
-    let (suggestions, estimate) = futures::join!(
-        condition::suggestions(&app),
-        estimate::panel(&app, workspace, &when)
-    );
+    let (suggestions, estimate) = Box::pin(side_panel(&app, workspace, &when)).await;
     let preview = path(&["console", "drafts", &draft.id, "segment", "estimate"]);
-    let title = html! { input name="public_title" value=(text_of(&segment, "public_title")); };
+    let input = |key: &str| html! { input name=(key) value=(text_of(&segment, key)); };
     let main = html! {
         (drafts::toolbar(&draft, Editor::Segment(id), visit.may_change()))
         div.split {
@@ -111,7 +114,8 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
                     details {
                         summary { "More options" }
                         div.row {
-                            (field("Public title", "If set, members see it on their privacy page.", &title))
+                            (field("Display name", "", &input("title")))
+                            (field("Public title", "If set, members see it on their privacy page.", &input("public_title")))
                             (workspace_field(workspace, own_workspace.is_empty()))
                         }
                     }
@@ -125,12 +129,32 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     Ok(Page::new(Section::Segments, id, main))
 }
 
+/// The estimate with the warnings about the condition, and the suggestions that they are based on.
+async fn side_panel(app: &App, workspace: &str, when: &str) -> (Suggestions, Markup) {
+    let (suggestions, estimate) = futures::join!(
+        condition::suggestions(app),
+        estimate::panel(app, workspace, when)
+    );
+    let segment = Value::map([
+        (KIND, "preview".into()),
+        ("workspace", workspace.into()),
+        ("when", when.into()),
+    ]);
+    let text = journey_edit::append("", &segment).unwrap_or_default();
+    let warnings = condition::warnings(app, &text, &suggestions).await;
+    (
+        suggestions,
+        html! { (estimate) @for it in &warnings { (it.callout()) } },
+    )
+}
+
 /// A shared segment applies to all workspaces, and a count covers one.
 fn workspace_field(workspace: &str, is_shared: bool) -> Markup {
     let input = html! { input name="workspace" value=(workspace) placeholder="default" readonly[!is_shared]; };
-    let hint = match is_shared {
-        true => "The segment applies to all workspaces.",
-        false => "The segment applies only to this workspace.",
+    let hint = if is_shared {
+        "The segment applies to all workspaces."
+    } else {
+        "The segment applies only to this workspace."
     };
     field("Count in workspace", hint, &input)
 }
@@ -139,8 +163,8 @@ async fn save(app: App, sent: Sent) -> Result<Done, Fault> {
     let (id, when) = (sent.visit.asked("id"), condition::read(&sent, "when")?);
     let draft = drafts::change(&app, &sent, |text| {
         let mut segment = journey_edit::document(text, KIND, id)?;
-        let title = sent.field("public_title");
-        for (key, new) in [("when", or_everyone(&when)), ("public_title", title)] {
+        let titles = ["title", "public_title"].map(|key| (key, sent.field(key)));
+        for (key, new) in [("when", or_everyone(&when))].into_iter().chain(titles) {
             match new {
                 new if new == text_of(&segment, key) => {}
                 "" => drop(segment.value.remove(key)),
@@ -159,7 +183,11 @@ async fn save(app: App, sent: Sent) -> Result<Done, Fault> {
 /// The estimate for unsaved input.
 async fn preview(State(app): State<App>, sent: Sent) -> Markup {
     match condition::read(&sent, "when") {
-        Ok(when) => estimate::panel(&app, sent.field("workspace").trim(), &when).await,
+        Ok(when) => {
+            Box::pin(side_panel(&app, sent.field("workspace").trim(), &when))
+                .await
+                .1
+        }
         Err(fault) => html! { h2 { "Size" } p.quiet { (fault.text()) } },
     }
 }

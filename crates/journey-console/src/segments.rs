@@ -2,7 +2,7 @@
 
 use axum::Router;
 use journey_client::wire::{ListSegmentsRequest, Segment};
-use journey_client::{Client, ClientError};
+use journey_client::{Client, ClientError, Pages};
 use maud::{Markup, html};
 
 use crate::address::{path, with_query};
@@ -13,8 +13,8 @@ use crate::drafts::edit_button;
 use crate::fault::Fault;
 use crate::format::{count, instant};
 use crate::limits::LISTED_AT_ONCE;
-use crate::links;
 use crate::live::view;
+use crate::operations::Names;
 use crate::page::{Page, Section};
 use crate::segment_builder::{EVERYONE, NEW_SEGMENT};
 use crate::ui::{Icon, empty, heading, icon};
@@ -33,6 +33,7 @@ async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
         ..Default::default()
     };
     let answer = app.client.list_segments(request).await?;
+    let names = Names::load(&app).await;
     let next = with_query("/console/segments", &[("from", &answer.next_page_token)]);
     let new = html! { @if visit.may_change() {
         a.button.first href=(NEW_SEGMENT) { (icon(Icon::Plus)) "New segment" }
@@ -47,18 +48,18 @@ async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
             (empty("No segments yet", example, &new))
         } @else {
             (heading("Segments", subtitle, &new))
-            (table(&answer.segments))
+            (table(&answer.segments, &names))
         }
         @if !answer.next_page_token.is_empty() { p { a href=(next) { "Next page" } } }
     };
     Ok(Page::new(Section::Segments, "Segments", main).live())
 }
 
-fn table(segments: &[Segment]) -> Markup {
+fn table(segments: &[Segment], names: &Names) -> Markup {
     html! { div.scroll tabindex="0" { table.stacked {
         thead { tr { th { "Segment" } th.n { "Customers" } th { "Condition" } th { "Published" } } }
         tbody { @for segment in segments { tr {
-            th scope="row" { (links::segment(&segment.id)) }
+            th scope="row" { (names.segment_link(&segment.id)) }
             td.n data-label="Customers" { (count(segment.members)) (still_counting(segment)) }
             td { (in_words(segment)) }
             td data-label="Published" { (instant(segment.published_at.as_ref())) }
@@ -92,8 +93,9 @@ async fn one(app: App, visit: Visit) -> Result<Page, Fault> {
     })?;
     let address = path(&["console", "segments", id]);
     let address = with_query(address, &[("workspace", &choice.workspace)]);
+    let names = Names::load(&app).await;
     let members = customers::table_if_available(&app, &choice, &visit, |page| {
-        customers::table(page, &address)
+        customers::table(page, &address, &names)
     });
     let members = members.await?;
     let actions = html! { @if visit.may_change() {
@@ -101,7 +103,7 @@ async fn one(app: App, visit: Visit) -> Result<Page, Fault> {
         (edit_button("segment", id))
     } };
     let main = html! {
-        (heading(id, "", &actions))
+        (heading(&names.segment(id), "", &actions))
         div.panel { (facts(&segment)) }
         h2 { "Members" }
         form.inline {
@@ -110,24 +112,20 @@ async fn one(app: App, visit: Visit) -> Result<Page, Fault> {
         }
         (members)
     };
-    Ok(Page::new(Section::Segments, id, main))
+    Ok(Page::new(Section::Segments, names.segment(id), main))
 }
 
 /// A segment with its count: only their list has counts.
 async fn find(client: &Client, id: &str) -> Result<Option<Segment>, ClientError> {
-    let mut request = ListSegmentsRequest {
+    let request = ListSegmentsRequest {
         page_size: LISTED_AT_ONCE,
-        page_token: String::new(),
         ..Default::default()
     };
-    loop {
-        let page = client.list_segments(request.clone()).await?;
-        let found = page.segments.into_iter().find(|segment| segment.id == id);
-        if found.is_some() || page.next_page_token.is_empty() {
-            return Ok(found);
-        }
-        request.page_token = page.next_page_token;
-    }
+    let pages = Pages::new(request, |it| client.list_segments(it));
+    let listed = pages
+        .until(|all| all.segments.iter().any(|it| it.id == id))
+        .await?;
+    Ok(listed.segments.into_iter().find(|it| it.id == id))
 }
 
 fn facts(segment: &Segment) -> Markup {
@@ -141,6 +139,7 @@ fn facts(segment: &Segment) -> Markup {
                 }
             }
             dt { "Condition" } dd { (in_words(segment)) }
+            dt { "ID" } dd { (segment.id) }
             dt { "Published" }
             dd {
                 "version " (segment.version) ", " (instant(segment.published_at.as_ref()))

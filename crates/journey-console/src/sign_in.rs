@@ -1,9 +1,13 @@
-//! Starts and ends sessions: with a link from `journeyctl console`, an API token or single sign-on.
+//! Starts and ends sessions: with a password, a link from `journeyctl console`, an API token or
+//! single sign-on.
 
+mod account;
 mod open_id;
 mod pages;
+mod password;
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use axum::extract::{Form, FromRequest as _, Query, Request, State};
 use axum::http::header::ACCEPT;
@@ -14,8 +18,9 @@ use axum::{Extension, Router};
 use journey_client::{ClientError, wire};
 use serde::Deserialize;
 
-pub(crate) use self::pages::reason_of;
-use self::pages::{OPEN, SIGN_IN};
+use self::pages::{Attempt, OPEN};
+pub(crate) use self::pages::{SIGN_IN, reason_of};
+pub(crate) use self::password::SETUP;
 use crate::access::provider::ProviderError;
 use crate::access::{Access, Session};
 use crate::fault::Fault;
@@ -27,11 +32,18 @@ const SIGN_OUT: &str = "/console/sign-out";
 pub(crate) const SET_NAME: &str = "/console/user-name";
 /// Maximum length of the address to return to. It is stored in a cookie during a sign-in.
 const NEXT_SIZE_BYTES_MAX: usize = 2_000;
+/// How long a sign-out waits for the cluster to end the session: longer than an election.
+const SIGN_OUT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The fields of the forms and links that start a session.
-#[derive(Debug, Default, Deserialize)]
+#[derive(Default, Deserialize)]
 #[serde(default)]
 struct Fields {
+    email: String,
+    password: String,
+    new_password: String,
+    code: String,
+    totp_secret: Option<String>,
     token: String,
     name: String,
     next: String,
@@ -41,10 +53,12 @@ struct Fields {
 pub(crate) fn routes() -> Router<Arc<Pages>> {
     Router::new()
         .route(OPEN, get(open_link).post(submit_token))
-        .route(SIGN_IN, get(show))
+        .route(SIGN_IN, get(show).post(password::submit))
         .route(SIGN_OUT, post(sign_out))
         .route(SET_NAME, post(set_name))
+        .merge(account::routes())
         .merge(open_id::routes())
+        .merge(password::routes())
 }
 
 /// The path of a sign-in link.
@@ -55,7 +69,9 @@ pub(crate) fn open_path(token: &str) -> String {
 /// Whether a path needs no session.
 pub(crate) fn is_public(path: &str) -> bool {
     [OPEN, SIGN_IN, SIGN_OUT].contains(&path)
+        || password::PATHS.contains(&path)
         || path.starts_with("/console/assets/")
+        || path.starts_with(crate::manual::PREFIX)
         || path.starts_with("/console/oidc/")
 }
 
@@ -93,20 +109,20 @@ pub(crate) async fn required(
         (Some(provider), Some(ProviderError::Rejected(_))) if is_navigation => {
             Redirect::to(&pages::start_url(provider, &next, false)).into_response()
         }
-        (provider, _) => {
-            let page = pages::sign_in(provider, &next, None);
+        _ => {
+            let page = pages::sign_in(access, &next, Attempt::None);
             (StatusCode::UNAUTHORIZED, page).into_response()
         }
     }
 }
 
 async fn show(State(pages): State<Arc<Pages>>, Query(fields): Query<Fields>) -> Response {
-    if !pages.asks_for_token() {
+    if !pages.needs_login() {
         return Redirect::to(HOME).into_response();
     }
     let provider = pages.access().provider.as_deref();
     match fields.signed_out.as_str() {
-        "" => pages::sign_in(provider, destination(&fields.next), None),
+        "" => pages::sign_in(pages.access(), destination(&fields.next), Attempt::None),
         how => pages::signed_out(provider.filter(|_| how == "sso")),
     }
     .into_response()
@@ -136,7 +152,7 @@ async fn open_link(
     };
     if let Some(token) = session.caller.clone() {
         let caller = caller_of(&pages, &token).await.unwrap_or_default();
-        session = session.named(&caller.name);
+        session = session.of(&caller);
     }
     begin(&pages, &headers, &session, HOME)
 }
@@ -149,12 +165,11 @@ async fn submit_token(
     let (token, next) = (fields.token.trim(), destination(&fields.next));
     match caller_of(&pages, token).await {
         Ok(caller) => {
-            let session = Session::new(Some(token.to_owned())).named(&caller.name);
+            let session = Session::new(Some(token.to_owned())).of(&caller);
             begin(&pages, &headers, &session, next)
         }
         Err(error) => {
-            let provider = pages.access().provider.as_deref();
-            let page = pages::sign_in(provider, next, Some(&reason_of(&error)));
+            let page = pages::sign_in(pages.access(), next, Attempt::Token(&reason_of(&error)));
             (StatusCode::UNAUTHORIZED, page).into_response()
         }
     }
@@ -189,7 +204,22 @@ async fn sign_out(
     headers: HeaderMap,
 ) -> Response {
     let access = pages.access();
-    let renewal = session.and_then(|Extension(session)| session.renewal);
+    let session = session.map(|Extension(session)| session);
+    if let Some(token) = session
+        .as_ref()
+        .filter(|it| it.has_account)
+        .and_then(|it| it.caller.as_deref())
+    {
+        let end = async {
+            pages
+                .client_of(token)?
+                .sign_out(wire::SignOutRequest {})
+                .await
+        };
+        // The browser must also forget the session while the cluster is down.
+        drop(tokio::time::timeout(SIGN_OUT_TIMEOUT, end).await);
+    }
+    let renewal = session.and_then(|session| session.renewal);
     let how = if renewal.is_some() { "sso" } else { "token" };
     let refresh_token = renewal.and_then(|it| it.refresh_token);
     if let Some((provider, token)) = access.provider.clone().zip(refresh_token) {

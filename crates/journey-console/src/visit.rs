@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use axum::extract::rejection::FormRejection;
 use axum::extract::{Form, FromRequest, FromRequestParts, Query, RawPathParams, Request};
-use axum::http::header::ACCEPT;
+use axum::http::HeaderMap;
+use axum::http::header::{ACCEPT, ORIGIN};
 use axum::http::request::Parts;
 use axum::response::{IntoResponse as _, Response};
 
@@ -27,6 +28,7 @@ struct Asked {
     in_query: Vec<(String, String)>,
     wants_stream: bool,
     may_change: bool,
+    origin: String,
     user: Option<String>,
     time_zone: Option<String>,
 }
@@ -40,6 +42,12 @@ impl Visit {
     /// A value behind `?`; empty where there is none.
     pub(crate) fn asked(&self, name: &str) -> &str {
         of_name(&self.asked.in_query, name)
+    }
+
+    /// The query as a form, for controls that are read in the same way after GET and POST. It does
+    /// not show that the user may change anything.
+    pub(crate) fn query_as_form(&self) -> Sent {
+        Sent::new(self.clone(), self.asked.in_query.clone())
     }
 
     /// Whether a page is to be told of as it changes.
@@ -57,10 +65,21 @@ impl Visit {
         self.asked.user.as_deref()
     }
 
+    /// The scheme and host of the page that has submitted a form, or else empty.
+    pub(crate) fn origin(&self) -> &str {
+        &self.asked.origin
+    }
+
     /// The browser's IANA time zone, or `UTC` if it is unknown.
     pub(crate) fn time_zone(&self) -> &str {
         self.asked.time_zone.as_deref().unwrap_or("UTC")
     }
+}
+
+/// The `Origin` header, which the guard has compared with `Host` for a form.
+pub(crate) fn origin_of(headers: &HeaderMap) -> String {
+    let origin = headers.get(ORIGIN).and_then(|it| it.to_str().ok());
+    origin.unwrap_or_default().to_owned()
 }
 
 fn of_name<'v>(values: &'v [(String, String)], name: &str) -> &'v str {
@@ -87,7 +106,8 @@ impl FromRequestParts<App> for Visit {
                 // What is no text in it asks for nothing.
                 in_query: in_query.map_or_else(|_| Vec::new(), |Query(values)| values),
                 wants_stream: accept.is_some_and(|it| it.as_bytes() == b"text/event-stream"),
-                may_change: session.is_some(),
+                may_change: session.is_some_and(|it| !it.is_viewer),
+                origin: origin_of(&parts.headers),
                 user: session.and_then(|it| it.user.clone()),
                 time_zone: time_zone.map(str::to_owned),
             }),

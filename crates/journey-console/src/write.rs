@@ -194,8 +194,8 @@ async fn submit(
             }
         },
         Action::Publish => {
-            let ignores_tests = visit.asked("tests") == "ignore";
-            let said = publishing::publish(&app.client, state, draft, ignores_tests);
+            let accepts_risks = visit.asked("tests") == "ignore";
+            let said = publishing::publish(&app.client, state, draft, accepts_risks);
             written.said = Some(said.await);
         }
     }

@@ -56,7 +56,7 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
             @if may_change { (create_form()) }
         }
     };
-    Ok(Page::new(Section::Keys, "Write keys", main))
+    Ok(Page::new(Section::Keys, "Write keys", main).help("docs/data/events.md#create-write-keys"))
 }
 
 fn row(key: &WriteKey, may_change: bool) -> Markup {
@@ -139,7 +139,8 @@ async fn create(State(app): State<App>, sent: Sent) -> Result<Markup, Fault> {
             div.actions { a.button href=(WRITE_KEYS) { "All write keys" } }
         }
     };
-    let page = Page::new(Section::Keys, "Write key created", main);
+    let page = Page::new(Section::Keys, "Write key created", main)
+        .help("docs/data/events.md#create-write-keys");
     Ok(page.for_user(sent.visit.user()).into_html(None, true))
 }
 

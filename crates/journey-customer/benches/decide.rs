@@ -75,7 +75,7 @@ fn main() {
     divan::main();
 }
 
-/// A journey that waits for `step`, then takes the step of that kind, and rests or waits again.
+/// A journey that waits for `step`, runs a step of that kind, and then delays or waits again.
 fn journey_of(kind: &str) -> String {
     let (_, step) = STEPS.iter().find(|(known, _)| *known == kind).unwrap();
     let next = match kind {
@@ -110,7 +110,7 @@ fn apply_step(bencher: Bencher<'_, '_>, kind: &str) {
     customer.bench_apply(bencher, "step");
 }
 
-/// An event that nobody waits for, one that is counted, and one that advances one of many
+/// An event that no instance waits for, one that is counted, and one that advances one of many
 /// instances.
 #[divan::bench(args = [("other", 1), ("purchase", 1), ("step", 1), ("step", 10), ("step", 100)])]
 fn decide_event(bencher: Bencher<'_, '_>, (name, n_instances): (&str, i64)) {
@@ -227,10 +227,10 @@ impl Customer {
             waves: &[],
             expected_values: &ExpectedValues::default(),
             canary_places: &journey_customer::CanaryPlaces::default(),
-            dwell_norms: &journey_customer::DwellNorms::default(),
+            dwell_norms: &journey_customer::DwellTimes::default(),
             learned: &journey_customer::Learned::default(),
             stored_format: StoredFormat::NEWEST,
-            is_restore_held: false,
+            restore: Default::default(),
             former_incarnations: &[],
         };
         decide(&self.state, command, &context).unwrap()

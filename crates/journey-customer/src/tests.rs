@@ -1,5 +1,5 @@
-//! What the engine does, told as scripts: journeys in YAML, what happens to one customer, and the
-//! journal it makes.
+//! Script tests of the engine. Each has journeys in YAML, the inputs for one customer, and the
+//! expected journal.
 #![expect(
     clippy::wildcard_enum_match_arm,
     reason = "laws look at the few facts that concern them"
@@ -17,6 +17,7 @@ mod together;
 mod branch_operations;
 mod calendar_caps;
 mod cap_uses;
+mod channel_kinds;
 mod consent;
 mod content_edits;
 mod customer_view;
@@ -68,5 +69,3 @@ mod transactional;
 mod waits;
 mod withdrawals;
 mod work;
-
-use script::run;

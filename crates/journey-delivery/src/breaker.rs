@@ -103,7 +103,7 @@ impl Breaker {
     /// flight.
     pub fn record(&mut self, now: Duration, health: Health) {
         match (self.state(now), health) {
-            (_, Health::Unknown) | (BreakerState::Open, _) => {}
+            (_, Health::Unknown | Health::Throttled) | (BreakerState::Open, _) => {}
             (BreakerState::HalfOpen, Health::Fine) => {
                 self.stage = Stage::Closed;
                 self.parts.clear();
@@ -150,7 +150,7 @@ impl Breaker {
             match health {
                 Health::Fine => part.n_fine = part.n_fine.saturating_add(1),
                 Health::Failing => part.n_failing = part.n_failing.saturating_add(1),
-                Health::Unknown => {}
+                Health::Unknown | Health::Throttled => {}
             }
         }
     }

@@ -27,6 +27,12 @@ pub enum CheckStage {
     Sender,
     /// Sends a test message.
     Send,
+    /// Reads the SPF record of the sender's domain.
+    Spf,
+    /// Reads the DKIM key of the sender's domain.
+    Dkim,
+    /// Reads the DMARC record of the sender's domain.
+    Dmarc,
     /// Checks that a webhook is configured for receipts.
     Receipts,
 }
@@ -38,6 +44,8 @@ pub enum CheckOutcome {
     Passed,
     /// It does not work.
     Failed,
+    /// Messages leave, but some receivers will reject them.
+    Warning,
     /// It was not tested.
     Skipped,
 }
@@ -78,6 +86,9 @@ impl CheckStage {
             Self::Login => "login",
             Self::Sender => "sender",
             Self::Send => "send",
+            Self::Spf => "spf",
+            Self::Dkim => "dkim",
+            Self::Dmarc => "dmarc",
             Self::Receipts => "receipts",
         }
     }
@@ -90,6 +101,15 @@ impl CheckStage {
             outcome: CheckOutcome::Passed,
             detail: detail.into(),
             fix: String::new(),
+        }
+    }
+
+    /// The result of this stage if some receivers will reject the messages.
+    #[must_use]
+    pub fn warning(self, detail: impl Into<String>, fix: impl Into<String>) -> StageResult {
+        StageResult {
+            outcome: CheckOutcome::Warning,
+            ..self.skipped(detail, fix)
         }
     }
 
@@ -158,18 +178,18 @@ impl StagePlan {
     }
 
     pub(crate) fn add_tls(&mut self, has_tls: bool) {
-        self.add(match has_tls {
-            true => CheckStage::Tls.passed("the certificate is trusted"),
-            false => CheckStage::Tls.skipped("the connection is not encrypted", ""),
+        self.add(if has_tls {
+            CheckStage::Tls.passed("the certificate is trusted")
+        } else {
+            CheckStage::Tls.skipped("the connection is not encrypted", "")
         });
     }
 
     pub(crate) fn add_send(&mut self, sends: bool, detail: &str) {
-        self.add(match sends {
-            true => CheckStage::Send.passed(detail),
-            false => {
-                CheckStage::Send.skipped("no recipient", "pass --to ADDRESS to send a message")
-            }
+        self.add(if sends {
+            CheckStage::Send.passed(detail)
+        } else {
+            CheckStage::Send.skipped("no recipient", "pass --to ADDRESS to send a message")
         });
     }
 

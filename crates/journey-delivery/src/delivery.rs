@@ -2,8 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use journey_types::{Timestamp, Value};
+use journey_types::{ChannelKind, Timestamp, Value};
 use serde::{Serialize, Serializer};
+
+use crate::mail::extras::EmailExtras;
 
 /// One effect, serialized as a request body.
 ///
@@ -32,6 +34,9 @@ pub struct Delivery {
     /// The channel of a message.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub channel: Option<String>,
+    /// The kind of that channel.
+    #[serde(skip)]
+    pub channel_kind: ChannelKind,
     /// The tenant.
     pub workspace: String,
     /// The customer that the effect belongs to.
@@ -62,6 +67,9 @@ pub struct Delivery {
     /// The customer's push devices, if a policy sets `devices: true` on the channel.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub devices: Vec<journey_types::Device>,
+    /// The `cc`, `bcc`, `headers` and `attachments` of a transactional email.
+    #[serde(flatten)]
+    pub extras: EmailExtras,
     /// The input of a call.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub input: Option<Value>,
@@ -74,6 +82,9 @@ pub struct Delivery {
     /// When it was emitted.
     #[serde(serialize_with = "instant")]
     pub created_at: Timestamp,
+    /// When its first attempt began.
+    #[serde(skip)]
+    pub first_attempt_at: Option<Timestamp>,
     /// The deadline for sending.
     #[serde(
         skip_serializing_if = "Option::is_none",

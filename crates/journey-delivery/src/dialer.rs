@@ -29,8 +29,18 @@ pub(crate) enum ConnectFault {
     },
     #[error("{0}")]
     Proxy(io::Error),
-    #[error("TLS with {host}: {source}")]
+    #[error("TLS with {host}: {}", tls_reason(source))]
     Tls { host: String, source: io::Error },
+}
+
+/// Explains a certificate that is its own CA, which rustls reports only by an internal name.
+fn tls_reason(error: &io::Error) -> String {
+    let reason = error.to_string();
+    if reason.contains("CaUsedAsEndEntity") {
+        return "the server's certificate is self-signed; to trust it, set `ca-file` to it"
+            .to_owned();
+    }
+    reason
 }
 
 /// Connects for one endpoint.

@@ -12,6 +12,7 @@ use crate::callback::{Callback, CallbackError, CallbackReply};
 use crate::check::StageResult;
 use crate::delivery::{Delivery, Try};
 use crate::kind::Kind;
+use crate::mail::EmailExtras;
 use crate::verdict::{Attempt, AttemptClass, NO_ANSWER, Verdict};
 
 /// The client of one provider.
@@ -77,6 +78,13 @@ impl ConnectorEndpoint {
         }
         if delivery.is_late(now) {
             return Attempt::late();
+        }
+        if !self.kind.takes_extras && delivery.extras != EmailExtras::default() {
+            return Attempt::bad_message(format!(
+                "a connector of kind `{}` cannot send cc, bcc, headers or attachments; use `smtp`, \
+                 `ses`, `webhook` or a worker",
+                self.kind.name
+            ));
         }
         let mut attempt = self.client.deliver(delivery, this, now).await;
         let is_lost = matches!(&attempt.verdict, Verdict::FailedForNow { reason, .. }

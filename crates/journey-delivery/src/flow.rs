@@ -1,4 +1,4 @@
-//! Flow control for a connector: credit is bounded by concurrency, rate limit and circuit breaker.
+//! Flow control for a connector: credit is bounded by concurrency, rate limits and circuit breaker.
 //!
 //! Throttling withholds *credit*, so a delayed effect stays unclaimed in its customer's outbox,
 //! where directives and consent withdrawals still apply to it.
@@ -13,6 +13,7 @@ use std::time::Duration;
 
 use journey_types::Rate;
 
+use crate::adaptive_rate::AdaptiveRate;
 use crate::breaker::{Breaker, BreakerOptions, BreakerState};
 use crate::rate_limit::RateLimit;
 use crate::verdict::Health;
@@ -37,6 +38,7 @@ pub struct FlowOptions {
 pub struct Flow {
     concurrency: u32,
     rate: Option<RateLimit>,
+    adaptive_rate: AdaptiveRate,
     breaker: Breaker,
     /// Credit given and not yet ended or withdrawn.
     n_granted: u32,
@@ -50,6 +52,7 @@ impl Flow {
         Self {
             concurrency: options.concurrency.max(1),
             rate: options.rate.map(RateLimit::new),
+            adaptive_rate: AdaptiveRate::default(),
             breaker: Breaker::new(options.breaker),
             n_granted: 0,
             n_in_flight: 0,
@@ -63,10 +66,8 @@ impl Flow {
             BreakerState::Open => 0,
             BreakerState::HalfOpen => 1_u32.saturating_sub(self.n_in_flight),
         };
-        let by_rate = self
-            .rate
-            .as_mut()
-            .map_or(u32::MAX, |rate| rate.available(now));
+        let by_rates = self.buckets().map(|it| it.available(now));
+        let by_rate = by_rates.min().unwrap_or(u32::MAX);
         let by_concurrency = self.concurrency.saturating_sub(self.n_in_flight);
         by_breaker.min(by_rate).min(by_concurrency)
     }
@@ -98,9 +99,7 @@ impl Flow {
         self.n_in_flight += 1;
         // Count credit again if it was presumed lost but has been used.
         self.n_granted = self.n_granted.max(self.n_in_flight);
-        if let Some(rate) = &mut self.rate {
-            rate.take(now);
-        }
+        self.buckets().for_each(|it| it.take(now));
     }
 
     /// Records the end of a delivery and the endpoint health that it indicates.
@@ -112,6 +111,11 @@ impl Flow {
         self.n_in_flight -= 1;
         self.n_granted -= 1;
         self.breaker.record(now, health);
+        match health {
+            Health::Fine => self.adaptive_rate.accepted(now),
+            Health::Throttled => self.adaptive_rate.throttled(now),
+            Health::Failing | Health::Unknown => {}
+        }
     }
 
     /// The next time at which [`Flow::target`] may increase without another event.
@@ -120,11 +124,13 @@ impl Flow {
             return Some(half_open_at);
         }
         let n_free = self.concurrency.saturating_sub(self.n_in_flight);
-        let rate = self.rate.as_mut()?;
-        if rate.available(now) >= n_free {
-            return None;
-        }
-        rate.more_at(now)
+        let more_at = |it: &mut RateLimit| it.more_at(now).filter(|_| it.available(now) < n_free);
+        self.buckets().filter_map(more_at).min()
+    }
+
+    /// The configured rate limit, and the one that the provider's throttling has set.
+    fn buckets(&mut self) -> impl Iterator<Item = &mut RateLimit> {
+        self.rate.iter_mut().chain(self.adaptive_rate.bucket())
     }
 
     /// The breaker's state.

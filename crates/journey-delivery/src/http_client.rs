@@ -164,14 +164,15 @@ impl Attempt {
         reason: String,
         now: Timestamp,
     ) -> Self {
-        let class = match response.status().as_u16() {
+        let status = response.status().as_u16();
+        let class = match status {
             400 | 413 | 422 => return Self::bad_message(reason),
             401 | 403 | 407 => AttemptClass::Unauthorized,
             408 | 425 | 429 => AttemptClass::Throttled,
             500.. => AttemptClass::ServerError,
             _ => AttemptClass::Forbidden,
         };
-        Self::retry(class, reason, retry_after_of(response, now))
+        Self::retry_status(status, class, reason, retry_after_of(response, now))
     }
 }
 

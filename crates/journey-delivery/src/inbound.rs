@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use journey_types::Value;
+use journey_types::{ChannelKind, Value};
 
 /// The standard opt-out keywords, and the label of the opt-out button on WhatsApp.
 const STOP: [&str; 6] = [
@@ -43,21 +43,22 @@ pub enum Medium {
 }
 
 impl Medium {
-    /// The medium of a channel, or of an address such as `whatsapp:+14155550123`.
+    /// The medium on which a connector for text messages sends a channel of this kind.
     #[must_use]
-    pub fn of(name: &str) -> Self {
-        match name.starts_with(Self::WhatsApp.channel()) {
-            true => Self::WhatsApp,
-            false => Self::Sms,
+    pub fn of(kind: ChannelKind) -> Self {
+        if kind == ChannelKind::WhatsApp {
+            Self::WhatsApp
+        } else {
+            Self::Sms
         }
     }
 
-    /// The usual name of its channel.
+    /// The name of its main channel.
     #[must_use]
     pub const fn channel(self) -> &'static str {
         match self {
-            Self::Sms => "sms",
-            Self::WhatsApp => "whatsapp",
+            Self::Sms => ChannelKind::Sms.word(),
+            Self::WhatsApp => ChannelKind::WhatsApp.word(),
         }
     }
 }

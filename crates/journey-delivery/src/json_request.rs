@@ -15,7 +15,7 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 /// The body of a POST request.
 #[derive(Clone)]
 pub struct PostedForm {
-    /// The URL-encoded fields.
+    /// The URL-encoded fields. Without any, the request is a GET.
     pub body: String,
     /// The value of the `Authorization` header.
     pub authorization: Option<String>,
@@ -48,9 +48,11 @@ impl HttpOptions {
         let mut request = Request::get(client.uri.clone()).header(ACCEPT, "application/json");
         let mut body = Bytes::new();
         if let Some(form) = form {
-            request = request
-                .method("POST")
-                .header(CONTENT_TYPE, "application/x-www-form-urlencoded");
+            if !form.body.is_empty() {
+                request = request
+                    .method("POST")
+                    .header(CONTENT_TYPE, "application/x-www-form-urlencoded");
+            }
             if let Some(authorization) = form.authorization {
                 request = request.header(AUTHORIZATION, authorization);
             }

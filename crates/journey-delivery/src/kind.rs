@@ -43,6 +43,8 @@ pub struct Kind {
     pub takes_requests: bool,
     /// Whether it sends email.
     pub is_mail: bool,
+    /// Whether it passes on the copies, headers and attachments of a transactional email.
+    pub takes_extras: bool,
     /// The default of the key `timeout`.
     pub timeout: Duration,
     /// The largest `timeout`.
@@ -78,6 +80,7 @@ impl Kind {
             takes_calls: false,
             takes_requests: false,
             is_mail: false,
+            takes_extras: false,
             timeout: HTTP_TIMEOUT_DEFAULT,
             timeout_max: HTTP_TIMEOUT_MAX,
             settings: SettingsType {

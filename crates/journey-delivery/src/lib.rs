@@ -10,7 +10,7 @@
 //!   provider's callback ──► Endpoint::callback ──► CallbackItem ──► customer event
 //!   bounce or complaint ──► read_mail_report ──► MailReport ──► customer event
 //!   provider's webhook ──► read_receipts ──► Receipt ──► customer event
-//!   time, attempt health ──► Flow: concurrency ─ RateLimit ─ Breaker ──► target credit
+//!   time, attempt health ──► Flow: concurrency ─ RateLimit ─ AdaptiveRate ─ Breaker ──► target credit
 //! ```
 //!
 //! Entry points: [`KINDS`], [`Endpoint`] and [`Flow::target`]. [`Delivery`] is the payload that a
@@ -20,6 +20,7 @@ mod delivery;
 mod error;
 pub mod limits;
 
+mod adaptive_rate;
 mod breaker;
 mod flow;
 mod rate_limit;
@@ -28,6 +29,7 @@ mod address;
 mod connection;
 mod connector;
 mod dialer;
+mod fault;
 mod http_client;
 mod idempotency_key;
 mod json_request;
@@ -39,9 +41,11 @@ mod verdict;
 
 mod webhook;
 
+mod dns;
 mod mail;
 mod oauth;
 mod provider;
+mod sender_domain;
 mod ses;
 mod smtp;
 mod sns;
@@ -73,8 +77,8 @@ pub use journey_types::Rate;
 pub use json_request::PostedForm;
 pub use kind::{EndpointConfig, Kind};
 pub use mail::{
-    BounceCause, MailOptions, MailReferences, MailReport, ReadReport, Receipt, ReportedMessage,
-    read_mail_report, read_receipts,
+    Attachment, BounceCause, EmailExtras, MailOptions, MailReferences, MailReport, ReadReport,
+    Receipt, ReportedMessage, check_email_address, read_mail_report, read_receipts,
 };
 pub use message_event::{CONNECTOR_SOURCE, MessageEvent};
 pub use oauth::OAuthOptions;
@@ -84,6 +88,7 @@ pub use providers::web_push::generate_vapid_key;
 pub use rate_limit::RateLimit;
 pub use retry_after::parse_retry_after;
 pub use secrets::{HiddenText, certificates_of_file, password_of_file};
+pub use sender_domain::check_sender_domain;
 pub use ses::{AwsSigner, Ses, SesOptions, SignedRequest};
 pub use setup::{AwsAccess, AwsCredentials, Setup};
 pub use signature::{SIGNATURE_HEADER, Secret, SignatureScheme, sign};

@@ -50,6 +50,28 @@ pub const SUBJECT_SIZE_BYTES_MAX: usize = 900;
 /// Maximum size of a `Message-ID` without its delimiters, because the header must fit on one line.
 /// A longer effect ID is replaced by its hash.
 pub const MESSAGE_ID_SIZE_BYTES_MAX: usize = 900;
+
+/// Maximum number of `cc` and `bcc` addresses of an email. SES and Postmark allow 50 recipients.
+pub const COPIES_MAX: usize = 49;
+
+/// Maximum number of custom headers of an email. They are stored with the customer's message.
+pub const CUSTOM_HEADERS_MAX: usize = 32;
+
+/// Maximum size of a custom header's name, which cannot be folded into lines of 78 bytes.
+pub const HEADER_NAME_SIZE_BYTES_MAX: usize = 76;
+
+/// Maximum size of a custom header's value. With its name, it fits a line of 998 bytes.
+pub const HEADER_VALUE_SIZE_BYTES_MAX: usize = 900;
+
+/// Maximum number of attachments of an email. Their names are stored with the customer's message.
+pub const ATTACHMENTS_MAX: usize = 32;
+
+/// Maximum total size of an email's attachments. As Base64, they fit a request of 16 MiB and the
+/// size limits of the large mailbox providers.
+pub const ATTACHMENTS_SIZE_BYTES_MAX: usize = 10 * 1024 * 1024;
+
+/// Maximum size of an attachment's name, media type or content id: that of a file name on disk.
+pub const PARAMETER_SIZE_BYTES_MAX: usize = 255;
 /// Maximum size of one SMTP reply. The longest usual reply, to `EHLO`, has a few hundred bytes. A
 /// larger reply fails the attempt.
 pub const REPLY_SIZE_BYTES_MAX: usize = 64 * 1024;
@@ -91,3 +113,10 @@ pub const SNS_CERTIFICATES_MAX: usize = 16;
 pub const HTTP_TIMEOUT_DEFAULT: Duration = Duration::from_secs(10);
 /// Maximum timeout of one request to an HTTP API. After a crash, an effect waits this long.
 pub const HTTP_TIMEOUT_MAX: Duration = Duration::from_secs(60);
+/// Timeout of one DNS query in a connector test. Name servers usually answer in milliseconds.
+pub const DNS_TIMEOUT: Duration = Duration::from_secs(3);
+/// Maximum number of SPF records that a test follows. Receivers stop there too (RFC 7208, 4.6.4).
+pub const SPF_LOOKUPS_MAX: usize = 10;
+/// Timeout of the first reply on a pooled SMTP connection, which a firewall may have dropped without
+/// notice. After it, the attempt continues on a new connection.
+pub const POOLED_REPLY_TIMEOUT: Duration = Duration::from_secs(5);

@@ -8,6 +8,7 @@
 
 mod address;
 mod cause;
+pub(crate) mod extras;
 mod marks;
 mod options;
 mod pattern;
@@ -15,6 +16,7 @@ mod phrases;
 mod reader;
 mod receipt;
 mod references;
+mod relay;
 mod report;
 mod sections;
 mod status;
@@ -25,12 +27,14 @@ mod writer;
 pub(crate) use address::NamedAddress;
 pub use cause::BounceCause;
 pub(crate) use cause::{Failure, FailureStage};
+pub use extras::{Attachment, EmailExtras, check_email_address};
 pub use options::MailOptions;
 #[cfg(test)]
 pub(crate) use pattern::{ReturnPath, UnsubscribeLink};
 pub use reader::{ReadReport, read_mail_report};
 pub use receipt::{Receipt, read_receipts};
 pub use references::MailReferences;
+pub(crate) use relay::stated_fault;
 pub use report::{MailReport, ReportedMessage};
 pub(crate) use status::MailStatus;
 #[cfg(test)]

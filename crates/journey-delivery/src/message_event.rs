@@ -69,13 +69,6 @@ impl MessageEvent {
         Self::undelivered(status, reason).with("cause", Value::text(ACCOUNT_TROUBLE))
     }
 
-    /// The provider's error code, if the event reports a problem with our account.
-    #[must_use]
-    pub fn account_error(&self) -> Option<&str> {
-        let text = |name: &str| self.properties.get(name).and_then(Value::as_text);
-        text("status").filter(|_| text("cause") == Some(ACCOUNT_TROUBLE))
-    }
-
     fn bounced(cause: &'static str, status: &str, reason: &str) -> Self {
         let event = Self::new("message_bounced", cause)
             .with("cause", Value::text(cause))

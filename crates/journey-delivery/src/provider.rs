@@ -1,5 +1,7 @@
-//! The known email providers: their hosts, and the headers that carry the message token.
+//! The known email providers: their hosts, limits and DNS records, and the headers that carry the
+//! message token.
 
+use journey_types::Rate;
 use serde::Deserialize;
 
 use crate::delivery::Delivery;
@@ -9,6 +11,9 @@ use crate::error::EndpointError;
 pub(crate) const TOKEN_KEY: &str = "journeyd-token";
 /// The Postmark stream for email that is not transactional. Every new server has it.
 const BROADCAST_STREAM: &str = "broadcast";
+
+/// Postmark's server for broadcast streams.
+const POSTMARK_BROADCAST_HOST: &str = "smtp-broadcasts.postmarkapp.com";
 
 /// An email provider.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
@@ -84,6 +89,57 @@ impl Provider {
         !matches!(self, Self::Microsoft365 | Self::Gmail)
     }
 
+    /// The documented limit of concurrent connections, if it is below the connector's default.
+    #[must_use]
+    pub const fn connections_max(self) -> Option<u32> {
+        match self {
+            Self::Microsoft365 => Some(3),
+            Self::Postmark => Some(10),
+            Self::Ses | Self::Sendgrid | Self::Mailgun | Self::Resend | Self::Gmail => None,
+        }
+    }
+
+    /// The documented rate limit, if it is the same for all accounts. Other rates are found by trial.
+    #[must_use]
+    pub fn rate(self) -> Option<Rate> {
+        "30/m".parse().ok().filter(|_| self == Self::Microsoft365)
+    }
+
+    /// The host for emails in a broadcast stream, if `host` is the provider's other host.
+    pub(crate) fn broadcast_host(self, host: &str) -> Option<&'static str> {
+        let is_usual = self.smtp_host(None).is_ok_and(|it| it == host);
+        (self == Self::Postmark && is_usual).then_some(POSTMARK_BROADCAST_HOST)
+    }
+
+    /// The domain that an SPF record includes to allow the provider.
+    pub(crate) const fn spf_include(self) -> &'static str {
+        match self {
+            Self::Ses | Self::Resend => "amazonses.com",
+            Self::Sendgrid => "sendgrid.net",
+            Self::Postmark => "spf.mtasv.net",
+            Self::Mailgun => "mailgun.org",
+            Self::Microsoft365 => "spf.protection.outlook.com",
+            Self::Gmail => "_spf.google.com",
+        }
+    }
+
+    /// Whether the provider replaces the return path, so that SPF is checked for another domain.
+    pub(crate) const fn has_bounce_domain(self) -> bool {
+        !matches!(self, Self::Mailgun | Self::Microsoft365 | Self::Gmail)
+    }
+
+    /// The usual DKIM selectors. SES and Postmark generate one for each account.
+    pub(crate) const fn dkim_selectors(self) -> &'static [&'static str] {
+        match self {
+            Self::Ses | Self::Postmark => &[],
+            Self::Sendgrid => &["s1", "s2"],
+            Self::Mailgun => &["smtp", "mx", "k1", "krs", "mailo", "pic", "s1", "pdk1"],
+            Self::Resend => &["resend"],
+            Self::Microsoft365 => &["selector1", "selector2"],
+            Self::Gmail => &["google"],
+        }
+    }
+
     /// The fix for a rejected login.
     pub(crate) const fn login_fix(self) -> &'static str {
         match self {
@@ -125,6 +181,11 @@ impl ProviderOptions {
         Ok(())
     }
 
+    /// Whether the email goes to a Postmark stream for broadcasts.
+    pub(crate) fn is_broadcast(&self, delivery: &Delivery) -> bool {
+        self.provider == Provider::Postmark && delivery.purpose != "service"
+    }
+
     /// The provider's SMTP headers, each ended by CR LF. Resend has no SMTP metadata; its receipts
     /// return the token header that every email has.
     pub(crate) fn headers(&self, delivery: &Delivery) -> String {
@@ -140,9 +201,9 @@ impl ProviderOptions {
         });
         let set = self.configuration_set.as_ref();
         let set = set.map(|name| format!("X-SES-CONFIGURATION-SET: {name}"));
-        let is_broadcast = self.provider == Provider::Postmark && delivery.purpose != "service";
         let stream = self.message_stream.as_deref().unwrap_or(BROADCAST_STREAM);
-        let stream = is_broadcast.then(|| format!("X-PM-Message-Stream: {stream}"));
+        let stream =
+            (self.is_broadcast(delivery)).then(|| format!("X-PM-Message-Stream: {stream}"));
         let headers = [metadata, set, stream].into_iter().flatten();
         headers.map(|header| header + "\r\n").collect()
     }

@@ -16,6 +16,7 @@ use ring::digest::{SHA256, digest};
 use serde::Serialize;
 
 use crate::delivery::{Delivery, Try};
+use crate::fault::Fault;
 use crate::message_event::MessageEvent;
 use crate::verdict::{Attempt, Health, NO_ANSWER, Verdict};
 
@@ -83,7 +84,7 @@ impl<'d> Notification<'d> {
 
 impl From<DeadDevice> for Attempt {
     fn from(dead: DeadDevice) -> Self {
-        Self::dead_address(&dead.status, dead.reason)
+        Fault::DeadAddress.attempt(&dead.status, dead.reason, None)
     }
 }
 
@@ -168,7 +169,7 @@ impl Tally {
             if let Verdict::FailedForNow { retry_after, .. } = &mut attempt.verdict {
                 *retry_after = self.retry_after;
             }
-            if is_reached {
+            if is_reached && attempt.health == Health::Failing {
                 attempt.health = Health::Unknown;
             }
             attempt.events.append(&mut self.reached);

@@ -22,15 +22,38 @@ impl RateLimit {
     /// A full bucket: a tenth of a second's worth, at least one token.
     #[must_use]
     pub fn new(rate: Rate) -> Self {
-        let interval_ns = nanos(rate.interval());
+        let empty = Self::empty(rate.interval(), Duration::ZERO);
+        Self {
+            saved_ns: empty.capacity_ns,
+            ..empty
+        }
+    }
+
+    /// An empty bucket that gains one token in each `interval`.
+    pub(crate) fn empty(interval: Duration, now: Duration) -> Self {
+        let interval_ns = nanos(interval).max(1);
         let n_burst = (nanos(Duration::from_secs(1)) / interval_ns / BURST_SHARE).max(1);
-        let capacity_ns = interval_ns.saturating_mul(n_burst);
         Self {
             interval_ns,
-            capacity_ns,
-            saved_ns: capacity_ns,
-            seen: Duration::ZERO,
+            capacity_ns: interval_ns.saturating_mul(n_burst),
+            saved_ns: 0,
+            seen: now,
         }
+    }
+
+    /// Changes the rate, and keeps the time that the bucket has saved.
+    pub(crate) fn set_interval(&mut self, interval: Duration, now: Duration) {
+        self.available(now);
+        let empty = Self::empty(interval, self.seen);
+        *self = Self {
+            saved_ns: self.saved_ns.min(empty.capacity_ns),
+            ..empty
+        };
+    }
+
+    /// Returns half a token, for a request that has used none of the provider's quota.
+    pub(crate) fn refund_half(&mut self) {
+        self.saved_ns = (self.saved_ns + self.interval_ns / 2).min(self.capacity_ns);
     }
 
     /// Refills the bucket and returns the number of available tokens.

@@ -111,7 +111,7 @@ impl Ses {
         };
         let limit = self.options.timeout;
         match timeout(limit, self.send_email(&mail, delivery)).await {
-            Ok(Ok(response)) => response::attempt_of(&response),
+            Ok(Ok(response)) => response::attempt_of(&response, Some(&mail)),
             Ok(Err(fault)) => fault.into(),
             Err(_) => HttpFault::timed_out(limit).into(),
         }
@@ -127,6 +127,12 @@ impl Ses {
             "Destination": { "ToAddresses": [mail.recipient.as_str()] },
             "Content": { "Raw": { "Data": BASE64.encode(&mail.content) } },
         });
+        if !mail.copies.is_empty() {
+            let copies: Vec<_> = mail.copies.iter().map(|it| it.as_str()).collect();
+            let (cc, bcc) = copies.split_at(delivery.extras.cc.len());
+            body["Destination"]["CcAddresses"] = json!(cc);
+            body["Destination"]["BccAddresses"] = json!(bcc);
+        }
         if let Some(token) = &delivery.message_token {
             body["EmailTags"] = json!([{ "Name": TOKEN_KEY, "Value": token }]);
         }

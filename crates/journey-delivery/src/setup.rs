@@ -25,8 +25,21 @@ pub struct Setup {
     pub callback_url: Option<String>,
     /// The path of `ca-file`.
     pub ca_file: Option<PathBuf>,
+    /// The secrets of a stored connector, by the names that it has in place of files.
+    pub secrets: Option<BTreeMap<String, HiddenText>>,
     /// Finds AWS credentials.
     pub aws_signer: fn(&AwsAccess<'_>) -> Result<AwsSigner, String>,
+}
+
+impl Setup {
+    /// Reads the secret that a `-file` key names. A stored connector never reads a file.
+    pub(crate) fn secret(&self, path: &Path) -> Result<Secret, String> {
+        let Some(secrets) = &self.secrets else {
+            return secret_of_file(path);
+        };
+        let text = path.to_str().and_then(|name| secrets.get(name));
+        secret_of_text(text.ok_or("is required")?.reveal())
+    }
 }
 
 /// The kind of credentials that sign requests to AWS.
@@ -55,6 +68,8 @@ pub struct AwsAccess<'a> {
     pub profile: Option<&'a str>,
     /// CAs to trust in addition to the public ones.
     pub ca_file: Option<&'a Path>,
+    /// The secrets of a stored connector, which replace the node's own credentials.
+    pub secrets: Option<&'a BTreeMap<String, HiddenText>>,
 }
 
 /// Collects the invalid settings of a connector, so that all are reported at once.

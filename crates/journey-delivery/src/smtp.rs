@@ -13,6 +13,7 @@ mod check;
 mod judgement;
 mod login;
 mod options;
+mod pool;
 mod reply;
 mod session;
 
@@ -20,8 +21,10 @@ use std::fmt;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
+use data_encoding::HEXLOWER;
 use journey_types::Timestamp;
-use tokio::time::{Instant, timeout};
+use ring::digest::{SHA256, digest};
+use tokio::time::timeout;
 
 pub use login::{Credential, Login};
 pub use options::{SmtpOptions, SmtpTls};
@@ -30,30 +33,32 @@ use self::blocking_domains::BlockingDomains;
 use self::judgement::{attempt_after, attempt_without_end};
 use self::login::Authenticator;
 use self::options::ServerAddress;
+use self::pool::Pool;
 use self::session::{Session, Stage};
 use crate::connection::OpenConnection;
 use crate::delivery::Delivery;
 use crate::dialer::{ConnectFault, Dialer};
 use crate::error::EndpointError;
 use crate::http_client::HttpFault;
-use crate::limits::IDLE_CONNECTION_SPAN_MAX;
 use crate::mail::{Mail, MailWriter};
-use crate::provider::ProviderOptions;
+use crate::provider::{Provider, ProviderOptions};
 use crate::smtp::reply::Reply;
-use crate::verdict::{Attempt, AttemptClass, Verdict};
+use crate::verdict::{Attempt, AttemptClass, Health, Verdict};
+
+/// The relay of Google Workspace, which is also used without a login.
+const GOOGLE_RELAY: &str = "smtp-relay.gmail.com";
 
 /// A client for an SMTP relay, with a connection pool.
 pub struct Smtp {
-    server: ServerAddress,
+    pool: Pool,
+    /// The connections to Postmark's server for broadcasts.
+    broadcast_pool: Option<Pool>,
     tls: SmtpTls,
     login: Option<Authenticator>,
     provider: Option<ProviderOptions>,
     dialer: Dialer,
     writer: MailWriter,
     timeout: Duration,
-    connections_max: usize,
-    /// Idle connections and the time of their last use.
-    idle: Mutex<Vec<(Session, Instant)>>,
     blocking_domains: Mutex<BlockingDomains>,
 }
 
@@ -76,7 +81,7 @@ enum SmtpFault {
 
 impl fmt::Debug for Smtp {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(formatter, "Smtp({})", self.server)
+        write!(formatter, "Smtp({})", self.pool.server)
     }
 }
 
@@ -88,16 +93,22 @@ impl Smtp {
     pub fn new(options: SmtpOptions) -> Result<Self, EndpointError> {
         let checked = options.check();
         let parts = checked.map_err(|mut problems| problems.swap_remove(0))?;
+        let provider = options.provider.as_ref().map(|it| it.provider);
+        let broadcast_host = provider.and_then(|it| it.broadcast_host(&parts.server.host));
+        let broadcast_server = broadcast_host.map(|host| ServerAddress {
+            host: host.to_owned(),
+            port: parts.server.port,
+        });
+        let pool = |server| Pool::new(server, options.connections_max);
         Ok(Self {
-            server: parts.server,
+            pool: pool(parts.server),
+            broadcast_pool: broadcast_server.map(pool),
             tls: options.tls,
             login: parts.login,
             provider: options.provider,
             dialer: parts.dialer,
             writer: parts.writer,
             timeout: options.timeout,
-            connections_max: options.connections_max,
-            idle: Mutex::new(Vec::new()),
             blocking_domains: Mutex::default(),
         })
     }
@@ -116,62 +127,97 @@ impl Smtp {
             Err(reason) => return Attempt::failed_for_good(AttemptClass::Unaddressed, reason),
         };
         let mut stage = Stage::Connecting;
-        let ended = timeout(self.timeout, self.submit(&mail, &mut stage)).await;
-        let attempt = match ended {
-            Ok(Ok(())) => Attempt::new(AttemptClass::Delivered, Verdict::Sent),
-            Ok(Err(fault)) => attempt_after(fault, stage, &mail.given_address),
-            Err(_) => attempt_without_end(self.timeout, stage, self.tls),
-        };
+        let submit = self.submit(self.pool_for(delivery), &mail, &mut stage);
+        let attempt = timeout(self.timeout, submit).await;
+        let attempt =
+            attempt.unwrap_or_else(|_| attempt_without_end(self.timeout, stage, self.tls));
         let domains = self.blocking_domains.lock();
         let mut domains = domains.unwrap_or_else(PoisonError::into_inner);
-        let health = domains.record(mail.recipient.domain(), attempt.class);
+        let health = domains.record(mail.recipient.domain(), &attempt);
         Attempt { health, ..attempt }
+    }
+
+    fn pool_for(&self, delivery: &Delivery) -> &Pool {
+        let is_broadcast = (self.provider.as_ref()).is_some_and(|it| it.is_broadcast(delivery));
+        let pool = self.broadcast_pool.as_ref().filter(|_| is_broadcast);
+        pool.unwrap_or(&self.pool)
     }
 
     /// The email, with the provider's headers at the top.
     fn write(&self, delivery: &Delivery, now: Timestamp) -> Result<Mail, String> {
-        let mut mail = self.writer.write(delivery, now)?;
-        if let Some(provider) = &self.provider {
-            mail.content = [provider.headers(delivery).into_bytes(), mail.content].concat();
+        let Some(provider) = &self.provider else {
+            return self.writer.write(delivery, now);
+        };
+        // Resend rejects a key that returns with other bytes, so a retry must keep its `Date`.
+        let has_key = provider.provider == Provider::Resend;
+        let date = delivery.first_attempt_at.filter(|_| has_key).unwrap_or(now);
+        let mut mail = self.writer.write(delivery, date)?;
+        let mut headers = provider.headers(delivery);
+        if has_key {
+            let key = HEXLOWER.encode(digest(&SHA256, &mail.content).as_ref());
+            headers.push_str(&format!("Resend-Idempotency-Key: {key}\r\n"));
         }
+        mail.content = [headers.into_bytes(), mail.content].concat();
         Ok(mail)
     }
 
-    async fn submit(&self, mail: &Mail, stage: &mut Stage) -> Result<(), SmtpFault> {
-        if let Some(mut session) = self.take_idle() {
-            match session.submit(mail, stage).await {
-                Ok(()) => {
-                    self.keep(session);
-                    return Ok(());
-                }
-                // The server closed the idle connection. No content was sent, so reconnect.
-                Err(fault) if *stage == Stage::Sender && fault.is_hang_up() => {}
-                Err(fault) => {
-                    session.quit().await;
-                    return Err(fault);
-                }
+    async fn submit(&self, pool: &Pool, mail: &Mail, stage: &mut Stage) -> Attempt {
+        if let Some(session) = pool.take() {
+            let attempt = self.submit_on(session, pool, mail, stage).await;
+            // A server that has closed an idle connection has left any reply or none. No content was
+            // sent, so a new connection decides.
+            if *stage != Stage::Sender || attempt.health != Health::Failing {
+                return attempt;
             }
         }
-        let mut session = self.open(stage).await?;
-        let submitted = session.submit(mail, stage).await;
-        match &submitted {
-            Ok(()) => self.keep(session),
-            Err(_) => session.quit().await,
+        match self.open(&pool.server, stage).await {
+            Ok(session) => self.submit_on(session, pool, mail, stage).await,
+            Err(fault) => attempt_after(fault, *stage, mail, self.provider.is_some()),
         }
-        submitted
+    }
+
+    /// Submits the email, and returns the connection to its pool if it is still usable.
+    async fn submit_on(
+        &self,
+        mut session: Session,
+        pool: &Pool,
+        mail: &Mail,
+        stage: &mut Stage,
+    ) -> Attempt {
+        let attempt = match session.submit(mail, stage).await {
+            Ok(events) => Attempt {
+                events,
+                ..Attempt::sent()
+            },
+            Err(fault) => attempt_after(fault, *stage, mail, self.provider.is_some()),
+        };
+        // Providers also limit logins, so throttling must not cause more of them.
+        let is_usable = attempt.verdict == Verdict::Sent
+            || (attempt.health == Health::Throttled && session.reset().await);
+        if is_usable {
+            pool.keep(session);
+        } else {
+            session.quit().await;
+        }
+        attempt
     }
 
     /// A connection on which mails can be submitted.
-    async fn open(&self, stage: &mut Stage) -> Result<Session, SmtpFault> {
+    async fn open(&self, server: &ServerAddress, stage: &mut Stage) -> Result<Session, SmtpFault> {
         *stage = Stage::Token;
         let login = match &self.login {
             Some(login) => Some((login, login.secret().await?)),
             None => None,
         };
         *stage = Stage::Connecting;
-        let ServerAddress { host, port } = &self.server;
+        let ServerAddress { host, port } = server;
         let stream = self.dialer.connect(host, *port).await?;
-        let own_name = own_name(&stream);
+        // Google rejects address literals, and some other servers reject their own domain.
+        let own_name = if self.provider.is_some() || host == GOOGLE_RELAY {
+            self.writer.domain().to_owned()
+        } else {
+            address_literal(&stream)
+        };
         let connection = match self.tls {
             SmtpTls::Implicit => {
                 *stage = Stage::Securing;
@@ -195,23 +241,10 @@ impl Smtp {
         }
         Ok(session)
     }
-
-    fn take_idle(&self) -> Option<Session> {
-        let mut idle = self.idle.lock().unwrap_or_else(PoisonError::into_inner);
-        idle.retain(|(_, since)| since.elapsed() < IDLE_CONNECTION_SPAN_MAX);
-        idle.pop().map(|(session, _)| session)
-    }
-
-    fn keep(&self, session: Session) {
-        let mut idle = self.idle.lock().unwrap_or_else(PoisonError::into_inner);
-        if idle.len() < self.connections_max {
-            idle.push((session, Instant::now()));
-        }
-    }
 }
 
-/// The `EHLO` name of a client without a hostname: its address literal.
-fn own_name(stream: &tokio::net::TcpStream) -> String {
+/// The `EHLO` name of a client without a hostname.
+fn address_literal(stream: &tokio::net::TcpStream) -> String {
     match stream.local_addr().map(|address| address.ip()) {
         Ok(std::net::IpAddr::V6(address)) => format!("[IPv6:{address}]"),
         Ok(std::net::IpAddr::V4(address)) => format!("[{address}]"),
@@ -222,17 +255,6 @@ fn own_name(stream: &tokio::net::TcpStream) -> String {
 impl From<ConnectFault> for SmtpFault {
     fn from(fault: ConnectFault) -> Self {
         Self::Connect(fault)
-    }
-}
-
-impl SmtpFault {
-    /// Whether the server closed the connection, with or without a 421 reply.
-    fn is_hang_up(&self) -> bool {
-        match self {
-            Self::Broken(_) => true,
-            Self::Refused(reply) => reply.code == 421,
-            Self::Token(_) | Self::Connect(_) | Self::Unfit(_) | Self::Unaddressable(_) => false,
-        }
     }
 }
 

@@ -1,4 +1,5 @@
-//! Maps a response to the effect's outcome and the endpoint's health.
+//! The result of an attempt: the effect's outcome and the endpoint's health. `fault.rs` has the
+//! model that providers share.
 //!
 //! Webhook responses:
 //!
@@ -8,7 +9,8 @@
 //! | 3xx | permanent failure: redirects are not followed | healthy |
 //! | 401, 403, 407 | temporary failure: our credentials or rights are wrong, not the message | failing |
 //! | 404 | temporary failure: the path is wrong or is being deployed | failing |
-//! | 408, 425, 429, 5xx | temporary failure, not before `Retry-After` | failing |
+//! | 408, 425, 5xx | temporary failure, not before `Retry-After` | failing |
+//! | 429 | temporary failure, not before `Retry-After` | throttled |
 //! | 409 | temporary failure: an earlier attempt is still being worked on | healthy |
 //! | 422 after an attempt without a response | the receiver has it: no channel fallback; a call whose result is read fails | healthy |
 //! | other 4xx | permanent failure | healthy |
@@ -20,6 +22,7 @@
 //! | response | effect | endpoint |
 //! |---|---|---|
 //! | 2xx to the whole mail | sent | healthy |
+//! | 4xx or 5xx in the table of `mail/relay.rs` | as its fault | as its fault |
 //! | 4xx or 5xx before the recipient: greeting, login, sender | temporary failure: it is not about this mail | failing |
 //! | later 4xx or 5xx about our account: login, sender, relay, quota | temporary failure | failing |
 //! | later 4xx or 5xx about a block list, our reputation, SPF or DMARC | temporary failure | failing, once per recipient domain |
@@ -31,6 +34,7 @@ use http::StatusCode;
 use journey_types::{TimeSpan, Value};
 
 use crate::dialer::ConnectFault;
+use crate::fault::Fault;
 use crate::mail::MailReport;
 use crate::message_event::MessageEvent;
 
@@ -122,6 +126,8 @@ pub enum Health {
     Fine,
     /// The endpoint is failing.
     Failing,
+    /// The endpoint works, but allows only a lower rate.
+    Throttled,
     /// The attempt gives no information about the endpoint.
     Unknown,
 }
@@ -245,24 +251,22 @@ impl Attempt {
         Self::new(class, verdict)
     }
 
-    /// The address can never receive messages. It is suppressed, and the next channel is tried.
-    /// `status` is the provider's error code.
-    pub(crate) fn dead_address(status: &str, reason: String) -> Self {
-        Self {
-            events: vec![MessageEvent::dead_address(status, &reason)],
-            ..Self::bad_message(reason)
+    /// A temporary failure of an HTTP request. Only the status 429 is about our speed.
+    pub(crate) fn retry_status(
+        status: u16,
+        class: AttemptClass,
+        reason: String,
+        retry_after: Option<TimeSpan>,
+    ) -> Self {
+        if status == StatusCode::TOO_MANY_REQUESTS {
+            return Fault::Speed.attempt("", reason, retry_after);
         }
+        Self::retry(class, reason, retry_after)
     }
 
     /// The provider will never accept this message. The next channel is tried.
     pub(crate) const fn bad_message(reason: String) -> Self {
         Self::failed_for_good(AttemptClass::Refused, reason)
-    }
-
-    /// The provider rejects the credentials, the sender or the quota. The effect is retried, the
-    /// failure counts toward the circuit breaker, and the operator is alerted.
-    pub(crate) const fn account_trouble(reason: String) -> Self {
-        Self::failed_for_now(AttemptClass::Forbidden, reason)
     }
 
     /// A temporary failure without a requested retry delay.

@@ -5,7 +5,7 @@ use std::collections::HashSet;
 use journey_event_files::Sorter;
 use journey_types::{CustomerEvent, Timestamp};
 
-use crate::error::{DiscoveryError, at_most};
+use crate::error::{DiscoveryError, check_limit};
 use crate::limits::{NAMES_MAX, PERSON_EVENTS_MAX};
 use crate::names::Names;
 use crate::sighting::{Seen, Sighting};
@@ -19,17 +19,17 @@ pub trait Study {
 
     /// Whether the study takes the events of all customers in time order, instead of customer by
     /// customer.
-    const GOES_BY_TIME: bool = false;
+    const IS_TIME_ORDERED: bool = false;
 
     /// Extracts what the study needs from an event, or returns `None` if the event is irrelevant.
-    fn look_at(&mut self, event: &CustomerEvent, names: &mut Names) -> Option<Seen>;
+    fn extract(&mut self, event: &CustomerEvent, names: &mut Names) -> Option<Seen>;
 
-    /// Counts the events of one customer, sorted by case and time. `end` is when the last event of
-    /// all customers occurred.
+    /// Counts the events of one customer, sorted by case and time. `end` is the time of the last
+    /// event of all customers.
     ///
     /// # Errors
-    /// When the totals exceed their limits.
-    fn take(
+    /// If the totals exceed their limits.
+    fn process(
         &mut self,
         person: &[Sighting],
         names: &Names,
@@ -40,7 +40,7 @@ pub trait Study {
     fn report(self, names: &Names) -> Self::Report;
 }
 
-/// A study while its events are read.
+/// Collects the events for a study.
 #[derive(Debug)]
 pub struct Analysis<S> {
     study: S,
@@ -82,14 +82,14 @@ impl<S: Study> Analysis<S> {
         if !self.is_surveyed {
             self.survey.observe(event);
         }
-        let Some(seen) = self.study.look_at(event, &mut self.names) else {
+        let Some(seen) = self.study.extract(event, &mut self.names) else {
             return Ok(());
         };
-        at_most(self.names.len(), NAMES_MAX, "names and values")?;
+        check_limit(self.names.len(), NAMES_MAX, "names and values")?;
         self.n_read += 1;
         let mut sighting = Sighting::of(event, seen, self.n_read);
-        if S::GOES_BY_TIME {
-            sighting.turn = 0;
+        if S::IS_TIME_ORDERED {
+            sighting.group_key = 0;
         }
         Ok(self.sorter.push(sighting)?)
     }
@@ -108,23 +108,23 @@ impl<S: Study> Analysis<S> {
     /// When spilled events cannot be read, or the totals exceed their limits.
     pub fn totals(self) -> Result<Totals<S>, DiscoveryError> {
         let (mut study, names, survey) = (self.study, self.names, self.survey);
-        let mut take = |person: &mut [Sighting]| {
+        let mut process = |person: &mut [Sighting]| {
             survey.id_order.reorder(person);
-            study.take(person, &names, survey.last())
+            study.process(person, &names, survey.last())
         };
         let mut person: Vec<Sighting> = Vec::new();
         let mut known = HashSet::new();
         for sighting in self.sorter.finish()? {
             let sighting = sighting?;
-            // A duplicate has the time of its original, so a cut between two instants keeps them
-            // together.
+            // A duplicate has the same time as its original, so splitting between two instants
+            // keeps them together.
             let is_next = person.last().is_some_and(|last| {
-                last.turn != sighting.turn
+                last.group_key != sighting.group_key
                     || person.len() >= PERSON_EVENTS_MAX / 2 && last.at != sighting.at
                     || person.len() >= PERSON_EVENTS_MAX
             });
             if is_next {
-                take(&mut person)?;
+                process(&mut person)?;
                 for taken in person.drain(..) {
                     known.remove(&taken.fingerprint);
                 }
@@ -134,7 +134,7 @@ impl<S: Study> Analysis<S> {
             }
         }
         if !person.is_empty() {
-            take(&mut person)?;
+            process(&mut person)?;
         }
         Ok(Totals { study, names })
     }

@@ -1,4 +1,4 @@
-//! Goals credited to the features and contents that people touched before.
+//! Attributes goals to the features and contents that customers interacted with before.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,18 +14,18 @@ use crate::names::{Name, Names};
 use crate::sighting::{Seen, Sighting};
 use crate::totals::{Mergeable, NODE_FIELDS_MAX};
 
-/// Which of the things that somebody touched gets her goal.
+/// The attribution model: which touchpoints a goal is attributed to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum AttributionRule {
-    /// The last.
+    /// The last touchpoint.
     Last,
-    /// The first.
+    /// The first touchpoint.
     First,
-    /// Each an equal part.
+    /// All touchpoints in equal parts.
     Even,
 }
 
-/// Finds the [`Attribution`] of each of some fields.
+/// Computes the [`Attribution`] for each selected field.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct AttributionStudy {
     goal: String,
@@ -33,7 +33,7 @@ pub struct AttributionStudy {
     rule: AttributionRule,
     #[serde(with = "millis")]
     within: TimeSpan,
-    /// Each field with its values; [`Name::NONE`] has the goals of who touched none.
+    /// Each field with its values. [`Name::NONE`] holds the goals without a touchpoint.
     fields: Vec<(String, BTreeMap<Name, RowSums>)>,
     all: RowSums,
 }
@@ -62,14 +62,14 @@ impl RowSums {
     }
 }
 
-/// Who gets the goals.
+/// The attribution report.
 #[derive(Debug, Clone, Serialize)]
 pub struct Attribution {
-    /// The rule, in words.
+    /// A description of the attribution rule.
     pub rule: String,
-    /// How often the goal was reached.
+    /// The number of times that the goal was reached.
     pub goals: f64,
-    /// What that was worth.
+    /// The total value of the goals.
     pub value: f64,
     /// By field, most goals first. The rows of each field add up to all goals.
     pub rows: Vec<AttributionRow>,
@@ -80,22 +80,23 @@ pub struct Attribution {
 pub struct AttributionRow {
     /// The field that names it.
     pub field: String,
-    /// Its name; `None` for the goals that nothing is credited with.
+    /// The field's value, or `None` for unattributed goals.
     pub name: Option<String>,
-    /// People who touched it.
+    /// The number of customers who interacted with it.
     pub people: u64,
-    /// How often.
+    /// The number of interactions.
     pub touches: u64,
-    /// Its part of the goals.
+    /// The attributed number of goals.
     pub goals: f64,
-    /// Its part of their value.
+    /// The attributed value.
     pub value: f64,
 }
 
 const GOAL: Name = Name(1);
 
 impl AttributionStudy {
-    /// Credits the event `goal`, worth its property `value`, to the values of these fields.
+    /// Attributes the event `goal`, whose value is in the property `value`, to the values of
+    /// `fields`.
     #[must_use]
     pub fn new(
         goal: String,
@@ -147,9 +148,11 @@ impl Mergeable for AttributionStudy {
 impl Study for AttributionStudy {
     type Report = Attribution;
 
-    fn look_at(&mut self, event: &CustomerEvent, names: &mut Names) -> Option<Seen> {
+    fn extract(&mut self, event: &CustomerEvent, names: &mut Names) -> Option<Seen> {
         let labels = self.fields.iter();
-        let labels: Box<[Name]> = labels.map(|it| names.learn(&field(event, &it.0))).collect();
+        let labels: Box<[Name]> = labels
+            .map(|it| names.intern(&field(event, &it.0)))
+            .collect();
         let is_goal = event.name.as_str() == self.goal;
         let value = self.value.as_ref().and_then(|it| number(event, it));
         (is_goal || labels.iter().any(|it| *it != Name::NONE)).then(|| Seen {
@@ -160,7 +163,12 @@ impl Study for AttributionStudy {
         })
     }
 
-    fn take(&mut self, person: &[Sighting], _: &Names, _: Timestamp) -> Result<(), DiscoveryError> {
+    fn process(
+        &mut self,
+        person: &[Sighting],
+        _: &Names,
+        _: Timestamp,
+    ) -> Result<(), DiscoveryError> {
         for (field_idx, (_, rows)) in self.fields.iter_mut().enumerate() {
             let (mut touched, mut touches) = (BTreeSet::new(), Vec::new());
             for Sighting { seen, at, .. } in person {
@@ -197,7 +205,7 @@ impl Study for AttributionStudy {
     }
 
     fn report(self, names: &Names) -> Attribution {
-        let whom = match self.rule {
+        let target = match self.rule {
             AttributionRule::Last => "to the last touchpoint",
             AttributionRule::First => "to the first touchpoint",
             AttributionRule::Even => "equally to all touchpoints",
@@ -222,7 +230,7 @@ impl Study for AttributionStudy {
         }
         Attribution {
             rule: format!(
-                "each `{}` is attributed {whom} within {} before it and after the customer's previous one",
+                "each `{}` is attributed {target} within {} before it and after the customer's previous one",
                 self.goal, self.within
             ),
             goals: self.all.goals.get(),

@@ -1,4 +1,4 @@
-//! What is beyond chance: two shares held against one another, and the moment of truth.
+//! Significance tests for proportions, and the moment of truth.
 
 use std::fmt;
 
@@ -7,7 +7,7 @@ use serde::Serialize;
 use crate::limits::MOMENT_CASES_MIN;
 use crate::words::share;
 
-/// So many of so many.
+/// A proportion: `part` out of `whole`.
 #[derive(Debug, Clone, Copy, Default, Serialize, serde::Deserialize)]
 pub(crate) struct Share {
     pub(crate) part: u64,
@@ -33,13 +33,13 @@ impl Share {
         self.whole.saturating_sub(self.part)
     }
 
-    /// Half a case on either side keeps it finite.
+    /// The odds, with 0.5 added to both counts to keep them finite.
     pub(crate) fn odds(self) -> f64 {
         (self.part as f64 + 0.5) / (self.rest() as f64 + 0.5)
     }
 
-    /// Twice the logarithm of how much better two rates explain both than one does (the G-test).
-    pub(crate) fn surprise(self, other: Self) -> f64 {
+    /// The G statistic: twice the log-likelihood ratio of two separate rates to one pooled rate.
+    pub(crate) fn g_statistic(self, other: Self) -> f64 {
         let fit = |it: Self| {
             let term = |n: u64| match n {
                 0 => 0.0,
@@ -52,8 +52,8 @@ impl Share {
         2.0 * (fit(self) + fit(other) - fit(both))
     }
 
-    /// Wilson's interval.
-    fn bounds(self, z: f64) -> (f64, f64) {
+    /// The Wilson score interval.
+    fn wilson_interval(self, z: f64) -> (f64, f64) {
         let (rate, n) = (self.rate(), self.whole as f64);
         let centre = rate + z * z / (2.0 * n);
         let reach = z * (rate * (1.0 - rate) / n + z * z / (4.0 * n * n)).sqrt();
@@ -62,36 +62,35 @@ impl Share {
     }
 }
 
-/// The step whose outcome changes the chance of reaching the goal most.
+/// The step whose outcome has the largest effect on the probability of reaching the goal.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct MomentOfTruth {
     /// The step.
     pub step: String,
-    /// Its outcome that makes the difference.
+    /// The outcome of the step that has the effect.
     pub outcome: String,
     /// Cases with that outcome.
     pub cases: u64,
-    /// Those of them that reached the goal.
+    /// Cases with that outcome that reached the goal.
     pub reached: u64,
     /// Cases with another outcome of the step.
     pub other_cases: u64,
-    /// Those of them that reached the goal.
+    /// Cases with another outcome that reached the goal.
     pub other_reached: u64,
-    /// By how much the chance is higher with the outcome, from −1 to 1.
+    /// The increase in the probability of the goal with this outcome, from −1 to 1.
     pub difference: f64,
-    /// The least that may be. The bounds hold for all outcomes that were compared together, in 95
-    /// of 100 reports.
+    /// The lower bound of the 95% confidence interval, corrected for multiple comparisons.
     pub low: f64,
-    /// The most.
+    /// The upper bound.
     pub high: f64,
 }
 
-/// A step with its outcomes, and how many of each reached the goal.
+/// A step with its outcomes, and the share of each that reached the goal.
 pub(crate) type Outcomes = (String, Vec<(String, Share)>);
 
 impl MomentOfTruth {
-    /// Holds each outcome against the others of its step, and takes the one that is surest to make
-    /// a large difference.
+    /// Compares each outcome with the others of its step, and returns the one whose confidence
+    /// interval is farthest from zero.
     pub(crate) fn among(steps: &[Outcomes]) -> Option<Self> {
         let mut compared = Vec::new();
         for (step, outcomes) in steps {
@@ -102,7 +101,7 @@ impl MomentOfTruth {
                     part: all.part - with.part,
                     whole: all.whole - with.whole,
                 };
-                // Of two outcomes the better one says it all.
+                // With two outcomes, the worse one only mirrors the better one.
                 let is_mirror = outcomes.len() == 2 && with.rate() < without.rate();
                 if with.whole.min(without.whole) >= MOMENT_CASES_MIN && !is_mirror {
                     compared.push((step, outcome, [*with, without]));
@@ -112,13 +111,19 @@ impl MomentOfTruth {
         let z = normal_quantile(0.025 / compared.len().max(1) as f64);
         let moments = compared.into_iter();
         let moments = moments.map(|(step, outcome, sides)| Self::of(step, outcome, sides, z));
-        moments.max_by(|one, other| one.surely().total_cmp(&other.surely()))
+        moments.max_by(|one, other| {
+            one.distance_from_zero()
+                .total_cmp(&other.distance_from_zero())
+        })
     }
 
-    /// With Newcombe's interval of the difference.
+    /// Computes the difference with Newcombe's interval.
     fn of(step: &str, outcome: &str, [with, without]: [Share; 2], z: f64) -> Self {
         let (rate, other) = (with.rate(), without.rate());
-        let ((low, high), (other_low, other_high)) = (with.bounds(z), without.bounds(z));
+        let ((low, high), (other_low, other_high)) =
+            (with.wilson_interval(z), without.wilson_interval(z));
+        // `f64::hypot` would raise the glibc version that the programs need from 2.34 to 2.35.
+        let hypot = |a: f64, b: f64| (a * a + b * b).sqrt();
         Self {
             step: step.to_owned(),
             outcome: outcome.to_owned(),
@@ -127,13 +132,13 @@ impl MomentOfTruth {
             other_cases: without.whole,
             other_reached: without.part,
             difference: rate - other,
-            low: rate - other - (rate - low).hypot(other_high - other),
-            high: rate - other + (high - rate).hypot(other - other_low),
+            low: rate - other - hypot(rate - low, other_high - other),
+            high: rate - other + hypot(high - rate, other - other_low),
         }
     }
 
-    /// How far the bounds lie from no difference; below 0 where they include it.
-    fn surely(&self) -> f64 {
+    /// The distance of the interval from zero. Negative if the interval includes zero.
+    fn distance_from_zero(&self) -> f64 {
         self.low.max(-self.high)
     }
 }
@@ -151,16 +156,17 @@ impl fmt::Display for MomentOfTruth {
             share(self.other_reached, self.other_cases),
             self.other_cases,
         )?;
-        if self.surely() <= 0.0 {
+        if self.distance_from_zero() <= 0.0 {
             formatter.write_str("; that may be chance")?;
         }
         Ok(())
     }
 }
 
-/// Above which a normal value lies with that chance, within 0.001 (Abramowitz and Stegun, 26.2.23).
-fn normal_quantile(chance: f64) -> f64 {
-    let t = (-2.0 * chance.ln()).sqrt();
+/// The value that a standard normal variable exceeds with the given probability, within 0.001
+/// (Abramowitz and Stegun, 26.2.23).
+fn normal_quantile(probability: f64) -> f64 {
+    let t = (-2.0 * probability.ln()).sqrt();
     t - (2.515_517 + t * (0.802_853 + t * 0.010_328))
         / (1.0 + t * (1.432_788 + t * (0.189_269 + t * 0.001_308)))
 }

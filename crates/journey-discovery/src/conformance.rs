@@ -1,5 +1,5 @@
-//! Designed against lived: follows each instance of a journey through the facts of a replay, so the
-//! engine itself says what the design makes of what people did.
+//! Conformance checking: compares a journey's design with actual behavior. Each instance is tracked
+//! through the facts of a replay, so the engine itself interprets the design.
 
 mod lived;
 mod totals;
@@ -17,9 +17,9 @@ use serde::{Deserialize, Serialize};
 
 pub use self::lived::{Instead, Lived, LivedStep, Way};
 pub use self::totals::{LivedQuestion, LivedTotals};
-use crate::limits::GOAL_COUNTS_FOR;
+use crate::limits::GOAL_ATTRIBUTION_WINDOW;
 
-/// The instances of one journey, as far as they have come.
+/// Tracks the instances of one journey.
 #[derive(Debug)]
 pub struct Conformance {
     plan: Arc<Plan>,
@@ -34,9 +34,9 @@ struct Run {
     number: InstanceNumber,
     key: Option<String>,
     entered_at: Timestamp,
-    /// Where it and its branches stand; none once it has ended.
+    /// The current step of the instance and of each branch. Empty once the instance has ended.
     stays: Vec<Stay>,
-    /// Each way in which it has left a step, the first time.
+    /// The first occurrence of each combination of step and outcome.
     departures: Vec<(Stay, TimeSpan, Outcome)>,
     has_reached: bool,
 }
@@ -46,7 +46,7 @@ struct Stay {
     of: InstanceNumber,
     step: StepId,
     since: Timestamp,
-    /// The first thing that the customer did meanwhile.
+    /// The customer's first event during the stay.
     first_event: Option<EventName>,
     n_events: u64,
 }
@@ -54,17 +54,17 @@ struct Stay {
 /// How a step was left.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 struct Outcome {
-    /// What the step was there for has not happened.
+    /// Whether this deviates from the design: the step did not achieve its purpose.
     leaves_design: bool,
     words: String,
-    /// `None`: the instance ended.
+    /// The next step, or `None` if the instance ended.
     to: Option<String>,
-    /// It comes of the goal, or may, and says nothing of the chance to reach it.
+    /// Whether the goal caused or may have caused this outcome, so that it cannot predict the goal.
     is_foregone: bool,
 }
 
 impl Conformance {
-    /// Nobody has entered yet.
+    /// Starts without instances.
     #[must_use]
     pub fn new(plan: Arc<Plan>) -> Self {
         Self {
@@ -75,12 +75,12 @@ impl Conformance {
         }
     }
 
-    /// Takes the next fact of a customer.
-    pub fn note(&mut self, customer: &CustomerKey, fact: &Fact) {
+    /// Applies the next fact of a customer.
+    pub fn observe(&mut self, customer: &CustomerKey, fact: &Fact) {
         if let FactBody::Instance(body) = &fact.body {
-            self.note_instance(customer, body, fact.stamp);
+            self.observe_instance(customer, body, fact.stamp);
         } else if let FactBody::Branch(body) = &fact.body {
-            self.note_branch(customer, body, fact.stamp);
+            self.observe_branch(customer, body, fact.stamp);
         } else if let FactBody::History(HistoryFact::EventAccepted {
             event,
             fingerprint: Some(_),
@@ -89,7 +89,7 @@ impl Conformance {
         {
             let is_late_goal = self.late_goal() == Some(&event.name);
             for run in self.runs.get_mut(customer).into_iter().flatten() {
-                let is_in_time = fact.stamp.since(run.entered_at) <= GOAL_COUNTS_FOR;
+                let is_in_time = fact.stamp.since(run.entered_at) <= GOAL_ATTRIBUTION_WINDOW;
                 run.has_reached |= is_late_goal && is_in_time;
                 for stay in &mut run.stays {
                     stay.first_event.get_or_insert_with(|| event.name.clone());
@@ -99,7 +99,8 @@ impl Conformance {
         }
     }
 
-    /// The goal, where the engine forgets it with the instance and its name alone tells it.
+    /// The goal's event, if the engine stops tracking it when the instance ends and the event name
+    /// alone identifies it.
     fn late_goal(&self) -> Option<&EventName> {
         let goal = self.plan.goals.first()?;
         let by = &goal.reached_by;
@@ -112,7 +113,7 @@ impl Conformance {
         clippy::wildcard_enum_match_arm,
         reason = "the other facts move no instance"
     )]
-    fn note_instance(&mut self, customer: &CustomerKey, fact: &InstanceFact, at: Timestamp) {
+    fn observe_instance(&mut self, customer: &CustomerKey, fact: &InstanceFact, at: Timestamp) {
         match fact {
             InstanceFact::Entered(entered) if entered.journey == self.plan.journey => {
                 self.enter(customer, entered, at);
@@ -148,7 +149,7 @@ impl Conformance {
         }
     }
 
-    fn note_branch(&mut self, customer: &CustomerKey, fact: &BranchFact, at: Timestamp) {
+    fn observe_branch(&mut self, customer: &CustomerKey, fact: &BranchFact, at: Timestamp) {
         match fact {
             BranchFact::Forked {
                 branch,
@@ -208,11 +209,11 @@ impl Conformance {
             } => {
                 let step = self.graph.steps.iter().find(|it| it.id == *from);
                 let way = step.and_then(|it| it.transitions.get(usize::from(*idx)));
-                let (is_in_vain, is_goal) = self.branch(from, *idx);
+                let (is_timeout, is_goal) = self.branch(from, *idx);
                 is_foregone = is_goal;
                 (
                     way.map(|it| it.when.clone()).unwrap_or_default(),
-                    is_in_vain,
+                    is_timeout,
                 )
             }
             Departure::Done | Departure::AlreadyDue { .. } => ("done".to_owned(), false),
@@ -229,7 +230,8 @@ impl Conformance {
         }
     }
 
-    /// Whether a branch is that of time in a wait for something else, and whether it is the goal's.
+    /// Returns whether a branch is the timeout of a wait for something else, and whether it waits
+    /// for the goal.
     fn branch(&self, step: &StepId, branch_idx: u16) -> (bool, bool) {
         let kind = self
             .plan

@@ -1,29 +1,30 @@
-//! A journey that follows the common path to a goal, and helps where people get stuck.
+//! Drafts a journey that follows the common path to a goal, and offers help where customers drop
+//! off.
 //!
-//! Its milestones are the steps that most who reached the goal came by, and others clearly less
-//! often. It waits at each as long as nine of ten took.
+//! A milestone is a step that most converting cases passed, and other cases clearly less often. The
+//! wait at each milestone is the 90th percentile of the observed time.
 
 use std::collections::BTreeMap;
 
 use journey_types::TimeSpan;
 
-use crate::fields::names_failure;
+use crate::fields::is_failure_name;
 use crate::limits::MILESTONES_MAX;
 use crate::map::MapOptions;
 use crate::map::sums::Sums;
 use crate::names::{Name, Names};
 use crate::words::{share, span};
 
-/// By so much more often those who reach the goal come by a milestone than all do.
+/// Minimum lift of a milestone: its share of converting cases divided by its share of all cases.
 const LIFT_MIN: f64 = 1.25;
-/// Help is offered where one in so many gets stuck.
+/// Help is offered if at least one in this many cases drops off.
 const STUCK_ONE_IN: u64 = 10;
-/// A failure is listened for where one in so many meets it.
+/// The draft waits for a failure if at least one in this many cases has it.
 const FAILING_ONE_IN: u64 = 20;
-/// Of a step's name in an id, which has 64 bytes.
+/// Maximum length of a step's name within an ID, which is limited to 64 bytes.
 const ID_LETTERS_MAX: usize = 40;
 
-pub(crate) struct Drafting<'d> {
+pub(crate) struct Drafter<'d> {
     pub(crate) sums: &'d Sums,
     pub(crate) names: &'d Names,
     pub(crate) options: &'d MapOptions,
@@ -31,8 +32,8 @@ pub(crate) struct Drafting<'d> {
     pub(crate) goal: Name,
 }
 
-impl Drafting<'_> {
-    /// Its YAML, or why there is none.
+impl Drafter<'_> {
+    /// Returns the draft as YAML, or the reason why there is none.
     pub(crate) fn journey(&self) -> Result<String, String> {
         let goal = self.options.goal.as_deref().unwrap_or_default();
         let (n_cases, n_reached) = (self.sums.cases.n, self.sums.n_reached);
@@ -86,21 +87,21 @@ impl Drafting<'_> {
         Ok(lines.join("\n") + "\n")
     }
 
-    /// In the order in which they are usually passed.
+    /// The milestones, in their usual order.
     fn milestones(&self) -> Vec<Name> {
         let (n_cases, n_reached) = (self.sums.cases.n, self.sums.n_reached);
         let steps = self.sums.steps.iter();
         let mut common: Vec<_> = steps
             .filter(|(name, it)| **name != self.goal && it.n_reached * 2 >= n_reached)
-            .filter(|(name, _)| !names_failure(self.names.text(**name)))
+            .filter(|(name, _)| !is_failure_name(self.names.text(**name)))
             .collect();
         common.sort_by_key(|(name, it)| (it.places / it.n_reached, self.names.text(**name)));
-        let telling = common.iter().filter(|(_, it)| {
+        let predictive = common.iter().filter(|(_, it)| {
             let of_reached = it.n_reached as f64 / n_reached as f64;
-            let is_the_beginning = it.n_began * 4 >= n_cases * 3;
-            is_the_beginning || of_reached >= LIFT_MIN * it.tally.cases as f64 / n_cases as f64
+            let is_first_step = it.n_began * 4 >= n_cases * 3;
+            is_first_step || of_reached >= LIFT_MIN * it.tally.cases as f64 / n_cases as f64
         });
-        let mut milestones: Vec<Name> = telling.map(|(name, _)| **name).collect();
+        let mut milestones: Vec<Name> = predictive.map(|(name, _)| **name).collect();
         if milestones.is_empty() {
             milestones.extend(common.iter().map(|(name, _)| **name));
         }
@@ -111,23 +112,23 @@ impl Drafting<'_> {
         milestones
     }
 
-    /// Writes the wait behind a milestone, and says whether it leads to help.
+    /// Writes the wait step after a milestone, and returns whether it leads to the help step.
     fn wait(&self, milestones: &[Name], idx: usize, lines: &mut Vec<String>) -> bool {
         let (here, next) = (milestones[idx], self.next(milestones, idx));
-        let (n_came, n_stuck) = (self.n_over(here), self.n_stuck(milestones, idx));
+        let (n_came, n_stuck) = (self.n_finished(here), self.n_stuck(milestones, idx));
         lines.push(format!(
             "  {}:  # {n_came} reached this step, {} of them dropped off",
             self.step_id(milestones, idx),
             share(n_stuck, n_came)
         ));
         lines.push("    wait_until:".to_owned());
-        // Whoever is ahead needs no help.
+        // A customer who skips ahead needs no help.
         for later_idx in idx + 1..milestones.len() {
             let event = self.awaited(milestones[later_idx]);
             let next = self.step_id(milestones, later_idx);
             lines.push(format!("      - {{ {event}, next: {next} }}"));
         }
-        let failure = self.failure_behind(here);
+        let failure = self.failure_after(here);
         lines.extend(failure.map(|it| format!("      - {{ {}, next: help }}", self.awaited(it))));
         let is_hard = n_stuck * STUCK_ONE_IN >= n_came;
         let took_ms = self.took_ms(here, next, 90);
@@ -144,12 +145,12 @@ impl Drafting<'_> {
         milestones.get(idx + 1).copied().unwrap_or(self.goal)
     }
 
-    /// Cases that came by a step and are over.
-    fn n_over(&self, step: Name) -> u64 {
+    /// The number of finished cases that passed a step.
+    fn n_finished(&self, step: Name) -> u64 {
         self.sums.steps[&step].n_reached + self.sums.steps[&step].n_lost
     }
 
-    /// Cases that came to a milestone, and neither to the next nor to the goal.
+    /// The number of cases that reached a milestone, but neither the next one nor the goal.
     fn n_stuck(&self, milestones: &[Name], idx: usize) -> u64 {
         let pair = (milestones[idx], self.next(milestones, idx));
         let n_went_on = self.sums.leads.get(&pair).map_or(0, |it| it.n_lost);
@@ -164,22 +165,23 @@ impl Drafting<'_> {
         waits.percentile_ms(percent)
     }
 
-    /// The failure that most often follows a step directly, where that is often.
-    fn failure_behind(&self, step: Name) -> Option<Name> {
+    /// The most frequent failure directly after a step, if it is frequent enough.
+    fn failure_after(&self, step: Name) -> Option<Name> {
         let all = self.sums.transitions.iter();
         let failures = all.filter(|((from, to), _)| {
-            *from == step && *to != self.goal && names_failure(self.names.text(*to))
+            *from == step && *to != self.goal && is_failure_name(self.names.text(*to))
         });
         let ((_, failure), most) = failures.max_by_key(|(_, it)| it.tally.cases)?;
-        (most.tally.cases * FAILING_ONE_IN >= self.n_over(step)).then_some(*failure)
+        (most.tally.cases * FAILING_ONE_IN >= self.n_finished(step)).then_some(*failure)
     }
 
     fn step_id(&self, milestones: &[Name], idx: usize) -> String {
         let slug_of = |name: &Name| slug(self.names.text(*name));
         let own = slug_of(&milestones[idx]);
-        match milestones[..idx].iter().any(|it| slug_of(it) == own) {
-            true => format!("after{}_{own}", idx + 1),
-            false => format!("after_{own}"),
+        if milestones[..idx].iter().any(|it| slug_of(it) == own) {
+            format!("after{}_{own}", idx + 1)
+        } else {
+            format!("after_{own}")
         }
     }
 
@@ -205,12 +207,13 @@ impl Drafting<'_> {
     }
 }
 
-/// Its name, unless that is no id or says how instances end.
+/// The goal's name as an ID, with a prefix if it would be invalid or reserved.
 fn goal_id(goal: &str) -> String {
     let id = slug(goal);
-    match is_word(&id) && !["completed", "exited", "end"].contains(&&*id) {
-        true => id,
-        false => format!("got_{id}"),
+    if is_word(&id) && !["completed", "exited", "end"].contains(&&*id) {
+        id
+    } else {
+        format!("got_{id}")
     }
 }
 
@@ -227,21 +230,22 @@ fn is_word(text: &str) -> bool {
         && (text.chars()).all(|letter| letter.is_ascii_alphanumeric() || letter == '_')
 }
 
-/// A text as YAML reads it back.
+/// Formats text as a YAML scalar.
 fn scalar(text: &str) -> String {
     const VALUES: [&str; 9] = ["true", "false", "null", "yes", "no", "on", "off", "y", "n"];
-    match text.split('.').all(is_word) && !VALUES.contains(&&*text.to_lowercase()) {
-        true => text.to_owned(),
-        false => format!("'{}'", text.replace('\'', "''")),
+    if text.split('.').all(is_word) && !VALUES.contains(&&*text.to_lowercase()) {
+        text.to_owned()
+    } else {
+        format!("'{}'", text.replace('\'', "''"))
     }
 }
 
-/// A text as CEL reads it back.
+/// Formats text as a CEL string literal.
 fn quoted(text: &str) -> String {
     serde_json::Value::from(text).to_string()
 }
 
-/// What of a name may stand in an id.
+/// Reduces a name to the characters that are valid in an ID.
 fn slug(name: &str) -> String {
     let words = name.split(|letter: char| !letter.is_ascii_alphanumeric());
     let words: Vec<&str> = words.filter(|word| !word.is_empty()).collect();
@@ -254,7 +258,7 @@ fn slug(name: &str) -> String {
     }
 }
 
-/// The next span that somebody would write.
+/// Rounds up to a duration that an author would write.
 fn round_up(ms: u64) -> TimeSpan {
     const MINUTES: [u64; 12] = [1, 2, 5, 10, 15, 20, 30, 60, 120, 240, 480, 720];
     const DAYS_MAX: u64 = 365;

@@ -1,29 +1,29 @@
-//! Why an analysis does not come to its end.
+//! Errors of an analysis.
 
 use std::io;
 
 /// An analysis that failed.
 #[derive(Debug, thiserror::Error)]
 pub enum DiscoveryError {
-    /// Events that do not fit into memory could not be written or read back.
+    /// Events that do not fit in memory could not be written or read back.
     #[error(
         "cannot write sorted events to the temporary directory (set TMPDIR to use another one)"
     )]
     Spill(#[from] io::Error),
-    /// The sums would grow with the events.
+    /// There are too many distinct values to keep the totals bounded.
     #[error(
         "there are more than {n_max} distinct {what}; select fewer events, or a field with fewer values"
     )]
     TooMany {
-        /// Of what.
+        /// The kind of value.
         what: &'static str,
         /// The limit.
         n_max: usize,
     },
 }
 
-/// Refuses more than so many of something.
-pub(crate) const fn at_most(
+/// Fails if `n` exceeds `n_max`.
+pub(crate) const fn check_limit(
     n: usize,
     n_max: usize,
     what: &'static str,

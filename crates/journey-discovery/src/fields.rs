@@ -1,4 +1,4 @@
-//! What is read of an event: a field by its name, and what its own name says.
+//! Reads event fields by name, and classifies events by their names and properties.
 
 use std::borrow::Cow;
 use std::convert::Infallible;
@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use crate::limits::LIST_ITEMS_MAX;
 use crate::names::{Name, Names};
 
-/// `name`, `source`, `channel`, `device` or a property, as text; empty where there is none.
+/// `name`, `source`, `channel`, `device` or a property, as text. Empty if it is missing.
 pub(crate) fn field<'e>(event: &'e CustomerEvent, name: &str) -> Cow<'e, str> {
     let own = match name {
         "name" => Some(event.name.as_str()),
@@ -22,12 +22,12 @@ pub(crate) fn field<'e>(event: &'e CustomerEvent, name: &str) -> Cow<'e, str> {
     own.map_or_else(|| property(event, name), Cow::Borrowed)
 }
 
-/// A property as text, also where a field of the event has its name.
+/// A property as text, even if a built-in field has the same name.
 pub(crate) fn property<'e>(event: &'e CustomerEvent, name: &str) -> Cow<'e, str> {
     event.properties.get(name).map(text).unwrap_or_default()
 }
 
-/// The items of a property that is a list, or else the field itself.
+/// The items of a list property, or else the field itself.
 pub(crate) fn items<'e>(event: &'e CustomerEvent, name: &str) -> Vec<Cow<'e, str>> {
     let mut items = if let Some(Value::List(items)) = event.properties.get(name) {
         items.iter().take(LIST_ITEMS_MAX).map(text).collect()
@@ -40,7 +40,7 @@ pub(crate) fn items<'e>(event: &'e CustomerEvent, name: &str) -> Vec<Cow<'e, str
     items
 }
 
-/// A property that is a number, or text that spells one.
+/// A numeric property, or a text property parsed as a number.
 pub(crate) fn number(event: &CustomerEvent, name: &str) -> Option<f64> {
     let number: f64 = property(event, name).parse().ok()?;
     number.is_finite().then_some(number)
@@ -55,8 +55,8 @@ fn text(value: &Value) -> Cow<'_, str> {
     }
 }
 
-/// Whether a word of a name begins with one of these, however the words are joined.
-pub(crate) fn says(name: &str, stems: &[&str]) -> bool {
+/// Whether a word in `name` starts with one of `stems`. Words can be joined in any case style.
+pub(crate) fn has_word_with_prefix(name: &str, stems: &[&str]) -> bool {
     let bytes = name.as_bytes();
     let begins_word = |at: &usize| {
         let before = at.checked_sub(1).map(|at| bytes[at]);
@@ -72,17 +72,17 @@ pub(crate) fn says(name: &str, stems: &[&str]) -> bool {
     })
 }
 
-pub(crate) fn names_failure(name: &str) -> bool {
-    says(name, &["fail", "error", "declined", "rejected"])
+pub(crate) fn is_failure_name(name: &str) -> bool {
+    has_word_with_prefix(name, &["fail", "error", "declined", "rejected"])
 }
 
-/// Whether its properties say that it went wrong.
-pub(crate) fn tells_of_error(event: &CustomerEvent) -> bool {
+/// Whether the event's properties report an error.
+pub(crate) fn has_error_property(event: &CustomerEvent) -> bool {
     let has = |name| !matches!(&*property(event, name), "" | "false" | "0");
     has("error") || has("error_code") || number(event, "status").is_some_and(|it| it >= 500.0)
 }
 
-/// What a report is divided by.
+/// The dimension that a report is grouped by.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Grouping {
     /// The day, in UTC.
@@ -109,10 +109,10 @@ impl FromStr for Grouping {
 }
 
 impl Grouping {
-    /// What has to be kept of an event to tell its group.
+    /// The value to keep from an event to determine its group.
     pub(crate) fn label(&self, event: &CustomerEvent, names: &mut Names) -> Name {
         match self {
-            Self::Field(name) => names.learn(&field(event, name)),
+            Self::Field(name) => names.intern(&field(event, name)),
             Self::Day | Self::Week | Self::Month => Name::NONE,
         }
     }

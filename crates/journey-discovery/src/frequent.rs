@@ -1,5 +1,5 @@
-//! Rows of steps by how often they were walked, in bounded memory: the rarest are forgotten, and it
-//! is known by how much that can have lowered a count.
+//! Counts step sequences in bounded memory. The rarest are evicted, and the resulting undercount
+//! has a known bound.
 
 use std::collections::BTreeMap;
 
@@ -14,13 +14,13 @@ use crate::tally::{Case, Tally, mergeable};
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Frequent {
     #[serde(with = "pairs")]
-    pub(crate) walks: BTreeMap<Vec<Name>, Walked>,
-    /// No count lacks more cases.
+    pub(crate) walks: BTreeMap<Vec<Name>, WalkSums>,
+    /// The maximum number of cases that any count is missing.
     pub(crate) shortfall: u64,
 }
 
 #[derive(Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Walked {
+pub(crate) struct WalkSums {
     #[serde(with = "mergeable")]
     pub(crate) tally: Tally,
     pub(crate) n_times: u64,
@@ -28,26 +28,26 @@ pub(crate) struct Walked {
     pub(crate) total_ms: u64,
 }
 
-/// A case while it is counted.
-pub(crate) struct Passage {
+/// The case that is being counted.
+pub(crate) struct CaseContext {
     pub(crate) case: Case,
     pub(crate) n_examples: usize,
     pub(crate) has_reached: bool,
-    /// It may still go on.
+    /// Whether the case may still continue.
     pub(crate) is_open: bool,
 }
 
 impl Frequent {
-    pub(crate) fn count(&mut self, steps: &[Name], took: TimeSpan, passage: &Passage) {
-        let walked = match self.walks.get_mut(steps) {
-            Some(walked) => walked,
+    pub(crate) fn count(&mut self, steps: &[Name], took: TimeSpan, context: &CaseContext) {
+        let walk_sums = match self.walks.get_mut(steps) {
+            Some(walk_sums) => walk_sums,
             None => self.walks.entry(steps.to_vec()).or_default(),
         };
-        let is_new = walked.tally.count(&passage.case, passage.n_examples);
-        walked.n_reached += u64::from(is_new && passage.has_reached);
-        walked.n_times += 1;
-        walked.total_ms = walked.total_ms.saturating_add(took.ms().unsigned_abs());
-        self.forget();
+        let is_new = walk_sums.tally.count(&context.case, context.n_examples);
+        walk_sums.n_reached += u64::from(is_new && context.has_reached);
+        walk_sums.n_times += 1;
+        walk_sums.total_ms = walk_sums.total_ms.saturating_add(took.ms().unsigned_abs());
+        self.evict();
     }
 
     pub(crate) fn add(&mut self, other: &Self, n_examples: usize) {
@@ -59,10 +59,10 @@ impl Frequent {
             ours.total_ms = ours.total_ms.saturating_add(theirs.total_ms);
         }
         self.shortfall += other.shortfall;
-        self.forget();
+        self.evict();
     }
 
-    fn forget(&mut self) {
+    fn evict(&mut self) {
         if self.walks.len() <= WALKS_MAX {
             return;
         }

@@ -1,9 +1,9 @@
-//! Decides how simultaneous events are ordered: as they were read, or by the numbers in their ids.
+//! Decides how simultaneous events are ordered: in input order, or by the numbers in their IDs.
 //!
-//! The form of an id cannot show whether its number is a counter, because a hash or a random id may
-//! consist of digits too. The data can: a counter rises with time. The ids are used only if they
-//! agree with the event times, and agree better than the order of reading does. A file that lists
-//! each customer's events in time order therefore keeps its order, whatever its ids are.
+//! The form of an ID does not show whether its number is a counter, because a hash or a random ID
+//! may consist of digits too. The data does: a counter increases with time. The IDs are used only
+//! if they agree with the event times, and agree better than the input order does. A file that
+//! lists each customer's events in time order therefore keeps its order, regardless of its IDs.
 
 use std::collections::HashMap;
 
@@ -44,7 +44,7 @@ impl IdNumber {
     }
 }
 
-/// Evidence on whether the ids or the order of reading agree better with the event times.
+/// Evidence on whether the IDs or the input order agree better with the event times.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub(crate) struct IdOrder {
     /// The time and number of the event that was read last, by series.
@@ -57,7 +57,7 @@ pub(crate) struct IdOrder {
 }
 
 impl IdOrder {
-    /// Adds the next event in the order of reading.
+    /// Adds the next event in input order.
     pub(crate) fn observe(&mut self, event: &CustomerEvent) {
         let IdNumber { series, number } = IdNumber::of(event.id.as_str(), sender_of(event));
         let at = event.occurred_at;
@@ -78,7 +78,8 @@ impl IdOrder {
         self.n_reversed_in_ids += other.n_reversed_in_ids;
     }
 
-    /// Sorts simultaneous events of one series by their numbers, if the ids are the better evidence.
+    /// Sorts simultaneous events of one series by their numbers, if the ids are the better
+    /// evidence.
     pub(crate) fn reorder(&self, sightings: &mut [Sighting]) {
         let are_counters = self.n_pairs >= PAIRS_MIN
             && self.n_reversed_in_ids * PAIRS_PER_CONTRADICTION_MIN <= self.n_pairs;

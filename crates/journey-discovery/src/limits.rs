@@ -29,7 +29,7 @@ pub(crate) const WALK_STEPS_MAX: usize = 256;
 /// a loop.
 pub(crate) const LOOP_STEPS_MAX: usize = 6;
 /// Maximum number of variants reported for one path. Further variants are omitted.
-pub(crate) const VARIANTS_TOLD_MAX: usize = 3;
+pub(crate) const VARIANTS_REPORTED_MAX: usize = 3;
 /// Maximum number of example cases that can be requested for each number in a report. Every number
 /// keeps its own examples in memory. A request for more is rejected.
 pub const EXAMPLES_MAX: usize = 10_000;
@@ -41,7 +41,7 @@ pub(crate) const CASE_IDLE: TimeSpan = TimeSpan::from_secs(30 * 60);
 pub(crate) const MOMENT_CASES_MIN: u64 = 10;
 /// Attribution window of a goal without `within`, measured from entry. It is the same as in
 /// experiments. Later conversions are not attributed.
-pub(crate) const GOAL_COUNTS_FOR: TimeSpan = TimeSpan::from_days(30);
+pub(crate) const GOAL_ATTRIBUTION_WINDOW: TimeSpan = TimeSpan::from_days(30);
 /// Maximum number of distinct steps per case whose order a draft learns. The cost is quadratic.
 /// Later steps are ignored.
 pub(crate) const LEAD_STEPS_MAX: usize = 40;

@@ -1,4 +1,4 @@
-//! The map of what people do: which events follow which, paths, loops, and where people give up.
+//! The process map: transitions between events, paths, loops, and drop-off points.
 
 mod report;
 pub(crate) mod sums;
@@ -11,47 +11,47 @@ use serde::{Deserialize, Serialize};
 pub use self::report::{Group, Map, Path, Step, Transition, Walk};
 use self::sums::Sums;
 use crate::analysis::Study;
-use crate::draft::Drafting;
+use crate::draft::Drafter;
 use crate::encoding::millis;
-use crate::error::{DiscoveryError, at_most};
-use crate::fields::{Grouping, field, names_failure, property, tells_of_error};
-use crate::frequent::Passage;
+use crate::error::{DiscoveryError, check_limit};
+use crate::fields::{Grouping, field, has_error_property, is_failure_name, property};
+use crate::frequent::CaseContext;
 use crate::limits::{CASE_IDLE, EXAMPLES_MAX, GROUPS_MAX, KINDS_MAX};
 use crate::names::{Name, Names, printable};
 use crate::sighting::{Seen, Sighting};
 use crate::tally::Case;
 use crate::totals::Mergeable;
 
-/// What is asked of a map.
+/// Options of a process map.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct MapOptions {
-    /// The event at which a case has succeeded, and ends.
+    /// The event that ends a case successfully.
     pub goal: Option<String>,
-    /// The field that tells the cases of a customer apart; without it she is one.
+    /// The field that distinguishes a customer's cases. Without it, each customer is one case.
     pub case: Option<String>,
-    /// A longer pause begins a new case.
+    /// A longer gap between events starts a new case.
     #[serde(with = "millis")]
     pub gap: Option<TimeSpan>,
-    /// The property that tells events of one name apart, such as the page.
+    /// The property that distinguishes events with the same name, such as the page.
     pub detail: Option<String>,
-    /// Gives a map of each group too; a case belongs to that of its first event.
+    /// Also builds a map for each group. A case belongs to the group of its first event.
     pub by: Option<Grouping>,
-    /// Cases that are named behind each number.
+    /// The number of example cases for each count.
     pub n_examples: usize,
-    /// Paths and loops that are told.
+    /// The number of paths and loops to report.
     pub n_walks: usize,
-    /// Whether a journey to the goal is drafted.
+    /// Whether to draft a journey to the goal.
     pub drafts: bool,
 }
 
-/// Finds a [`Map`].
+/// Computes a [`Map`].
 #[derive(Debug, Serialize, Deserialize)]
 pub struct MapStudy {
     options: MapOptions,
     goal: Option<Name>,
-    /// Event and detail of the steps that have one.
+    /// The event name and detail of each step that has a detail.
     details: BTreeMap<Name, (String, String)>,
-    /// Without a grouping, one of no name.
+    /// Without a grouping, there is one group with an empty name.
     groups: BTreeMap<String, Sums>,
     n_people: u64,
     #[serde(skip)]
@@ -59,7 +59,7 @@ pub struct MapStudy {
 }
 
 impl MapStudy {
-    /// Nothing seen yet.
+    /// Creates a study without totals.
     #[must_use]
     pub fn new(options: MapOptions) -> Self {
         Self {
@@ -78,9 +78,9 @@ impl MapStudy {
         let detail = self.options.detail.as_ref().filter(|_| !is_goal);
         let detail = detail.map(|it| property(event, it)).unwrap_or_default();
         if detail.is_empty() {
-            return names.learn(name);
+            return names.intern(name);
         }
-        let step = names.learn(&format!("{name}: {detail}"));
+        let step = names.intern(&format!("{name}: {detail}"));
         let parts = || (name.to_owned(), printable(&detail));
         self.details.entry(step).or_insert_with(parts);
         step
@@ -92,8 +92,12 @@ impl MapStudy {
         let events = goal_idx.map_or(events, |goal_idx| &events[..=goal_idx]);
         let (first, last) = (&events[0], &events[events.len() - 1]);
         let idle = self.options.gap.unwrap_or(CASE_IDLE);
-        let passage = Passage {
-            case: Case::new((first.person, first.case.0), first.at, &first.seen.whose),
+        let context = CaseContext {
+            case: Case::new(
+                (first.person, first.case.0),
+                first.at,
+                &first.seen.case_name,
+            ),
             n_examples: self.options.n_examples,
             has_reached: goal_idx.is_some(),
             is_open: goal_idx.is_none() && end.since(last.at) < idle,
@@ -101,12 +105,12 @@ impl MapStudy {
         let label = first.seen.labels.first().map_or("", |it| names.text(*it));
         let group = self.options.by.as_ref().map(|by| by.group(label, first.at));
         let sums = self.groups.entry(group.unwrap_or_default()).or_default();
-        sums.count(events, &passage, self.options.drafts);
+        sums.count(events, &context, self.options.drafts);
     }
 
     fn check_transitions(&self) -> Result<(), DiscoveryError> {
         let n_kinds = self.groups.values().map(|it| it.transitions.len()).sum();
-        at_most(n_kinds, KINDS_MAX, "transitions")
+        check_limit(n_kinds, KINDS_MAX, "transitions")
     }
 }
 
@@ -128,7 +132,7 @@ impl Mergeable for MapStudy {
             let own = self.groups.entry(group).or_default();
             own.add(&sums, self.options.n_examples);
         }
-        at_most(self.groups.len(), GROUPS_MAX, "groups")?;
+        check_limit(self.groups.len(), GROUPS_MAX, "groups")?;
         self.check_transitions()
     }
 }
@@ -136,7 +140,7 @@ impl Mergeable for MapStudy {
 impl Study for MapStudy {
     type Report = Map;
 
-    fn look_at(&mut self, event: &CustomerEvent, names: &mut Names) -> Option<Seen> {
+    fn extract(&mut self, event: &CustomerEvent, names: &mut Names) -> Option<Seen> {
         let step = self.step_of(event, names);
         let options = &self.options;
         let key = options.case.as_ref().map(|it| field(event, it));
@@ -144,9 +148,9 @@ impl Study for MapStudy {
         let customer = event.customer.customer.as_str();
         Some(Seen {
             step,
-            mark: (names_failure(event.name.as_str()) || tells_of_error(event)).into(),
+            mark: (is_failure_name(event.name.as_str()) || has_error_property(event)).into(),
             labels: options.by.iter().map(|it| it.label(event, names)).collect(),
-            whose: match (options.n_examples, &*key) {
+            case_name: match (options.n_examples, &*key) {
                 (0, _) => Box::default(),
                 (_, "") => customer.into(),
                 (_, key) => format!("{customer}\n{}", printable(key)).into(),
@@ -155,21 +159,22 @@ impl Study for MapStudy {
         })
     }
 
-    fn take(
+    fn process(
         &mut self,
         person: &[Sighting],
         names: &Names,
         end: Timestamp,
     ) -> Result<(), DiscoveryError> {
-        let who = person.first().map(|it| it.person);
-        self.n_people += u64::from(std::mem::replace(&mut self.last_person, who) != who);
+        let person_id = person.first().map(|it| it.person);
+        self.n_people +=
+            u64::from(std::mem::replace(&mut self.last_person, person_id) != person_id);
         let gap = self.options.gap;
         let is_one_case = |one: &Sighting, next: &Sighting| {
             one.case == next.case && gap.is_none_or(|gap| next.at.since(one.at) <= gap)
         };
         for events in person.chunk_by(is_one_case) {
             self.count(events, names, end);
-            at_most(self.groups.len(), GROUPS_MAX, "groups")?;
+            check_limit(self.groups.len(), GROUPS_MAX, "groups")?;
         }
         self.check_transitions()
     }
@@ -186,14 +191,14 @@ impl Study for MapStudy {
             map: Map::of(sums, names, options),
         });
         let draft = self.goal.filter(|_| options.drafts).map(|goal| {
-            let drafting = Drafting {
+            let drafter = Drafter {
                 sums: &all,
                 names,
                 options,
                 details: &self.details,
                 goal,
             };
-            drafting.journey()
+            drafter.journey()
         });
         Map {
             people: Some(self.n_people),

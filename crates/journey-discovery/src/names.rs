@@ -1,5 +1,5 @@
-//! Texts as numbers. The number is a hash, so it is the same in every partition and in any order of
-//! events, and sums add up without a translation.
+//! Interns text as hashes. A hash is the same in every partition and for any event order, so totals
+//! can be added without translating IDs.
 
 use std::collections::BTreeMap;
 
@@ -8,29 +8,29 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use crate::limits::NAME_SIZE_BYTES_MAX;
 
-/// Stands for a text.
+/// The hash of a text.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(transparent)]
 pub(crate) struct Name(pub(crate) u64);
 
 impl Name {
-    /// Of the empty text.
+    /// The empty text.
     pub(crate) const NONE: Self = Self(0);
 
     pub(crate) fn of(text: &str) -> Self {
-        match cut(text) {
+        match truncate(text) {
             "" => Self::NONE,
             text => Self(xxh3_64(text.as_bytes())),
         }
     }
 }
 
-/// The texts behind the numbers.
+/// Maps hashes back to their texts.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct Names(BTreeMap<Name, String>);
 
 impl Names {
-    pub(crate) fn learn(&mut self, text: &str) -> Name {
+    pub(crate) fn intern(&mut self, text: &str) -> Name {
         let name = Name::of(text);
         self.0.entry(name).or_insert_with(|| printable(text));
         name
@@ -61,11 +61,12 @@ impl Names {
     }
 }
 
-/// What customers typed must not steer a terminal, or begin a line of a draft.
+/// Truncates customer input and replaces its control characters, so that it cannot control a
+/// terminal or start a new line in a draft.
 pub(crate) fn printable(text: &str) -> String {
-    cut(text).replace(char::is_control, "\u{fffd}")
+    truncate(text).replace(char::is_control, "\u{fffd}")
 }
 
-fn cut(text: &str) -> &str {
+fn truncate(text: &str) -> &str {
     &text[..text.floor_char_boundary(NAME_SIZE_BYTES_MAX)]
 }

@@ -1,7 +1,7 @@
-//! What people prefer, for others to use: never about fewer than a stated number of them.
+//! Aggregated customer preferences for sharing, with a minimum group size (k-anonymity).
 //!
-//! Every count is rounded down to a multiple of that number. So is every sum and difference of rows
-//! then, and none tells of a smaller group.
+//! Every count is rounded down to a multiple of the minimum. Sums and differences of rows are then
+//! multiples too, so none reveals a smaller group.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -12,20 +12,20 @@ use serde::{Deserialize, Serialize};
 
 use crate::analysis::Study;
 use crate::encoding::pairs;
-use crate::error::{DiscoveryError, at_most};
+use crate::error::{DiscoveryError, check_limit};
 use crate::fields::{Grouping, items};
 use crate::limits::KINDS_MAX;
 use crate::names::{Name, Names};
 use crate::sighting::{Seen, Sighting};
 use crate::totals::{Mergeable, NODE_FIELDS_MAX};
 
-/// Finds every [`Preference`].
+/// Computes every [`Preference`].
 #[derive(Debug, Serialize, Deserialize)]
 pub struct PreferenceStudy {
     attributes: Vec<String>,
     by: Option<Grouping>,
     min_people: NonZeroU64,
-    /// By group and the attribute's place: people by value.
+    /// The number of customers per value, by group and attribute index.
     #[serde(with = "pairs")]
     people: BTreeMap<(Option<String>, usize), BTreeMap<Name, u64>>,
     #[serde(skip)]
@@ -34,23 +34,23 @@ pub struct PreferenceStudy {
     last_person: Option<u64>,
 }
 
-/// How many people prefer something.
+/// The number of customers who prefer a value.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Preference {
-    /// Where people are grouped; `group` is a word of SQL.
+    /// The group, if the report is grouped. Not named `group`, which is an SQL keyword.
     pub cohort: Option<String>,
-    /// Such as the colour.
+    /// The attribute, such as colour.
     pub attribute: String,
-    /// Such as blue; `None` for all values that too few prefer, together.
+    /// The value, such as blue. `None` combines all values below the minimum.
     pub value: Option<String>,
-    /// At least so many, and fewer than `min_people` more.
+    /// The number of customers, rounded down to a multiple of `min_people`.
     pub people: u64,
-    /// No row is about fewer.
+    /// The minimum group size.
     pub min_people: u64,
 }
 
 impl PreferenceStudy {
-    /// Nothing seen yet.
+    /// Creates a study without totals.
     #[must_use]
     pub const fn new(
         attributes: Vec<String>,
@@ -103,7 +103,7 @@ impl Mergeable for PreferenceStudy {
             }
         }
         self.n_rows = self.people.values().map(BTreeMap::len).sum();
-        at_most(self.n_rows, KINDS_MAX, "values in groups")
+        check_limit(self.n_rows, KINDS_MAX, "values in groups")
     }
 
     fn conceal(&mut self, names: &mut Names) {
@@ -116,11 +116,11 @@ impl Mergeable for PreferenceStudy {
 impl Study for PreferenceStudy {
     type Report = Vec<Preference>;
 
-    fn look_at(&mut self, event: &CustomerEvent, names: &mut Names) -> Option<Seen> {
-        // The values of each attribute, and a gap behind them.
+    fn extract(&mut self, event: &CustomerEvent, names: &mut Names) -> Option<Seen> {
+        // The values of each attribute, followed by `Name::NONE` as a separator.
         let mut labels = Vec::new();
         for attribute in &self.attributes {
-            labels.extend(items(event, attribute).iter().map(|it| names.learn(it)));
+            labels.extend(items(event, attribute).iter().map(|it| names.intern(it)));
             labels.push(Name::NONE);
         }
         (labels.len() > self.attributes.len()).then(|| Seen {
@@ -133,18 +133,18 @@ impl Study for PreferenceStudy {
         })
     }
 
-    fn take(
+    fn process(
         &mut self,
         person: &[Sighting],
         names: &Names,
         _: Timestamp,
     ) -> Result<(), DiscoveryError> {
-        // Who comes in pieces must not pass for several people.
-        let who = person.first().map(|it| it.person);
-        if std::mem::replace(&mut self.last_person, who) == who {
+        // A customer whose events are split into several batches must count only once.
+        let person_id = person.first().map(|it| it.person);
+        if std::mem::replace(&mut self.last_person, person_id) == person_id {
             return Ok(());
         }
-        // How often she chose each value, and when last.
+        // How often the customer chose each value, and the time of the last choice.
         let mut chosen: BTreeMap<_, BTreeMap<Name, (u64, Timestamp)>> = BTreeMap::new();
         for Sighting { seen, at, .. } in person {
             let group = self
@@ -171,7 +171,7 @@ impl Study for PreferenceStudy {
                 *n += 1;
             }
         }
-        at_most(self.n_rows, KINDS_MAX, "values in groups")
+        check_limit(self.n_rows, KINDS_MAX, "values in groups")
     }
 
     fn report(mut self, names: &Names) -> Vec<Preference> {

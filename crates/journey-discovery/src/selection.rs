@@ -1,4 +1,4 @@
-//! Which events are looked at.
+//! Filters the events of an analysis.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::str::FromStr;
@@ -11,18 +11,18 @@ use xxhash_rust::xxh3::xxh3_64;
 use crate::encoding::millis;
 use crate::fields::field;
 
-/// All events, unless something is set.
+/// An event filter. The default matches all events.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct Selection {
-    /// Those that occurred then or later.
+    /// The earliest event time, inclusive.
     #[serde(with = "millis")]
     pub since: Option<Timestamp>,
-    /// Those that occurred before.
+    /// The latest event time, exclusive.
     #[serde(with = "millis")]
     pub until: Option<Timestamp>,
-    /// Those of these customers.
+    /// Matches only the events of these customers.
     pub members: Option<Members>,
-    /// By field, the values of which it must have one, and those that it must not have.
+    /// By field, the allowed values and the excluded values.
     fields: BTreeMap<String, [BTreeSet<String>; 2]>,
 }
 
@@ -34,12 +34,12 @@ pub struct Condition {
     value: String,
 }
 
-/// Customers, eight bytes each.
+/// A set of customers, stored as eight-byte hashes.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct Members(BTreeSet<u64>);
 
 impl Selection {
-    /// Adds a condition. Of several values for one field any will do.
+    /// Adds a condition. Several required values for one field are alternatives.
     pub fn require(&mut self, condition: Condition) {
         let values = self.fields.entry(condition.field).or_default();
         values[usize::from(condition.is_negated)].insert(condition.value);
@@ -51,9 +51,9 @@ impl Selection {
         self.since.map(|it| it.minus(OCCURRED_AHEAD_MAX))
     }
 
-    /// Whether an event is among them.
+    /// Whether an event passes the filter.
     #[must_use]
-    pub fn takes(&self, event: &CustomerEvent) -> bool {
+    pub fn matches(&self, event: &CustomerEvent) -> bool {
         let id = event.customer.customer.as_str().as_bytes();
         self.since.is_none_or(|since| event.occurred_at >= since)
             && self.until.is_none_or(|until| event.occurred_at < until)
@@ -66,7 +66,7 @@ impl Selection {
 }
 
 impl Members {
-    /// Adds one.
+    /// Adds a customer.
     pub fn insert(&mut self, customer_id: &str) {
         self.0.insert(xxh3_64(customer_id.as_bytes()));
     }

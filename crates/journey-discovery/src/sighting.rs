@@ -9,7 +9,7 @@ use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 use crate::id_order::IdNumber;
 use crate::names::Name;
 
-/// What a study keeps of an event.
+/// The data that a study extracts from an event.
 #[derive(Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Seen {
     pub(crate) step: Name,
@@ -17,7 +17,7 @@ pub struct Seen {
     pub(crate) mark: u64,
     pub(crate) labels: Box<[Name]>,
     /// The name of the case, if the report lists examples.
-    pub(crate) whose: Box<str>,
+    pub(crate) case_name: Box<str>,
     /// Distinguishes the cases of one customer.
     pub(crate) case: Name,
 }
@@ -26,7 +26,7 @@ pub struct Seen {
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Sighting {
     /// Events with the same value are passed to the study together.
-    pub(crate) turn: u64,
+    pub(crate) group_key: u64,
     pub(crate) case: Name,
     pub(crate) at: Timestamp,
     pub(crate) person: u64,
@@ -37,14 +37,14 @@ pub struct Sighting {
     pub(crate) seen: Seen,
 }
 
-/// What the allocator takes for a small block.
+/// The allocator's overhead for a small block.
 const BLOCK_SIZE_BYTES: usize = 16;
 
 impl Sighting {
     pub(crate) fn of(event: &CustomerEvent, seen: Seen, n_read: u64) -> Self {
         let (person, source) = (person_of(event), sender_of(event));
         Self {
-            turn: person,
+            group_key: person,
             case: seen.case,
             at: event.occurred_at,
             person,
@@ -68,14 +68,16 @@ pub(crate) fn sender_of(event: &CustomerEvent) -> u64 {
 
 impl Sortable for Sighting {
     fn size_bytes(&self) -> usize {
-        let Seen { labels, whose, .. } = &self.seen;
-        size_of::<Self>() + BLOCK_SIZE_BYTES + size_of_val(&**labels) + whose.len()
+        let Seen {
+            labels, case_name, ..
+        } = &self.seen;
+        size_of::<Self>() + BLOCK_SIZE_BYTES + size_of_val(&**labels) + case_name.len()
     }
 
     fn write(&self, out: &mut impl Write) -> io::Result<()> {
         let seen = &self.seen;
         let words = [
-            self.turn,
+            self.group_key,
             self.case.0,
             self.at.unix_ms().cast_unsigned(),
             self.id_number.series,
@@ -86,24 +88,34 @@ impl Sortable for Sighting {
             seen.step.0,
             seen.mark,
             seen.labels.len() as u64,
-            seen.whose.len() as u64,
+            seen.case_name.len() as u64,
         ];
         out.write_all(words.map(u64::to_le_bytes).as_flattened())?;
         for label in &seen.labels {
             out.write_all(&label.0.to_le_bytes())?;
         }
-        out.write_all(seen.whose.as_bytes())
+        out.write_all(seen.case_name.as_bytes())
     }
 
     fn read(run: &mut impl Read) -> io::Result<Self> {
-        let [turn, case, at, series, number, n_read, person, fingerprint] = words(run)?;
-        let [step, mark, n_labels, whose_size_bytes] = words(run)?;
+        let [
+            group_key,
+            case,
+            at,
+            series,
+            number,
+            n_read,
+            person,
+            fingerprint,
+        ] = words(run)?;
+        let [step, mark, n_labels, case_name_size_bytes] = words(run)?;
         let labels = (0..n_labels).map(|_| words(run).map(|[label]| Name(label)));
         let labels = labels.collect::<io::Result<_>>()?;
-        let mut whose = vec![0; usize::try_from(whose_size_bytes).map_err(io::Error::other)?];
-        run.read_exact(&mut whose)?;
+        let mut case_name =
+            vec![0; usize::try_from(case_name_size_bytes).map_err(io::Error::other)?];
+        run.read_exact(&mut case_name)?;
         Ok(Self {
-            turn,
+            group_key,
             case: Name(case),
             at: Timestamp::from_unix_ms(at.cast_signed()),
             person,
@@ -114,7 +126,9 @@ impl Sortable for Sighting {
                 step: Name(step),
                 mark,
                 labels,
-                whose: String::from_utf8(whose).map_err(io::Error::other)?.into(),
+                case_name: String::from_utf8(case_name)
+                    .map_err(io::Error::other)?
+                    .into(),
                 case: Name(case),
             },
         })

@@ -1,4 +1,4 @@
-//! What an analysis must know about all events before it can process any one customer.
+//! A summary of all events, which an analysis needs before it can process any customer.
 
 use journey_types::{CustomerEvent, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -19,7 +19,7 @@ pub struct Survey {
 }
 
 impl Survey {
-    /// Adds the next event in the order of reading.
+    /// Adds the next event in input order.
     pub fn observe(&mut self, event: &CustomerEvent) {
         self.n_events += 1;
         self.widen(Some(event.occurred_at), Some(event.occurred_at));
@@ -33,13 +33,13 @@ impl Survey {
         self.id_order.add(&other.id_order);
     }
 
-    /// When the earliest event occurred.
+    /// The time of the earliest event.
     #[must_use]
     pub fn first(&self) -> Timestamp {
         self.first.unwrap_or(Timestamp::EPOCH)
     }
 
-    /// When the latest event occurred.
+    /// The time of the latest event.
     #[must_use]
     pub fn last(&self) -> Timestamp {
         self.last.unwrap_or(Timestamp::EPOCH)

@@ -1,4 +1,4 @@
-//! A number of cases, and some of them by name.
+//! Counts of cases, with examples.
 
 use std::sync::Arc;
 
@@ -6,40 +6,40 @@ use journey_types::Timestamp;
 use serde::ser::SerializeStruct as _;
 use serde::{Serialize, Serializer};
 
-/// One passage of one person. Cheap to clone.
+/// One case: a sequence of events of one customer. Cheap to clone.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Case {
-    /// Cases are counted in the order of this and their beginning, which has nothing to do with
-    /// who they are.
+    /// Cases are counted in order of this value and their start time. The order has no meaning for
+    /// users.
     order: (u64, u64),
     began: Timestamp,
-    /// The customer, a line break, the key.
-    whose: Arc<str>,
+    /// The customer ID, a line break, and the case key.
+    case_name: Arc<str>,
 }
 
 impl Case {
-    pub(crate) fn new(order: (u64, u64), began: Timestamp, whose: &str) -> Self {
-        let whose = whose.into();
+    pub(crate) fn new(order: (u64, u64), began: Timestamp, case_name: &str) -> Self {
+        let case_name = case_name.into();
         Self {
             order,
             began,
-            whose,
+            case_name,
         }
     }
 
-    /// Whose it is.
+    /// The customer's ID.
     #[must_use]
     pub fn customer(&self) -> &str {
-        self.whose.split('\n').next().unwrap_or_default()
+        self.case_name.split('\n').next().unwrap_or_default()
     }
 
-    /// What tells it from the customer's others; empty where nothing does.
+    /// The key that distinguishes the customer's cases. Empty if there is none.
     #[must_use]
     pub fn key(&self) -> &str {
-        self.whose.split_once('\n').map_or("", |(_, key)| key)
+        self.case_name.split_once('\n').map_or("", |(_, key)| key)
     }
 
-    /// Its first event.
+    /// The time of the first event.
     #[must_use]
     pub const fn began(&self) -> Timestamp {
         self.began
@@ -56,12 +56,12 @@ impl Serialize for Case {
     }
 }
 
-/// The cases behind a number.
+/// A number of cases, with examples.
 #[derive(Debug, Clone, Default, Serialize)]
 pub struct Tally {
-    /// How many.
+    /// The number of cases.
     pub cases: u64,
-    /// Some of them, the same in any order of events.
+    /// Example cases. The choice does not depend on the order of events.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub examples: Vec<Case>,
     #[serde(skip)]
@@ -69,7 +69,7 @@ pub struct Tally {
 }
 
 impl Tally {
-    /// Counts a case, unless it was the last one counted; says whether it did.
+    /// Counts a case unless it was the last one counted. Returns whether it was counted.
     pub(crate) fn count(&mut self, case: &Case, n_examples: usize) -> bool {
         let this = Some((case.order, case.began));
         if self.last == this {
@@ -91,7 +91,8 @@ impl Tally {
     }
 }
 
-/// The form of a [`Tally`] in totals. Unlike the form in reports, it keeps the order of the examples.
+/// The form of a [`Tally`] in totals. Unlike the form in reports, it keeps the order of the
+/// examples.
 pub(crate) mod mergeable {
     use journey_types::Timestamp;
     use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -105,14 +106,15 @@ pub(crate) mod mergeable {
         serializer: S,
     ) -> Result<S::Ok, S::Error> {
         let examples = tally.examples.iter();
-        let examples = examples.map(|it| (it.order, it.began.unix_ms(), &*it.whose));
+        let examples = examples.map(|it| (it.order, it.began.unix_ms(), &*it.case_name));
         (tally.cases, examples.collect::<Vec<_>>()).serialize(serializer)
     }
 
     pub(crate) fn deserialize<'d, D: Deserializer<'d>>(deserializer: D) -> Result<Tally, D::Error> {
         let (cases, examples) = <(u64, Vec<Example>)>::deserialize(deserializer)?;
-        let case =
-            |(order, ms, whose): Example| Case::new(order, Timestamp::from_unix_ms(ms), &whose);
+        let case = |(order, ms, case_name): Example| {
+            Case::new(order, Timestamp::from_unix_ms(ms), &case_name)
+        };
         Ok(Tally {
             cases,
             examples: examples.into_iter().map(case).collect(),

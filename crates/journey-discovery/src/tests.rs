@@ -1,4 +1,4 @@
-//! Studies of made-up events.
+//! Studies of synthetic events.
 
 mod aggregates;
 mod changes;
@@ -33,8 +33,8 @@ fn event(customer: &str, id: usize, name: &str, second: i64) -> CustomerEvent {
     }
 }
 
-/// What somebody did, a minute apart: `view cart,size=L buy`.
-fn did(customer: &str, script: &str) -> Vec<CustomerEvent> {
+/// A customer's events, one minute apart, from a script such as `view cart,size=L buy`.
+fn customer_events(customer: &str, script: &str) -> Vec<CustomerEvent> {
     let events = script.split(' ').enumerate().map(|(id, words)| {
         let mut words = words.split(',');
         let second = 60 * i64::try_from(id).unwrap();
@@ -47,18 +47,18 @@ fn did(customer: &str, script: &str) -> Vec<CustomerEvent> {
     events.collect()
 }
 
-/// So many people for each script.
-fn crowd(scripts: &[(usize, &str)]) -> Vec<CustomerEvent> {
+/// The events of the given number of customers for each script.
+fn scripted_events(scripts: &[(usize, &str)]) -> Vec<CustomerEvent> {
     let people = scripts
         .iter()
         .flat_map(|(n, script)| std::iter::repeat_n(script, *n));
     let people = people.enumerate();
     people
-        .flat_map(|(n, script)| did(&format!("c{n}"), script))
+        .flat_map(|(n, script)| customer_events(&format!("c{n}"), script))
         .collect()
 }
 
-/// With so little memory that events are spilled to disk.
+/// Runs a study with so little memory that events are spilled to disk.
 fn analysis<S: Study>(study: S, events: &[CustomerEvent]) -> S::Report {
     let mut analysis = Analysis::new(study, 32 * 1024);
     events.iter().for_each(|it| analysis.push(it).unwrap());

@@ -1,4 +1,4 @@
-//! What people talk about: the topics of mentions, counted.
+//! Counts the topics that customers mention.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -9,22 +9,22 @@ use serde::{Deserialize, Serialize};
 
 use crate::analysis::Study;
 use crate::encoding::pairs;
-use crate::error::{DiscoveryError, at_most};
+use crate::error::{DiscoveryError, check_limit};
 use crate::exact_sum::ExactSum;
-use crate::fields::{Grouping, items, number, property, says};
+use crate::fields::{Grouping, has_word_with_prefix, items, number, property};
 use crate::limits::KINDS_MAX;
 use crate::names::{Name, Names};
 use crate::sighting::{Seen, Sighting};
 use crate::totals::Mergeable;
 
-/// The properties in which people say something.
+/// The properties that contain free text from a customer.
 const TEXTS: [&str; 4] = ["text", "comment", "note", "feedback"];
 
-/// Finds every [`Topic`].
+/// Computes every [`Topic`].
 #[derive(Debug, Serialize, Deserialize)]
 pub struct TopicStudy {
     by: Option<Grouping>,
-    /// By group; the sentiment is a sum, beside how many had one.
+    /// By group and topic: the counts, the sum of sentiments, and the number of sentiments.
     #[serde(with = "pairs")]
     topics: BTreeMap<(Option<String>, Name), (Topic, ExactSum, u64)>,
 }
@@ -32,23 +32,23 @@ pub struct TopicStudy {
 /// One topic.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Topic {
-    /// Where mentions are grouped.
+    /// The group, if the report is grouped.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub group: Option<String>,
-    /// Its name; `None` for mentions without one.
+    /// The topic, or `None` for mentions without a topic.
     pub topic: Option<String>,
-    /// How often it came up.
+    /// The number of mentions.
     pub mentions: u64,
-    /// Among how many people.
+    /// The number of customers who mentioned the topic.
     pub people: u64,
     /// Mentions with a sentiment below 0.
     pub negative: u64,
-    /// The mean of those that have one.
+    /// The mean sentiment of the mentions that have one.
     pub sentiment: Option<f64>,
 }
 
 impl TopicStudy {
-    /// Nothing seen yet.
+    /// Creates a study without totals.
     #[must_use]
     pub const fn new(by: Option<Grouping>) -> Self {
         let topics = BTreeMap::new();
@@ -72,21 +72,24 @@ impl Mergeable for TopicStudy {
             *own_sum += sum;
             *own_n += n;
         }
-        at_most(self.topics.len(), KINDS_MAX, "topics of groups")
+        check_limit(self.topics.len(), KINDS_MAX, "topics of groups")
     }
 }
 
 impl Study for TopicStudy {
     type Report = Vec<Topic>;
 
-    fn look_at(&mut self, event: &CustomerEvent, names: &mut Names) -> Option<Seen> {
+    fn extract(&mut self, event: &CustomerEvent, names: &mut Names) -> Option<Seen> {
         let sentiment = number(event, SENTIMENT).filter(|it| it.abs() <= 1.0);
         let mut topics = items(event, "topic");
         topics.extend(items(event, "topics"));
         topics.sort();
         topics.dedup();
-        let speaks = sentiment.is_some() || TEXTS.iter().any(|it| !property(event, it).is_empty());
-        if !says(event.name.as_str(), &["mention"]) && (topics.is_empty() || !speaks) {
+        let has_feedback =
+            sentiment.is_some() || TEXTS.iter().any(|it| !property(event, it).is_empty());
+        if !has_word_with_prefix(event.name.as_str(), &["mention"])
+            && (topics.is_empty() || !has_feedback)
+        {
             return None;
         }
         if topics.is_empty() {
@@ -98,18 +101,18 @@ impl Study for TopicStudy {
                 .as_ref()
                 .map_or(Name::NONE, |by| by.label(event, names)),
             mark: sentiment.unwrap_or(f64::NAN).to_bits(),
-            labels: topics.iter().map(|it| names.learn(it)).collect(),
+            labels: topics.iter().map(|it| names.intern(it)).collect(),
             ..Seen::default()
         })
     }
 
-    fn take(
+    fn process(
         &mut self,
         person: &[Sighting],
         names: &Names,
         _: Timestamp,
     ) -> Result<(), DiscoveryError> {
-        let mut spoken_of = BTreeSet::new();
+        let mut mentioned = BTreeSet::new();
         for Sighting { seen, at, .. } in person {
             let group = self
                 .by
@@ -119,7 +122,7 @@ impl Study for TopicStudy {
             for name in &seen.labels {
                 let (topic, sum, n) = self.topics.entry((group.clone(), *name)).or_default();
                 topic.mentions += 1;
-                topic.people += u64::from(spoken_of.insert((group.clone(), *name)));
+                topic.people += u64::from(mentioned.insert((group.clone(), *name)));
                 if !sentiment.is_nan() {
                     topic.negative += u64::from(sentiment < 0.0);
                     *sum += ExactSum::of(sentiment);
@@ -127,7 +130,7 @@ impl Study for TopicStudy {
                 }
             }
         }
-        at_most(self.topics.len(), KINDS_MAX, "topics of groups")
+        check_limit(self.topics.len(), KINDS_MAX, "topics of groups")
     }
 
     fn report(self, names: &Names) -> Vec<Topic> {

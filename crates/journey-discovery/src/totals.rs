@@ -1,5 +1,5 @@
-//! The totals of a study, which add up over disjoint sets of customers. Nodes compute them for their
-//! partitions, and a client turns their sum into the report.
+//! The totals of a study, which add up over disjoint sets of customers. Nodes compute them for
+//! their partitions, and a client turns their sum into the report.
 
 use journey_proto::v1 as wire;
 use journey_wire::timestamp_to_wire;
@@ -7,13 +7,13 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use crate::analysis::Study;
-use crate::error::{DiscoveryError, at_most};
+use crate::error::{DiscoveryError, check_limit};
 use crate::limits::NAMES_MAX;
 use crate::names::Names;
 use crate::selection::Selection;
 
-/// Fields that an attribution or a preference study can have on a node. Each takes memory for every
-/// event. With more, the client runs the study.
+/// Maximum number of fields in an attribution or preference study on a node. Each takes memory for
+/// every event. With more, the client runs the study.
 pub(crate) const NODE_FIELDS_MAX: usize = 16;
 
 /// A study that can run on the nodes.
@@ -37,11 +37,11 @@ pub trait Mergeable: Study + Serialize + DeserializeOwned + Send + Sync + 'stati
     /// When the totals exceed their limits.
     fn merge(&mut self, other: Self) -> Result<(), DiscoveryError>;
 
-    /// Removes what the report must not reveal, before the totals leave the cluster.
+    /// Removes data that the report must not reveal, before the totals leave the cluster.
     fn conceal(&mut self, _names: &mut Names) {}
 }
 
-/// What a client asks the nodes.
+/// The request that a client sends to the nodes.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Question<S> {
     /// The study, without totals.
@@ -74,7 +74,7 @@ impl<S: Mergeable> Question<S> {
     }
 }
 
-/// A study after its events.
+/// A study with its totals, after all events were processed.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Totals<S> {
     pub(crate) study: S,
@@ -89,7 +89,7 @@ impl<S: Study> Totals<S> {
 }
 
 impl<S: Mergeable> Totals<S> {
-    /// The totals of no customers.
+    /// Empty totals.
     pub fn empty(study: &S) -> Self {
         Self {
             study: study.empty(),
@@ -103,7 +103,7 @@ impl<S: Mergeable> Totals<S> {
     /// When the totals exceed their limits.
     pub fn merge(&mut self, other: Self) -> Result<(), DiscoveryError> {
         self.names.add(other.names);
-        at_most(self.names.len(), NAMES_MAX, "names and values")?;
+        check_limit(self.names.len(), NAMES_MAX, "names and values")?;
         self.study.merge(other.study)
     }
 

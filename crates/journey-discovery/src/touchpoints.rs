@@ -1,19 +1,19 @@
-//! Where the steps of a map meet published journeys.
+//! Links the steps of a process map to published journeys.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use journey_model::{Catalog, EntryTrigger};
 
-/// A place of a journey that hears an event.
+/// A place in a journey that listens for an event.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Touchpoint {
     /// The journey.
     pub journey: String,
-    /// The step that waits for it; `None` of an entry, a goal or an exit.
+    /// The step that waits for the event. `None` for an entry, a goal or an exit.
     pub step: Option<String>,
 }
 
-/// Those of the newest versions, by the name of the event.
+/// The touchpoints of the newest journey versions, by event name.
 #[must_use]
 pub fn touchpoints(catalog: &Catalog) -> BTreeMap<String, BTreeSet<Touchpoint>> {
     let mut all: BTreeMap<String, BTreeSet<Touchpoint>> = BTreeMap::new();
@@ -24,17 +24,18 @@ pub fn touchpoints(catalog: &Catalog) -> BTreeMap<String, BTreeSet<Touchpoint>> 
                 steps.entry(name.to_string()).or_default();
             }
         }
-        for heard in plan.event_matches() {
-            steps.entry(heard.event.to_string()).or_default();
+        for matching in plan.event_matches() {
+            steps.entry(matching.event.to_string()).or_default();
         }
         for step in &plan.steps {
-            for (_, heard) in step.awaited_events() {
-                let waiting = steps.entry(heard.event.to_string()).or_default();
+            for (_, matching) in step.awaited_events() {
+                let waiting = steps.entry(matching.event.to_string()).or_default();
                 waiting.push(step.id.to_string());
             }
         }
         for (event, steps) in steps {
-            // The last one is where people usually wait for it; earlier ones let them skip ahead.
+            // Customers usually wait for the event at the last step. Earlier steps let them skip
+            // ahead.
             all.entry(event).or_default().insert(Touchpoint {
                 journey: plan.journey.to_string(),
                 step: steps.last().cloned(),

@@ -1,9 +1,9 @@
-//! Spans of time, counted by size: small, and they add up.
+//! A compact, mergeable histogram of durations.
 
 use journey_types::TimeSpan;
 use serde::{Deserialize, Serialize};
 
-/// Each doubling has eight buckets, so a quantile is off by 6 % at most.
+/// Each power of two has eight buckets, so the error of a quantile is at most 6%.
 const FINE_BITS: u32 = 3;
 
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
@@ -12,18 +12,18 @@ pub(crate) struct Waits {
     total_ms: u64,
     shortest_ms: u64,
     longest_ms: u64,
-    /// Those that are not empty, in order.
+    /// The non-empty buckets, in order.
     buckets: Vec<(u16, u32)>,
 }
 
-/// How long something took, in milliseconds.
+/// Duration statistics, in milliseconds.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
 pub struct Times {
-    /// Half took no longer; within 6 %.
+    /// The median, within 6%.
     pub median_ms: u64,
-    /// Nine of ten took no longer; within 6 %.
+    /// The 90th percentile, within 6%.
     pub p90_ms: u64,
-    /// All together, exactly.
+    /// The exact sum.
     pub total_ms: u64,
 }
 
@@ -33,8 +33,8 @@ impl Waits {
         self.count(ms, bucket_of(ms));
     }
 
-    /// With two buckets for each doubling, where many are kept.
-    pub(crate) fn record_roughly(&mut self, span: TimeSpan) {
+    /// Records with only two buckets per power of two, to save memory in many histograms.
+    pub(crate) fn record_coarse(&mut self, span: TimeSpan) {
         let ms = span.ms().max(0).cast_unsigned();
         self.count(ms, bucket_of(ms) & !3 | 2);
     }
@@ -71,7 +71,7 @@ impl Waits {
         }
     }
 
-    /// So many of a hundred took no longer.
+    /// The approximate percentile.
     pub(crate) fn percentile_ms(&self, percent: u64) -> u64 {
         let (rank, mut n_below) = ((self.n * percent).div_ceil(100), 0);
         let found = self.buckets.iter().find(|(_, n)| {
@@ -82,7 +82,7 @@ impl Waits {
         ms.min(self.longest_ms).max(self.shortest_ms)
     }
 
-    /// About how many took longer.
+    /// The approximate number of durations longer than `ms`.
     pub(crate) fn n_above(&self, ms: u64) -> u64 {
         let above = self.buckets.iter().filter(|it| middle_of(it.0) > ms);
         above.map(|(_, n)| u64::from(*n)).sum()

@@ -27,7 +27,7 @@ use self::evidence::Counts;
 pub use self::evidence::Evidence;
 use self::history::{History, Tally, end_hour, hour_of};
 pub use self::study::ChangeStudy;
-use crate::fields::{names_failure, tells_of_error};
+use crate::fields::{has_error_property, is_failure_name};
 use crate::limits::{WATCHED_STEPS_MAX, WATCHED_TRANSITIONS_MAX};
 use crate::names::{Name, Names};
 use crate::sighting::person_of;
@@ -37,7 +37,7 @@ const SLOT_MS: i64 = 5 * 60_000;
 const WINDOWS: [i64; 3] = [1, 3, 12];
 /// A customer who does not continue within this time has stalled. With a minute for events in
 /// transit, it is one slot.
-const PATIENCE: TimeSpan = TimeSpan::from_secs(4 * 60);
+const STALL_TIMEOUT: TimeSpan = TimeSpan::from_secs(4 * 60);
 /// The slots that are stored separately: the longest short window, and two for customers who may
 /// still continue.
 const SLOTS_KEPT: i64 = 14;
@@ -51,7 +51,7 @@ const WEEKS_KEPT: i64 = 4;
 /// with the age of the watch.
 const FOLLOWS_WITHIN: TimeSpan = TimeSpan::from_days(1);
 /// The length of a visit. Repeats within it count once, so that one customer causes no anomaly.
-const REPEAT: TimeSpan = TimeSpan::from_hours(1);
+const VISIT_LENGTH: TimeSpan = TimeSpan::from_hours(1);
 /// Receipts and tracking events are not steps. They depend on the messages that were sent, so every
 /// broadcast would be an anomaly.
 const IGNORED: [&str; 6] = [
@@ -96,7 +96,7 @@ struct Last {
 
 impl Watch {
     /// The maximum age of an event that counts.
-    pub const LOOKS_BACK: TimeSpan = TimeSpan::from_ms((WEEKS_KEPT + 1) * WEEK_MS);
+    pub const LOOKBACK: TimeSpan = TimeSpan::from_ms((WEEKS_KEPT + 1) * WEEK_MS);
 
     /// Remembers the last step of at least `n_people_max` customers, and of at most twice as many.
     #[must_use]
@@ -116,45 +116,46 @@ impl Watch {
         }
     }
 
-    /// Counts the next event that arrived. An event from the future counts at its arrival.
-    pub fn take(&mut self, event: &CustomerEvent, received_at: Timestamp) {
+    /// Counts the next event in arrival order. An event with a future time counts at its arrival.
+    pub fn observe(&mut self, event: &CustomerEvent, received_at: Timestamp) {
         let Some((step, is_failure)) = step_of(event) else {
             return;
         };
         self.advance(received_at);
         let at = event.occurred_at.min(received_at);
-        self.note(person_of(event), &step, is_failure, at);
+        self.record_step(person_of(event), &step, is_failure, at);
     }
 
-    fn note(&mut self, person: u64, text: &str, is_failure: bool, at: Timestamp) {
-        let (step, room) = (Name::of(text), 1 + usize::from(is_failure));
-        let [lately, before] = &self.people;
-        let known = lately.get(&person).or_else(|| before.get(&person));
+    fn record_step(&mut self, person: u64, text: &str, is_failure: bool, at: Timestamp) {
+        let (step, limit_factor) = (Name::of(text), 1 + usize::from(is_failure));
+        let [newer, before] = &self.people;
+        let known = newer.get(&person).or_else(|| before.get(&person));
         let known = known.filter(|it| at.since(it.at) <= FOLLOWS_WITHIN);
         let mut last = known.copied().unwrap_or_default();
-        let is_over_limit = !self.names.has(step) && self.names.len() >= room * WATCHED_STEPS_MAX;
+        let is_over_limit =
+            !self.names.has(step) && self.names.len() >= limit_factor * WATCHED_STEPS_MAX;
         if at < last.at || is_over_limit || at.unix_ms() / WEEK_MS < self.first_week() {
             return;
         }
-        self.names.learn(text);
+        self.names.intern(text);
         self.failures.extend(is_failure.then_some(step));
         self.earliest = Some(self.earliest.map_or(at, |it| it.min(at)));
-        if at.since(last.counted_since) > REPEAT {
+        if at.since(last.counted_since) > VISIT_LENGTH {
             (last.counted, last.counted_since) = (0, at);
             (self.history.of(Name::NONE).came).count(hour_of(at), Tally::ONE);
         }
         let (from, waited) = (last.step, at.since(last.at));
-        if last.is_counted && waited <= PATIENCE {
+        if last.is_counted && waited <= STALL_TIMEOUT {
             self.count(last.at, from, |it| it.n_went_on += 1);
             (self.history.of(from).went_on).count(hour_of(last.at), Tally::ONE);
         }
-        if self.transitions.len() < room * WATCHED_TRANSITIONS_MAX {
+        if self.transitions.len() < limit_factor * WATCHED_TRANSITIONS_MAX {
             self.transitions.insert((from, step));
         }
         if self.transitions.contains(&(from, step)) && last.is_new(from.0.rotate_left(17) ^ !step.0)
         {
             self.count(at, from, |it| {
-                it.next.entry(step).or_default().record_roughly(waited)
+                it.next.entry(step).or_default().record_coarse(waited)
             });
             let series = self.history.of(from).next.entry(step).or_default();
             series.count(hour_of(at), Tally::of_wait(waited));
@@ -176,7 +177,7 @@ impl Watch {
         if slot >= self.slot - SLOTS_KEPT {
             return count(self.recent.entry(slot).or_default().of(step));
         }
-        let (week, part) = place_of(slot);
+        let (week, part) = week_and_day_part(slot);
         count(self.past.entry((week, part)).or_default().of(step));
         count(self.usual[part].of(step));
     }
@@ -196,7 +197,7 @@ impl Watch {
         self.slot = now.unix_ms() / SLOT_MS;
         let recent = self.recent.split_off(&(self.slot - SLOTS_KEPT));
         for (slot, counts) in std::mem::replace(&mut self.recent, recent) {
-            let (week, part) = place_of(slot);
+            let (week, part) = week_and_day_part(slot);
             self.past.entry((week, part)).or_default().add(&counts);
             self.usual[part].add(&counts);
         }
@@ -211,7 +212,7 @@ impl Watch {
         }
     }
 
-    /// Returns the counts of all windows. Call it after all events up to `now` were taken.
+    /// Returns the counts of all windows. Call it after all events up to `now` were observed.
     pub fn evidence(&mut self, now: Timestamp) -> Evidence {
         let mut evidence = self.recent_evidence(now);
         self.add_baseline(&mut evidence);
@@ -241,14 +242,15 @@ impl Watch {
 
     fn add_baseline(&self, evidence: &mut Evidence) {
         self.usual.iter().for_each(|it| evidence.usual.add(it));
-        let part = place_of(self.slot).1;
+        let part = week_and_day_part(self.slot).1;
         evidence.usual_around =
             [0, 1, DAY_PARTS - 1].map(|by| self.usual[(part + by) % DAY_PARTS].clone());
     }
 }
 
 impl Last {
-    /// Whether this visit has not counted it yet. Hash collisions affect window and baseline alike.
+    /// Marks `hash` as counted in this visit, and returns whether it is new. Hash collisions affect
+    /// window and baseline alike.
     const fn is_new(&mut self, hash: u64) -> bool {
         let bit = 1 << (hash % 128);
         let is_new = self.counted & bit == 0;
@@ -258,7 +260,7 @@ impl Last {
 }
 
 /// The week and the part of the day.
-fn place_of(slot: i64) -> (i64, usize) {
+fn week_and_day_part(slot: i64) -> (i64, usize) {
     let part = usize::try_from(slot * SLOT_MS / DAY_PART_MS).unwrap_or(0) % DAY_PARTS;
     (slot * SLOT_MS / WEEK_MS, part)
 }
@@ -269,9 +271,9 @@ fn step_of(event: &CustomerEvent) -> Option<(Cow<'_, str>, bool)> {
     let name = event.name.as_str();
     if IGNORED.contains(&name) {
         None
-    } else if names_failure(name) {
+    } else if is_failure_name(name) {
         Some((name.into(), true))
-    } else if tells_of_error(event) {
+    } else if has_error_property(event) {
         Some((format!("{name} (failed)").into(), true))
     } else {
         Some((name.into(), false))

@@ -1,31 +1,22 @@
-//! Numbers as people read them, the same in every report.
+//! Human-readable number formats, shared by all reports.
 
-/// `850ms`, `12s`, `4.5m`, `3h`, `26d`.
+use std::time::Duration;
+
+use journey_types::{DurationStyle, PercentStyle, duration_text, percent_text};
+
+/// Formats a duration: `850ms`, `12s`, `4.5m`, `3h`, `26d`.
 #[must_use]
 pub fn span(ms: u64) -> String {
-    const UNITS: [(u64, &str); 4] = [
-        (86_400_000, "d"),
-        (3_600_000, "h"),
-        (60_000, "m"),
-        (1_000, "s"),
-    ];
-    let Some((unit_ms, unit)) = UNITS.into_iter().find(|(unit_ms, _)| ms >= *unit_ms) else {
-        return if ms == 0 {
-            "0s".to_owned()
-        } else {
-            format!("{ms}ms")
-        };
-    };
-    format!("{}{unit}", short(ms as f64 / unit_ms as f64))
+    duration_text(Duration::from_millis(ms), DurationStyle::Short)
 }
 
-/// `12%`, `0.4%`, of a share from 0 to 1.
+/// Formats a share from 0 to 1: `12%`, `0.4%`.
 #[must_use]
 pub fn percent(share: f64) -> String {
-    format!("{}%", short(share * 100.0))
+    percent_text(share * 100.0, PercentStyle::Short)
 }
 
-/// The same of two counts; nothing of nothing.
+/// Formats `part` as a percentage of `whole`. Empty if `whole` is 0.
 #[must_use]
 pub fn share(part: u64, whole: u64) -> String {
     match whole {
@@ -34,7 +25,7 @@ pub fn share(part: u64, whole: u64) -> String {
     }
 }
 
-/// `a → b ×3 → c`.
+/// Formats a sequence of steps: `a → b ×3 → c`.
 #[must_use]
 pub fn walk(steps: &[String]) -> String {
     let runs = steps.chunk_by(|one, next| one == next);
@@ -43,12 +34,4 @@ pub fn walk(steps: &[String]) -> String {
         n => format!("{} ×{n}", run[0]),
     });
     runs.collect::<Vec<_>>().join(" → ")
-}
-
-/// With one decimal below ten, where it has one.
-fn short(number: f64) -> f64 {
-    match number < 10.0 {
-        true => (number * 10.0).round() / 10.0,
-        false => number.round(),
-    }
 }

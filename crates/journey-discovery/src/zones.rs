@@ -1,4 +1,4 @@
-//! Where on the page, on which device: exposures and clicks by zone.
+//! Heat maps: exposures and clicks by page, zone and device.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -8,24 +8,25 @@ use serde::{Deserialize, Serialize};
 
 use crate::analysis::Study;
 use crate::encoding::pairs;
-use crate::error::{DiscoveryError, at_most};
-use crate::fields::{field, property, says};
+use crate::error::{DiscoveryError, check_limit};
+use crate::fields::{field, has_word_with_prefix, property};
 use crate::limits::KINDS_MAX;
 use crate::names::{Name, Names};
 use crate::sighting::{Seen, Sighting};
 use crate::totals::Mergeable;
 
-/// The properties that name a page, as in the detectors of struggles.
+/// The properties that name a page, as in the struggle detectors.
 const PAGES: [&str; 4] = ["page", "path", "screen", "step"];
 const CLICKS: [&str; 2] = ["click", "tap"];
 const EXPOSURES: [&str; 5] = ["expos", "impression", "view", "shown", "seen"];
-/// Devices of a heat map with a column of their own: ids of devices would give one to each person.
+/// Maximum number of device columns in a heat map. Device IDs would otherwise give each customer a
+/// column.
 const DEVICES_MAX: usize = 8;
 
-/// Finds a [`HeatMap`] of each page.
+/// Computes a [`HeatMap`] for each page.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct ZoneStudy {
-    /// By page and device: who was seen there, in a zone or not.
+    /// The number of visitors by page and device, including those outside any zone.
     #[serde(with = "pairs")]
     visitors: BTreeMap<(Name, Name), u64>,
     /// By page, zone and device.
@@ -36,35 +37,35 @@ pub struct ZoneStudy {
 /// The zones of one page.
 #[derive(Debug, Clone, Serialize)]
 pub struct HeatMap {
-    /// The page; empty where events name none.
+    /// The page. Empty if the events name none.
     pub page: String,
-    /// Most visitors first.
+    /// The devices, most visitors first.
     pub devices: Vec<String>,
-    /// People on the page, for each device.
+    /// The number of visitors for each device.
     pub visitors: Vec<u64>,
-    /// Most clicks first.
+    /// The zones, most clicks first.
     pub zones: Vec<Zone>,
 }
 
 /// One zone of a page.
 #[derive(Debug, Clone, Serialize)]
 pub struct Zone {
-    /// Its name.
+    /// The zone's name.
     pub name: String,
-    /// For each device.
+    /// One cell for each device.
     pub cells: Vec<ZoneCell>,
 }
 
 /// One zone on one device.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ZoneCell {
-    /// How often it was shown.
+    /// The number of exposures.
     pub exposures: u64,
-    /// How often it was clicked.
+    /// The number of clicks.
     pub clicks: u64,
-    /// People who saw it; who clicked it has seen it.
+    /// The number of customers who saw the zone. A click counts as a view.
     pub saw: u64,
-    /// People who clicked it.
+    /// The number of customers who clicked the zone.
     pub clicked: u64,
 }
 
@@ -78,7 +79,7 @@ impl ZoneCell {
 }
 
 impl HeatMap {
-    /// From 0 to 4: how the share of a cell's people who clicked compares with the best of the page.
+    /// The cell's click-through rate relative to the best cell of the page, from 0 to 4.
     #[must_use]
     pub fn heat(&self, cell: &ZoneCell) -> usize {
         let rate = |it: &ZoneCell| it.clicked as f64 / it.saw.max(1) as f64;
@@ -92,10 +93,10 @@ impl HeatMap {
 impl Study for ZoneStudy {
     type Report = Vec<HeatMap>;
 
-    fn look_at(&mut self, event: &CustomerEvent, names: &mut Names) -> Option<Seen> {
+    fn extract(&mut self, event: &CustomerEvent, names: &mut Names) -> Option<Seen> {
         let name = event.name.as_str();
-        let is_click = says(name, &CLICKS);
-        if !is_click && !says(name, &EXPOSURES) {
+        let is_click = has_word_with_prefix(name, &CLICKS);
+        if !is_click && !has_word_with_prefix(name, &EXPOSURES) {
             return None;
         }
         let is_view = matches!(name, "page_viewed" | "screen_viewed");
@@ -108,12 +109,17 @@ impl Study for ZoneStudy {
         let labels = [page.unwrap_or_default(), zone, field(event, "device")];
         Some(Seen {
             mark: is_click.into(),
-            labels: labels.map(|it| names.learn(&it)).into(),
+            labels: labels.map(|it| names.intern(&it)).into(),
             ..Seen::default()
         })
     }
 
-    fn take(&mut self, person: &[Sighting], _: &Names, _: Timestamp) -> Result<(), DiscoveryError> {
+    fn process(
+        &mut self,
+        person: &[Sighting],
+        _: &Names,
+        _: Timestamp,
+    ) -> Result<(), DiscoveryError> {
         let (mut visited, mut saw, mut clicked) =
             (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
         for Sighting { seen, .. } in person {
@@ -161,7 +167,7 @@ impl Mergeable for ZoneStudy {
 impl ZoneStudy {
     fn check_size(&self) -> Result<(), DiscoveryError> {
         let n_kinds = self.cells.len().max(self.visitors.len());
-        at_most(n_kinds, KINDS_MAX, "zones of pages on devices")
+        check_limit(n_kinds, KINDS_MAX, "zones of pages on devices")
     }
 
     fn page(&self, cells: &[(&[Name; 3], &ZoneCell)], names: &Names) -> HeatMap {

@@ -1,43 +1,43 @@
-//! Documents as they would run if they were published.
+//! Compiles documents into a catalog, as if they were published.
 
 use std::sync::Arc;
 
 use journey_model::{Catalog, CatalogError, CheckReport, PublishedDocument, Source, check};
 use journey_types::{CatalogRevision, StoredFormat};
 
-/// Documents that can run.
+/// Compiled documents.
 #[derive(Debug, Clone, Default)]
 pub struct Compiled {
-    /// What runs.
+    /// The catalog to run.
     pub catalog: Arc<Catalog>,
-    /// What it was made of, each in version 1.
+    /// The documents of the catalog. Those compiled from files have version 1.
     pub documents: Vec<PublishedDocument>,
 }
 
-/// Why documents cannot run.
+/// Documents cannot be compiled.
 #[derive(Debug, thiserror::Error)]
 pub enum CompileError {
-    /// Their authors' mistakes, with everything else that was found.
+    /// Validation failed. The report also includes the warnings.
     #[error("the journeys have errors:\n{}", .0.render())]
-    Mistakes(Box<CheckReport>),
-    /// They were checked and do not run: a fault of this program.
+    Invalid(Box<CheckReport>),
+    /// The documents passed validation but cannot be compiled. This is a bug.
     #[error(transparent)]
     Unusable(#[from] CatalogError),
 }
 
-/// Compiles files as if they were published together, and nothing beside them.
+/// Compiles files as if they were published together to an empty catalog.
 ///
 /// # Errors
-/// All their mistakes.
+/// All validation errors.
 pub fn compile(files: &[Source]) -> Result<Compiled, CompileError> {
     Compiled::default().with(files)
 }
 
 impl Compiled {
-    /// Documents that were checked before.
+    /// Compiles documents that were already validated.
     ///
     /// # Errors
-    /// When another release checked them, and this one cannot read them.
+    /// If another release validated them and this release cannot read them.
     pub fn of(documents: Vec<PublishedDocument>) -> Result<Self, CatalogError> {
         let catalog = Arc::new(Catalog {
             stored_format: StoredFormat::NEWEST,
@@ -46,14 +46,14 @@ impl Compiled {
         Ok(Self { catalog, documents })
     }
 
-    /// What would run if these files were published on top.
+    /// Compiles files as if they were published on top of these documents.
     ///
     /// # Errors
-    /// All their mistakes.
+    /// All validation errors.
     pub fn with(&self, files: &[Source]) -> Result<Self, CompileError> {
         let report = check(files, &self.catalog);
         if !report.is_publishable() {
-            return Err(CompileError::Mistakes(Box::new(report)));
+            return Err(CompileError::Invalid(Box::new(report)));
         }
         let mut documents = self.documents.clone();
         for new in report.documents {

@@ -33,6 +33,7 @@ pub(crate) fn sms_length(
     public_url: Option<&str>,
 ) -> SmsLength {
     let base = public_url
+        .or(catalog.brand.public_url.as_deref())
         .unwrap_or(ASSUMED_PUBLIC_URL)
         .trim_end_matches('/');
     let url = |kind, purpose: &str| {
@@ -52,6 +53,7 @@ pub(crate) fn sms_length(
         unsubscribe: url(LinkKind::Unsubscribe, purpose),
         preferences: url(LinkKind::Preferences, purpose),
         confirm: url(LinkKind::Confirm, confirms.unwrap_or(purpose)),
+        browser: url(LinkKind::Browser, purpose),
     };
     SmsLength::of(&sms::text_of(&catalog.compose(Composition {
         channel,

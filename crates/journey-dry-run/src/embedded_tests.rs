@@ -1,8 +1,8 @@
-//! The tests embedded in journeys, each on a partition of its own in virtual time.
+//! Runs the tests embedded in journeys, each on its own partition in virtual time.
 //!
-//! Messages are delivered by themselves; calls and tasks wait for an `outcome` that the test gives.
-//! Nothing is left to chance: nobody is held out, experiments take their first arm and decisions go
-//! by their score, unless the test says otherwise.
+//! Messages are delivered automatically. Calls and tasks wait for an `outcome` from the test. Runs
+//! are deterministic: unless the test overrides it, no customer is held out, experiments take their
+//! first arm, and decisions follow their score.
 
 mod found;
 mod requests;
@@ -19,38 +19,38 @@ use crate::compile::Compiled;
 use crate::error::DryRunError;
 use crate::sent_message::SentMessage;
 
-use world::{Fault, World};
+use world::{TestError, TestRun};
 
-/// One test and what came of it.
+/// The result of one test.
 #[derive(Debug, Clone, Serialize)]
 pub struct Verdict {
-    /// Where the test stands.
+    /// The file that contains the test.
     pub file: String,
-    /// The id of the journey or the `inbound_webhook` document that it tests.
+    /// The ID of the journey or the `inbound_webhook` document under test.
     pub journey: String,
-    /// Its name.
+    /// The name of the test.
     pub name: String,
-    /// `sent: expected […], found […]`, one for each thing that differs; none: it passed.
+    /// One line per failed expectation, such as `sent: expected […], found […]`. Empty if the test
+    /// passed.
     pub differences: Vec<String>,
-    /// What happened, one line a fact.
+    /// The facts of the run, one per line.
     pub journal: Vec<String>,
-    /// What was sent.
+    /// The messages that were sent.
     pub messages: Vec<SentMessage>,
 }
 
 impl Verdict {
-    /// Whether everything is as the test expects.
+    /// Whether all expectations were met.
     #[must_use]
     pub const fn has_passed(&self) -> bool {
         self.differences.is_empty()
     }
 }
 
-/// Runs every test of the documents, in the order of their journeys' ids, until `is_over` says that
-/// nobody waits any more.
+/// Runs all tests of the documents, ordered by journey ID.
 ///
 /// # Errors
-/// When it is over before all are done, or the partition fails.
+/// If `is_over` cancels the run, or if the partition fails.
 pub fn run_tests(compiled: &Compiled, is_over: &IsOver) -> Result<Vec<Verdict>, DryRunError> {
     let plans = compiled.catalog.journeys.keys();
     let plans = plans.filter_map(|journey| Some((journey, compiled.catalog.newest_plan(journey)?)));
@@ -117,11 +117,11 @@ fn verdict(
     // Only the outer catalog has the stored format.
     drawn.stored_format = compiled.catalog.stored_format;
     let drawn = Arc::new(drawn);
-    let mut world = World::new(&drawn, journey, workspace, test.start, is_over)?;
+    let mut world = TestRun::new(&drawn, journey, workspace, test.start, is_over)?;
     let differences = match world.play(test) {
         Ok(()) => world.differences(&test.expect)?,
-        Err(Fault::OfTest(fault)) => vec![fault],
-        Err(Fault::OfPartition(error)) => return Err(error),
+        Err(TestError::InvalidInput(reason)) => vec![reason],
+        Err(TestError::Partition(error)) => return Err(error),
     };
     Ok(Verdict {
         file: file_of(compiled, DocumentKind::Journey, journey.as_str()),

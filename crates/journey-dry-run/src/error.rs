@@ -1,4 +1,4 @@
-//! Why a dry run does not come to its end.
+//! Errors of dry runs.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -8,13 +8,13 @@ use journey_event_files::ReadError;
 use journey_partition::PartitionError;
 use journey_types::{StepId, Timestamp};
 
-/// A dry run that failed, or was ended from outside.
+/// A dry run failed or was cancelled.
 #[derive(Debug, thiserror::Error)]
 pub enum DryRunError {
-    /// A file of events cannot be read.
+    /// An event file cannot be read.
     #[error(transparent)]
     File(#[from] ReadError),
-    /// Events that do not fit into memory could not be written.
+    /// Events that do not fit in memory could not be written to a temporary file.
     #[error(
         "cannot write sorted events to the temporary directory (set TMPDIR to use another one)"
     )]
@@ -22,54 +22,54 @@ pub enum DryRunError {
     /// The partition failed.
     #[error(transparent)]
     Partition(#[from] PartitionError),
-    /// An answer is given for a step that asks nothing.
-    #[error("no `call` or `task` step is named `{step}`; expected one of {asking:?}")]
-    NothingAsked {
+    /// An answer was given for a step that is neither a call nor a task.
+    #[error("no `call` or `task` step is named `{step}`; expected one of {answerable:?}")]
+    UnknownAnswerStep {
         /// The step.
         step: StepId,
-        /// Those that ask.
-        asking: BTreeSet<String>,
+        /// The steps that accept an answer.
+        answerable: BTreeSet<String>,
     },
-    /// The files hold more events than are taken.
+    /// The files contain more events than the limit.
     #[error("there are more than {events_max} events: reading ended at {file}:{line}")]
     TooManyEvents {
-        /// How many are taken.
+        /// The limit.
         events_max: u64,
-        /// What people call the file.
+        /// The file's display name.
         file: Arc<str>,
-        /// The first line too many.
+        /// The first line over the limit.
         line: u64,
     },
-    /// Nobody waited any more while the events were read.
+    /// Cancelled while reading events.
     #[error("timed out: {n_events} events were read, and none was replayed")]
     StoppedReading {
-        /// How many were read.
+        /// The number of events read.
         n_events: u64,
     },
-    /// Nobody waited any more while the journeys ran.
+    /// Cancelled while replaying events.
     #[error("timed out: {n_played} of {n_events} events were replayed, up to {at}")]
     StoppedPlaying {
-        /// How many were played.
+        /// The number of events replayed.
         n_played: u64,
-        /// Of how many.
+        /// The total number of events.
         n_events: u64,
-        /// How far virtual time had come.
+        /// The virtual time reached.
         at: Timestamp,
     },
-    /// Nobody waited any more while an embedded test ran.
+    /// Cancelled during an embedded test.
     #[error(
         "timed out: {n_done} of {n_tests} tests finished, and `{name}` of {journey} had reached {at}"
     )]
     StoppedTesting {
-        /// How many were done.
+        /// The number of finished tests.
         n_done: usize,
-        /// Of how many.
+        /// The total number of tests.
         n_tests: usize,
-        /// The journey of the test that ran.
+        /// The journey of the interrupted test.
         journey: String,
-        /// Its name.
+        /// The name of the interrupted test.
         name: String,
-        /// How far its virtual time had come.
+        /// The virtual time that the test reached.
         at: Timestamp,
     },
 }

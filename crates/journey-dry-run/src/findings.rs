@@ -1,50 +1,50 @@
-//! Why nobody entered, and what stood in the way of those inside.
+//! Explains why customers did not enter a journey, or were skipped inside it.
 
 use journey_customer::{JourneyCounts, JourneyPlace};
 use journey_model::Plan;
 use serde::Serialize;
 
-/// Who came to the entries of a journey, and the skip reasons there and elsewhere.
+/// The entry counts and skip reasons of a journey.
 #[derive(Debug, Clone, Default, Serialize)]
 pub struct Findings {
     /// Every entry of the journey.
     pub entries: Vec<Entry>,
-    /// By place, the most frequent first.
+    /// The skip reasons, by location and most frequent first.
     pub obstacles: Vec<SkipReason>,
 }
 
-/// Those who came to one entry.
+/// The counts of one entry trigger.
 #[derive(Debug, Clone, Default, Serialize)]
 pub struct Entry {
-    /// What lets in: `event`, `enroll`, `qualify`, `schedule` or `journey`.
+    /// The trigger: `event`, `enroll`, `qualify`, `schedule` or `journey`.
     pub kind: String,
-    /// The name of its event, or of the journey that has to end; empty for the others.
+    /// The name of the event, or of the journey that must end. Empty for other triggers.
     pub event: String,
-    /// How many came.
+    /// The number of entry attempts.
     pub came: u64,
-    /// How many of them entered.
+    /// The number of successful entries.
     pub entered: u64,
 }
 
 /// A skip reason.
 #[derive(Debug, Clone, Serialize)]
 pub struct SkipReason {
-    /// Where: a kind of entry, `exit`, `goal` or `step`.
+    /// The location: an entry kind, `exit`, `goal` or `step`.
     pub place: String,
-    /// The name of the event, the reason of the exit, the id of the goal or step.
+    /// The event name, the exit reason, or the ID of the goal or step.
     pub name: String,
-    /// A stable word for what it was.
+    /// A stable reason code.
     pub code: String,
-    /// What it was, for people.
+    /// A human-readable description.
     pub text: String,
-    /// How often.
+    /// The number of occurrences.
     pub count: u64,
-    /// The last customer whom it met.
+    /// The most recently affected customer.
     pub customer_id: String,
 }
 
 impl Findings {
-    /// Of what a partition of this process counted, for all entries of the version.
+    /// Builds the findings from a local partition's counts, for all entries of the plan.
     pub(crate) fn of_counts(counts: &JourneyCounts, plan: &Plan) -> Self {
         let mut entries: Vec<Entry> = Vec::new();
         for rule in &plan.entry {
@@ -55,7 +55,7 @@ impl Findings {
                 entries.push(Entry {
                     kind: place.kind().to_owned(),
                     event: place.name().to_owned(),
-                    came: counts.came_to(&place),
+                    came: counts.n_evaluated(&place),
                     entered: counts.entered_by.get(&place).copied().unwrap_or(0),
                 });
             }
@@ -79,7 +79,8 @@ impl Findings {
         }
     }
 
-    /// Whether there is anything to tell: somebody did not enter, or something stood in the way.
+    /// Whether there is nothing to report: every entry was used, every attempt succeeded, and
+    /// nothing was skipped.
     #[must_use]
     pub fn is_quiet(&self) -> bool {
         let has_all = |entry: &Entry| entry.came == entry.entered && entry.came > 0;

@@ -61,7 +61,7 @@ pub struct SampleSum {
 /// The messages of one customer.
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
 pub struct Recipient {
-    /// Their number.
+    /// The number of messages.
     pub n_messages: u32,
     /// The sum of a hash of each message's day, journey, step, channel and text.
     digest: u64,
@@ -85,19 +85,16 @@ enum Setback {
 
 impl Setback {
     fn all_of(fact: &Fact) -> impl Iterator<Item = (JourneyId, Self)> {
-        fact.body
-            .traces()
-            .counts()
-            .filter_map(|(journey, _, count)| {
-                let setback = if let Count::MessageDeferred { reason, .. } = count {
-                    Self::Deferred(impersonal_reason(reason).to_owned())
-                } else if let Count::MessageRefused(reason) = count {
-                    Self::Skipped(impersonal_reason(reason).to_owned())
-                } else {
-                    matches!(count, Count::Parked { .. }).then_some(Self::Parked)?
-                };
-                Some((journey.clone(), setback))
-            })
+        fact.body.meta().counts().filter_map(|(journey, _, count)| {
+            let setback = if let Count::MessageDeferred { reason, .. } = count {
+                Self::Deferred(impersonal_reason(reason).to_owned())
+            } else if let Count::MessageRefused(reason) = count {
+                Self::Skipped(impersonal_reason(reason).to_owned())
+            } else {
+                matches!(count, Count::Parked { .. }).then_some(Self::Parked)?
+            };
+            Some((journey.clone(), setback))
+        })
     }
 }
 

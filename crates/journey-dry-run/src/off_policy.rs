@@ -1,4 +1,5 @@
-//! What another way of choosing would have brought, from decisions that were logged with their propensity.
+//! Off-policy evaluation: estimates the reward of another policy from decisions that were logged
+//! with their propensity.
 
 use std::collections::BTreeMap;
 
@@ -12,44 +13,45 @@ use serde::Serialize;
 #[derive(Debug)]
 pub struct OffPolicy {
     policy: Expression,
-    /// Of `1, r, r², w, w·r, w², w²·r, w²·r²`, where `w` is the new chance of the logged arm by its old one.
+    /// The sums of `1, r, r², w, w·r, w², w²·r, w²·r²`, where `r` is the reward and `w` is the
+    /// logged arm's probability under the new policy divided by its propensity.
     sums: [f64; 8],
 }
 
-/// A mean reward with its 95 % interval.
+/// A mean reward with its 95% confidence interval.
 #[derive(Debug, Serialize)]
 pub struct Estimate {
     /// The mean.
     pub value: f64,
-    /// Its lower bound.
+    /// The lower bound.
     pub low: f64,
-    /// Its upper bound.
+    /// The upper bound.
     pub high: f64,
 }
 
-/// What came of it.
+/// The result of an off-policy evaluation.
 #[derive(Debug, Serialize)]
 pub struct Evaluation {
-    /// Decisions of the log.
+    /// The number of logged decisions.
     pub decisions: f64,
-    /// As how many decisions of the new policy they count.
+    /// The effective sample size for the new policy.
     pub effective_decisions: f64,
-    /// Near 1 where the log has tried all that the new policy does.
+    /// The mean weight. It is near 1 if the log covers all choices of the new policy.
     pub coverage: f64,
-    /// What they brought.
+    /// The mean reward of the logged decisions.
     pub logged: Estimate,
-    /// By inverse propensity weighting.
+    /// The estimate by inverse propensity weighting.
     pub weighted: Estimate,
-    /// The same, self-normalised: steadier, and a little biased.
+    /// The self-normalised estimate, which has less variance and a small bias.
     pub normalised: Estimate,
 }
 
 impl OffPolicy {
-    /// The policy is an expression over the logged `event`. It gives an arm, a list of arms that share evenly, or the
-    /// chance with which it would have chosen the logged arm.
+    /// `policy` is an expression over the logged `event`. It returns an arm, a list of equally
+    /// likely arms, or the probability of choosing the logged arm.
     ///
     /// # Errors
-    /// What is wrong with it.
+    /// If the expression is invalid.
     pub fn new(policy: &str) -> Result<Self, String> {
         let policy = Expression::compile(policy, &Site::at(Position::LoggedPolicy));
         let policy = policy.map_err(|problems| {
@@ -65,23 +67,23 @@ impl OffPolicy {
         })
     }
 
-    /// Takes one decision: an event with `arm`, `propensity` and `reward`.
+    /// Adds one decision: an event with `arm`, `propensity` and `reward`.
     ///
     /// # Errors
-    /// When it lacks one of these, or the policy has no answer to it.
+    /// If a property is missing or invalid, or if the policy cannot be evaluated.
     pub fn add(&mut self, event: &CustomerEvent) -> Result<(), String> {
-        let said = |name: &str| {
+        let property = |name: &str| {
             event
                 .properties
                 .get(name)
                 .ok_or_else(|| format!("it has no `{name}`"))
         };
-        let propensity = number(said("propensity")?)
+        let propensity = number(property("propensity")?)
             .filter(|it| *it > 0.0 && *it <= 1.0)
             .ok_or("its `propensity` must be a number above 0 and at most 1")?;
         let (arm, r) = (
-            said("arm")?,
-            number(said("reward")?).ok_or("its `reward` is not a number")?,
+            property("arm")?,
+            number(property("reward")?).ok_or("its `reward` is not a number")?,
         );
         arm.as_text().ok_or("its `arm` is not text")?;
         let customer = CustomerScope {
@@ -103,7 +105,7 @@ impl OffPolicy {
             now: event.occurred_at,
         };
         let chosen = self.policy.evaluate(&scope).map_err(|error| error.reason)?;
-        let chance = if let Value::List(arms) = &chosen {
+        let probability = if let Value::List(arms) = &chosen {
             arms.iter().filter(|it| *it == arm).count() as f64 / arms.len().max(1) as f64
         } else if chosen.as_text().is_some() {
             f64::from(chosen == *arm)
@@ -112,7 +114,7 @@ impl OffPolicy {
                 .filter(|it| (0.0..=1.0).contains(it))
                 .ok_or("the policy must return an arm, a list of arms or a probability")?
         };
-        let w = chance / propensity;
+        let w = probability / propensity;
         let terms = [1.0, r, r * r, w, w * r, w * w, w * w * r, w * w * r * r];
         self.sums
             .iter_mut()
@@ -121,7 +123,7 @@ impl OffPolicy {
         Ok(())
     }
 
-    /// `None` where no decision of the log is one that the policy could have made.
+    /// Returns `None` if the policy could have made none of the logged decisions.
     #[must_use]
     pub fn evaluation(&self) -> Option<Evaluation> {
         let [n, r, rr, w, wr, ww, wwr, wwrr] = self.sums;

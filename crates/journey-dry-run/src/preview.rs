@@ -1,4 +1,4 @@
-//! Each message as it will read, on every channel and in every locale.
+//! Previews each message on every channel and in every locale.
 
 use std::collections::BTreeMap;
 
@@ -9,40 +9,40 @@ use journey_model::{
 use journey_model::{DefaultReasons, SERVICE_PURPOSE};
 use journey_types::sms::{SmsLength, TEMPLATE_ID};
 use journey_types::{
-    CustomerEvent, CustomerId, CustomerKey, EventId, EventName, SourceName, StepId, TimeSpan,
-    Timestamp, Value, WorkspaceId,
+    ChannelKind, CustomerEvent, CustomerId, CustomerKey, EventId, EventName, SourceName, StepId,
+    TimeSpan, Timestamp, Value, WorkspaceId,
 };
 use serde::Serialize;
 
 use crate::compile::Compiled;
 use crate::compose::{compose_sample, purpose_of, sms_length};
 
-/// Whom the messages are for, and what happened before.
+/// The customer and the journey context that previews are rendered for.
 #[derive(Debug, Clone)]
 pub struct PreviewReader {
     /// The customer's workspace.
     pub workspace: WorkspaceId,
     /// The customer.
     pub id: CustomerId,
-    /// Their traits.
+    /// The customer's traits.
     pub traits: BTreeMap<String, Value>,
-    /// Their lifecycle stage, where one is known.
+    /// The customer's lifecycle stage, if known.
     pub lifecycle: Option<String>,
-    /// The properties of the event by which they entered.
+    /// The properties of the entry event.
     pub properties: BTreeMap<String, Value>,
-    /// What an enroll call brought.
+    /// The input of the enroll call.
     pub input: BTreeMap<String, Value>,
     /// The variables of the instance.
     pub vars: BTreeMap<String, Value>,
     /// The value of `address` in an HTTP request.
     pub address: Option<String>,
-    /// When they read it.
+    /// The time of rendering.
     pub now: Timestamp,
     /// The node's public URL, which determines the length of the links in an SMS.
     pub public_url: Option<String>,
 }
 
-/// One variant of a content as it reads.
+/// One rendered variant of a content.
 #[derive(Debug, Clone, Serialize)]
 pub struct Preview {
     /// The content, or the journey of a `call` step.
@@ -52,16 +52,19 @@ pub struct Preview {
     pub step: Option<String>,
     /// The channel, or the connector of a `call` step.
     pub channel: String,
-    /// Whom it is for; `None`: everybody.
+    /// The kind of the channel.
+    #[serde(skip)]
+    pub kind: ChannelKind,
+    /// The variant's locale, or `None` for the default variant.
     pub locale: Option<String>,
-    /// Whether the customer gets this one of its channel.
+    /// Whether the customer would get this variant on its channel.
     pub is_chosen: bool,
-    /// Its fields; `None` where it would not go out.
+    /// The rendered fields, or `None` if the message would not be sent.
     pub rendered: Option<Rendered>,
-    /// The complete message with its layout and sample links; `None` where it would not go out.
+    /// The complete message with its layout and sample links, or `None` if it would not be sent.
     #[serde(skip)]
     pub composed: Option<Rendered>,
-    /// The size of a message on the channel `sms`, with its links as long as at dispatch.
+    /// The size of an SMS, with its links as long as at dispatch.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sms: Option<SmsLength>,
     /// The index of the variant among the variants of its channel.
@@ -70,12 +73,12 @@ pub struct Preview {
     /// The workspace of the content, or else the customer's.
     #[serde(skip)]
     pub workspace: WorkspaceId,
-    /// Why it would not go out.
+    /// The reason why the message would not be sent.
     pub error: Option<String>,
 }
 
-/// Every variant of every content, in the form that a customer of its locale reads, and then the HTTP
-/// request of every `call` step.
+/// Renders every variant of every content in its own locale, and then the HTTP request of every
+/// `call` step.
 #[must_use]
 pub fn previews(compiled: &Compiled, reader: &PreviewReader) -> Vec<Preview> {
     let contents = compiled.catalog.contents.values();
@@ -88,10 +91,10 @@ pub fn previews(compiled: &Compiled, reader: &PreviewReader) -> Vec<Preview> {
 }
 
 impl PreviewReader {
-    /// Somebody of whom nothing is known.
+    /// A sample customer without any data.
     ///
     /// # Panics
-    /// Never: the id is a valid one.
+    /// Never: the ID is valid.
     #[must_use]
     pub fn unknown(now: Timestamp) -> Self {
         Self {
@@ -108,7 +111,7 @@ impl PreviewReader {
         }
     }
 
-    /// Every variant of a content, in the form that a customer of its locale reads.
+    /// Renders every variant of a content in its own locale.
     #[must_use]
     pub fn previews(&self, content: &Content, catalog: &Catalog) -> Vec<Preview> {
         let sender = sender_of(catalog, content);
@@ -119,8 +122,11 @@ impl PreviewReader {
         let workspace = owner.unwrap_or(&self.workspace);
         let purpose = purpose_of(sender.map(|sender| sender.plan));
 
+        let policies = &catalog.within(workspace).policies;
+        let content = content.with_kinds(&|it| policies.is_email(it));
         let mut previews = Vec::new();
         for (channel, variants) in &content.variants {
+            let kind = policies.kind_of(channel.as_str());
             let chosen = content.position_for(channel, &self.scope(&self.traits, &entry, sender));
             for (position, variant) in variants.iter().enumerate() {
                 let mut traits = self.traits.clone();
@@ -136,6 +142,13 @@ impl PreviewReader {
                 }
                 let written = content.render_variant(channel, position, &scope);
                 let (stored, error) = match written {
+                    Ok(stored) if stored.contains_key(journey_model::SKIP_REASON) => {
+                        let reason = &stored[journey_model::SKIP_REASON];
+                        (
+                            None,
+                            Some(format!("the template skips this message: {reason}")),
+                        )
+                    }
                     Ok(mut stored) => {
                         // Without an address, a request shows the variable's name.
                         let address = self.address.as_deref();
@@ -146,13 +159,14 @@ impl PreviewReader {
                 };
 
                 let is_sms =
-                    |it: &&Rendered| channel.as_str() == "sms" && !it.contains_key(TEMPLATE_ID);
+                    |it: &&Rendered| kind == ChannelKind::Sms && !it.contains_key(TEMPLATE_ID);
                 let sms = stored.as_ref().filter(is_sms).map(|it| {
                     let (plan, url) = (sender.map(|it| it.plan), self.public_url.as_deref());
                     sms_length(catalog.within(workspace), (channel, it), plan, url)
                 });
                 previews.push(Preview {
                     sms,
+                    kind,
                     content: content.id.to_string(),
                     step: None,
                     channel: channel.to_string(),
@@ -200,6 +214,7 @@ impl PreviewReader {
                 rendered: rendered.ok(),
                 composed: None,
                 sms: None,
+                kind: ChannelKind::Other,
                 position: 0,
                 workspace: self.workspace.clone(),
             })

@@ -1,16 +1,16 @@
-//! Messages as their customers read them.
+//! Rendered messages of a dry run.
 
 use std::fmt::Display;
 
 use journey_customer::{EffectFact, Fact, FactBody, message_address};
-use journey_model::{Rendered, fill_recipient, readable};
+use journey_model::{Policies, Rendered, fill_recipient, readable};
 use journey_types::Timestamp;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 /// A message that a journey sends.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct SentMessage {
-    /// When it was granted.
+    /// The time at which the message was granted.
     #[serde(serialize_with = "as_text", deserialize_with = "instant_of_text")]
     pub at: Timestamp,
     /// The journey.
@@ -19,30 +19,28 @@ pub struct SentMessage {
     pub content: String,
     /// The channel that was chosen.
     pub channel: String,
-    /// Of the variant; `None`: it is for everybody.
+    /// The variant's locale, or `None` for the default variant.
     pub locale: Option<String>,
-    /// Its fields, with sample links and without a layout.
+    /// The fields, with sample links and without a layout.
     pub rendered: Rendered,
-    /// Its fields as they are queued, for `Catalog::compose`.
+    /// The fields as they are queued, for `Catalog::compose`.
     #[serde(skip)]
     pub stored: Rendered,
-    /// The purpose of its journey.
+    /// The purpose of the journey.
     #[serde(skip)]
     pub purpose: String,
 }
 
 impl SentMessage {
-    /// The message that a fact grants, if it does.
+    /// The message that a fact grants, if any.
     pub(crate) fn of(fact: &Fact) -> Option<Self> {
         let FactBody::Effect(EffectFact::MessageGranted(granted)) = &fact.body else {
             return None;
         };
         let mut stored = granted.rendered.clone();
-        let address = message_address(
-            &granted.channel,
-            granted.address.as_deref(),
-            &granted.traits,
-        );
+        // A fact comes without its catalog, so only the channel's name can select a default trait.
+        let kind = Policies::default().kind_of(granted.channel.as_str());
+        let address = message_address(kind, granted.address.as_deref(), &granted.traits);
         // Without an address, the request shows the variable's name.
         fill_recipient(&mut stored, address, None).unwrap_or_default();
         Some(Self {
@@ -57,18 +55,18 @@ impl SentMessage {
         })
     }
 
-    /// What a test may say of it, by name: its fields, `channel` and `locale`; in quotes, or `none`.
-    pub(crate) fn told(&self, name: &str) -> String {
-        let told = match name {
+    /// Formats a field, `channel` or `locale` for comparison in a test: quoted, or `none`.
+    pub(crate) fn quoted_field(&self, name: &str) -> String {
+        let value = match name {
             "channel" => Some(&self.channel),
             "locale" => self.locale.as_ref(),
             field => self.rendered.get(field),
         };
-        told.map_or_else(|| "none".to_owned(), |text| format!("{text:?}"))
+        value.map_or_else(|| "none".to_owned(), |text| format!("{text:?}"))
     }
 }
 
-/// Writes what has no form of its own in JSON as people read it.
+/// Serializes a value as its `Display` text.
 pub(crate) fn as_text<S: Serializer>(
     value: &impl Display,
     serializer: S,
@@ -76,7 +74,7 @@ pub(crate) fn as_text<S: Serializer>(
     serializer.collect_str(value)
 }
 
-/// Reads a time that [`as_text`] wrote.
+/// Deserializes a timestamp written by [`as_text`].
 pub(crate) fn instant_of_text<'d, D: Deserializer<'d>>(from: D) -> Result<Timestamp, D::Error> {
     let instant = Timestamp::parse(&String::deserialize(from)?);
     instant.ok_or_else(|| serde::de::Error::custom("expected an RFC 3339 timestamp"))

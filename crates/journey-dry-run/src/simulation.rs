@@ -1,7 +1,7 @@
-//! Recorded events through journeys in virtual time.
+//! Replays recorded events through journeys in virtual time.
 //!
-//! Events go in by (`occurred_at`, line); time follows `occurred_at`; after the last event it runs
-//! on until no timer is left, the end that is asked for, or 400 days.
+//! Events are ingested in order of (`occurred_at`, line), and time follows `occurred_at`. After the
+//! last event, time advances until no timer is left, until the requested end, or for 400 days.
 
 mod bad_outcomes;
 mod comparison;
@@ -39,25 +39,26 @@ pub use report::{
 pub use series::SimulatedSeries;
 pub use totals::SimulationTotals;
 
-/// What happened, as it was recorded.
+/// The event files to replay.
 #[derive(Debug)]
 pub struct Recording<'f> {
-    /// Of events that occurred at the same instant, those of earlier files come first.
+    /// Events with the same time are replayed in the order of their files.
     pub files: &'f [InputFile],
-    /// How their lines are read.
+    /// The format of the files.
     pub format: &'f LineFormat,
 }
 
-/// How it is simulated.
+/// Options of a simulation.
 #[derive(Clone)]
 pub struct SimulationOptions {
-    /// When virtual time ends; what is due at this very instant still happens.
+    /// The end of virtual time, inclusive.
     pub until: Option<Timestamp>,
-    /// What calls and tasks are answered, by step; the others with null.
+    /// The results of calls and tasks, by step. Other steps return null.
     pub answers: BTreeMap<StepId, Value>,
-    /// How many events are taken at most; `None`: all.
+    /// The maximum number of events, or `None` for no limit.
     pub events_max: Option<u64>,
-    /// Asked while events are read and while journeys run. Once true it stays so.
+    /// The cancellation check, polled while reading and replaying. Once it returns `true`, it must
+    /// always return `true`.
     pub is_over: IsOver,
 }
 
@@ -71,22 +72,22 @@ impl fmt::Debug for SimulationOptions {
     }
 }
 
-/// What there is to tell of the events while they are read and played.
+/// A warning raised while events are read or replayed.
 #[derive(Debug, Clone)]
 pub enum Notice {
-    /// A line that is no event. There may be many.
+    /// A line that is not a valid event. There may be many.
     BadLine(BadLine),
     /// The file, the line and the reason of a rejected event. There may be many.
     Rejected(String),
-    /// How a file was read.
+    /// A warning about a whole file.
     File(Remark),
 }
 
-/// Plays what was recorded to journeys that start with nobody inside.
+/// Replays a recording through journeys, starting without customers.
 ///
 /// # Errors
-/// When a file cannot be read or holds too much, an answer is for a step that asks nothing, it is
-/// over before the end, or the partition fails.
+/// If a file cannot be read or has too many events, an answer is for a step that is neither a call
+/// nor a task, the run is cancelled, or the partition fails.
 pub fn simulate(
     compiled: &Compiled,
     recording: &Recording<'_>,
@@ -97,8 +98,8 @@ pub fn simulate(
     play(compiled, None, events, options, notice)
 }
 
-/// The same of events that were read. A baseline is played them too, and the report says how the
-/// two differ.
+/// Like [`simulate`], for events that were already read. With a baseline, replays them through both
+/// and reports the differences.
 ///
 /// # Errors
 /// As [`simulate`].
@@ -134,7 +135,7 @@ pub fn play_totals(
     let mut events = sorter.finish().map_err(DryRunError::Spill)?.peekable();
     let start = match events.peek() {
         Some(Ok(placed)) => placed.event.occurred_at,
-        // A run that cannot be read back is told below.
+        // The loop below reports the read error.
         Some(Err(_)) | None => Timestamp::EPOCH,
     };
     let begin = |compiled: &Compiled| Replay::begin(&compiled.catalog, start, options, lines);
@@ -145,28 +146,28 @@ pub fn play_totals(
         for placed in events {
             let placed = placed.map_err(DryRunError::Spill)?;
             if let Some(baseline) = &mut baseline {
-                // Within one instant it makes no difference which event led to something.
+                // Compare per instant: it does not matter which event caused an observation.
                 let at = placed.event.occurred_at;
                 if now.replace(at) != Some(at) {
-                    differences.note(baseline.observations(), draft.observations());
+                    differences.record(baseline.observations(), draft.observations());
                 }
-                // What only the baseline refuses shows in the counts.
+                // Events that only the baseline rejects appear in the counts.
                 baseline.play(placed.event.clone(), placed.mode)?;
             }
             if let Some(reason) = draft.play(placed.event, placed.mode)? {
                 let (file, line) = (&names[placed.file_idx], placed.line);
                 notice(Notice::Rejected(match last {
-                    // A position within a part means nothing to the reader.
+                    // A position within a part of the archive is meaningless to the user.
                     Some(_) => format!("{file}: {reason}"),
                     None => format!("{file}:{line}: {reason}"),
                 }));
             }
             n_played += 1;
         }
-        let (draft, of_draft) = draft.finish(last)?;
+        let (draft, draft_observations) = draft.finish(last)?;
         let baseline = baseline.map(|mut it| it.finish(last)).transpose()?;
-        let baseline = baseline.map(|(totals, of_baseline)| {
-            differences.note(of_baseline, of_draft);
+        let baseline = baseline.map(|(totals, baseline_observations)| {
+            differences.record(baseline_observations, draft_observations);
             totals
         });
         Ok(SimulationTotals {
@@ -176,10 +177,10 @@ pub fn play_totals(
             rejections: Vec::new(),
         })
     };
-    run().map_err(|error| stopped(error, n_played, lines.read - lines.rejected))
+    run().map_err(|error| with_progress(error, n_played, lines.read - lines.rejected))
 }
 
-/// Plays events, shows every fact to an observer, and says what became of the events.
+/// Replays events, passes every fact to `observer`, and returns the event counts.
 ///
 /// # Errors
 /// As [`simulate`].
@@ -193,7 +194,7 @@ pub fn follow(
     Ok(replay.finish(None)?.0.lines)
 }
 
-/// Refuses an answer for a step that asks nothing.
+/// Rejects answers for steps that are not a call, a task or the scorer.
 fn check_answers<'c>(
     options: &SimulationOptions,
     played: impl Iterator<Item = &'c Compiled>,
@@ -205,23 +206,24 @@ fn check_answers<'c>(
         journeys.filter_map(|journey| catalog.newest_plan(journey))
     });
     let steps = plans.flat_map(|plan| &plan.steps);
-    let asking = steps.filter(|step| matches!(step.kind, StepKind::Call(_) | StepKind::Task(_)));
-    let mut asking: BTreeSet<String> = asking.map(|step| step.id.to_string()).collect();
+    let answerable =
+        steps.filter(|step| matches!(step.kind, StepKind::Call(_) | StepKind::Task(_)));
+    let mut answerable: BTreeSet<String> = answerable.map(|step| step.id.to_string()).collect();
     if has_scorer {
-        asking.insert(journey_model::Scorer::STEP.to_owned());
+        answerable.insert(journey_model::Scorer::STEP.to_owned());
     }
     let mut steps = options.answers.keys();
-    match steps.find(|step| !asking.contains(step.as_str())) {
-        Some(step) => Err(DryRunError::NothingAsked {
+    match steps.find(|step| !answerable.contains(step.as_str())) {
+        Some(step) => Err(DryRunError::UnknownAnswerStep {
             step: step.clone(),
-            asking,
+            answerable,
         }),
         None => Ok(()),
     }
 }
 
-/// Says how far a simulation came that nobody waited for.
-fn stopped(error: DryRunError, n_played: u64, n_events: u64) -> DryRunError {
+/// Adds the progress of the replay to a cancellation error.
+fn with_progress(error: DryRunError, n_played: u64, n_events: u64) -> DryRunError {
     if let DryRunError::Partition(PartitionError::Interrupted { at }) = error {
         return DryRunError::StoppedPlaying {
             n_played,

@@ -1,5 +1,5 @@
-//! Events in the order of (`occurred_at`, line), however many: what does not fit into memory goes
-//! to temporary files in sorted runs, which are merged while they are read.
+//! External merge sort of events by (`occurred_at`, line). Events that do not fit in memory are
+//! written to temporary files as sorted runs, which are merged on read.
 
 mod run;
 
@@ -12,28 +12,26 @@ use journey_types::{CustomerEvent, Timestamp};
 
 use run::{Run, RunWriter};
 
-/// Bytes of events that are sorted in memory; about twice that is used.
+/// Maximum bytes of events that are sorted in memory. Actual memory use is about twice this.
 pub(crate) const SORT_SIZE_BYTES_MAX: usize = 256 * 1024 * 1024;
-/// Runs that are merged at once: each takes a buffer and an open file. When there are so many they
-/// become one.
+/// Maximum number of runs. Each needs a buffer and an open file. At this limit, the runs are merged
+/// into one.
 const RUNS_MAX: usize = 64;
-/// What an event takes beside its texts and values.
+/// The estimated size of an event without its properties.
 const EVENT_SIZE_BYTES: usize = 256;
 
-/// An event and where it was read.
+/// An event and its position in the input.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct PlacedEvent {
-    /// Which of the files.
+    /// The index of the file.
     pub(crate) file_idx: usize,
-    /// From 1.
+    /// The line number, starting at 1.
     pub(crate) line: u64,
-    /// What was read there.
     pub(crate) event: CustomerEvent,
-    /// How it is taken in.
     pub(crate) mode: IngestMode,
 }
 
-/// What the order is made of: of one instant, as they were read, those of one line too.
+/// Time, file and line. The sort is stable, so events of one line keep their order.
 type SortKey = (Timestamp, usize, u64);
 
 impl PlacedEvent {
@@ -48,7 +46,7 @@ impl PlacedEvent {
     }
 }
 
-/// Takes events in any order.
+/// Collects events and sorts them in bounded memory.
 #[derive(Debug)]
 pub(crate) struct EventSorter {
     size_bytes_max: usize,
@@ -58,7 +56,7 @@ pub(crate) struct EventSorter {
 }
 
 impl EventSorter {
-    /// Keeps about so many bytes of events in memory.
+    /// Creates a sorter that keeps about `size_bytes_max` bytes of events in memory.
     pub(crate) const fn new(size_bytes_max: usize) -> Self {
         Self {
             size_bytes_max,
@@ -68,7 +66,7 @@ impl EventSorter {
         }
     }
 
-    /// Takes an event; writes a run when memory is full.
+    /// Adds an event, and spills a run if the memory limit is exceeded.
     pub(crate) fn push(&mut self, placed: PlacedEvent) -> io::Result<()> {
         self.size_bytes += placed.size_bytes();
         self.events.push(placed);
@@ -78,7 +76,7 @@ impl EventSorter {
         Ok(())
     }
 
-    /// Ends the taking: from now on they come out in order.
+    /// Returns all events in sorted order.
     pub(crate) fn finish(mut self) -> io::Result<SortedEvents> {
         self.events.sort_by_key(PlacedEvent::key);
         let mut sources = std::mem::take(&mut self.runs)
@@ -99,13 +97,13 @@ impl EventSorter {
         self.size_bytes = 0;
         self.runs.push(writer.finish()?);
         if self.runs.len() >= RUNS_MAX {
-            self.join_runs()?;
+            self.merge_runs()?;
         }
         Ok(())
     }
 
-    /// All runs as one.
-    fn join_runs(&mut self) -> io::Result<()> {
+    /// Merges all runs into one.
+    fn merge_runs(&mut self) -> io::Result<()> {
         let sources = self
             .runs
             .drain(..)
@@ -120,7 +118,7 @@ impl EventSorter {
     }
 }
 
-/// Sorted events, one after the other.
+/// One sorted input of the merge.
 #[derive(Debug)]
 enum Source {
     Memory(std::vec::IntoIter<PlacedEvent>),
@@ -136,11 +134,11 @@ impl Source {
     }
 }
 
-/// All events in order.
+/// An iterator over the sorted events.
 #[derive(Debug)]
 pub(crate) struct SortedEvents {
     sources: Vec<Source>,
-    /// The next event of each source, by its key and the source's place.
+    /// The next event of each source. `order` ranks them by key and source index.
     heads: Vec<Option<PlacedEvent>>,
     order: BinaryHeap<Reverse<(SortKey, usize)>>,
 }

@@ -17,7 +17,7 @@ mod steps;
 
 use jiff::Timestamp;
 use journey_types::limits::AUTHORED_ID_SIZE_BYTES_MAX;
-use journey_types::{JourneyId, TimeSpan};
+use journey_types::{ChannelKind, JourneyId, TimeSpan};
 
 pub use self::audience::Audience;
 pub use self::goal::Goal;
@@ -29,7 +29,7 @@ use crate::id::id_from_title;
 use crate::value::Value;
 
 /// The start of the id of every broadcast.
-pub const PREFIX: &str = "broadcast/";
+pub const PREFIX: &str = JourneyId::BROADCAST_PREFIX;
 /// The purpose of a new broadcast. Unless a policy says otherwise, it needs an opt-in.
 pub const DEFAULT_PURPOSE: &str = "marketing";
 
@@ -120,7 +120,11 @@ pub fn check_message(content: &Value) -> Result<(), EditError> {
     for variant in variants_of(content) {
         let has = |key: &&str| !text_at(variant, key).trim().is_empty();
         let channel = text_at(variant, "channel");
-        let is_email = channel == "email";
+        // Only an email can have these formats, whichever policy makes its channel one.
+        let has_format = ["markdown", "mjml"]
+            .iter()
+            .any(|it| variant.get(it).is_some());
+        let is_email = has_format || ChannelKind::stated_by(&channel) == Some(ChannelKind::Email);
         // A provider template, an image or an HTTP request can be the whole message.
         let needs_no_body = !is_email && ["template_id", "image"].iter().any(has);
         if needs_no_body || variant.get("request").is_some() {

@@ -1,20 +1,27 @@
 //! Converts between CEL conditions and the rows of a condition builder.
 //!
 //! Every expression can be shown: a part that is no known form becomes a row of
-//! [`Subject::Expression`]. A row that the user has not changed keeps its source text.
+//! [`Subject::Expression`]. A row that the user has not changed keeps its source text. A group is
+//! an expression row that has rows of its own, see [`Row::group`].
 //!
 //! Written rows never fail. If a value is missing or has another type, a positive operator such as
 //! "is" does not match, and a negative one such as "is not" matches.
 
 mod forms;
 mod operators;
+mod references;
 mod subject;
 mod tokens;
 mod words;
 
 pub use self::operators::{Group, OPERATORS, Operand, Operator};
+pub use self::references::{past_events, selected_message};
 pub use self::subject::Subject;
+pub use self::words::message_name;
 use crate::error::EditError;
+
+/// Levels of groups that are described in words. It bounds the recursion for any source.
+const DESCRIBED_DEPTH_MAX: usize = 4;
 
 /// Rows of which all or any must match.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -84,16 +91,33 @@ impl Condition {
     /// The condition in words, such as `plan is “pro” and purchase happened`.
     #[must_use]
     pub fn describe(&self) -> String {
-        let rows = self.rows.iter().map(|row| match row.subject {
-            Subject::Expression if self.rows.len() > 1 => tokens::enclosed(&row.name),
-            _ => words::describe(row),
-        });
+        self.describe_at(0)
+    }
+
+    fn describe_at(&self, depth: usize) -> String {
+        let rows = self
+            .rows
+            .iter()
+            .map(|row| match (row.group(), row.subject) {
+                (Some(group), _) if depth < DESCRIBED_DEPTH_MAX => {
+                    format!("({})", group.describe_at(depth + 1))
+                }
+                (_, Subject::Expression) if self.rows.len() > 1 => tokens::enclosed(&row.name),
+                _ => words::describe(row),
+            });
         let joint = if self.is_any { " or " } else { " and " };
         rows.collect::<Vec<_>>().join(joint)
     }
 }
 
 impl Row {
+    /// The rows of an expression row that joins several terms, such as `a || b`.
+    #[must_use]
+    pub fn group(&self) -> Option<Condition> {
+        let inner = (self.subject == Subject::Expression).then(|| Condition::parse(&self.name));
+        inner.filter(|it| it.rows.len() > 1)
+    }
+
     /// Whether the user has not filled in the row.
     #[must_use]
     pub fn is_blank(&self) -> bool {

@@ -103,9 +103,10 @@ impl Writer {
             return None;
         }
         // Readers take the indentation from the first line, unless the header states it.
-        let mut scalar = match body.trim_start_matches('\n').starts_with([' ', '\t']) {
-            true => format!("|{}{chomping}", inner - column),
-            false => format!("|{chomping}"),
+        let mut scalar = if body.trim_start_matches('\n').starts_with([' ', '\t']) {
+            format!("|{}{chomping}", inner - column)
+        } else {
+            format!("|{chomping}")
         };
         for line in body.split('\n') {
             scalar.push('\n');

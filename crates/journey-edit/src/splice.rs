@@ -95,9 +95,10 @@ impl Collection<'_> {
     fn insert_in_flow(&self, idx: usize, new: &str) -> String {
         let neighbor = self.child(idx.saturating_sub(1));
         let has_own_line = self.starts_line(neighbor);
-        let separator = match has_own_line {
-            true => format!("\n{}", indentation(self.text, neighbor.start)),
-            false => " ".to_owned(),
+        let separator = if has_own_line {
+            format!("\n{}", indentation(self.text, neighbor.start))
+        } else {
+            " ".to_owned()
         };
         if idx == 0 && has_own_line {
             let at = line_end(self.text, self.tree.span.start);

@@ -170,9 +170,10 @@ impl Cursor<'_> {
                 Some(key) => {
                     // The span of a key excludes its anchor and the `?` indicator.
                     self.at = key.span.start.max(start);
-                    match self.rest().starts_with(['"', '\'']) {
-                        true => self.quoted()?,
-                        false => self.at = key.span.end.max(start),
+                    if self.rest().starts_with(['"', '\'']) {
+                        self.quoted()?
+                    } else {
+                        self.at = key.span.end.max(start)
                     }
                     self.take(":");
                 }
@@ -191,9 +192,10 @@ impl Cursor<'_> {
             return Some((Style::Flow, children));
         }
         // A pair without braces in a flow list, as in `[a: b]`, is neither block nor flow.
-        Some(match is_in_flow {
-            true => (Style::Inline, children),
-            false => (Style::Block, children),
+        Some(if is_in_flow {
+            (Style::Inline, children)
+        } else {
+            (Style::Block, children)
         })
     }
 
@@ -219,9 +221,10 @@ impl Cursor<'_> {
             self.comments.push(self.at + offset..header_end);
         }
         let lines = self.text.get(..end)?;
-        let content = match value.ends_with("\n\n") {
-            true => lines[..lines.rfind('\n')?].trim_end_matches('\r'),
-            false => lines.trim_end_matches(BLANKS),
+        let content = if value.ends_with("\n\n") {
+            lines[..lines.rfind('\n')?].trim_end_matches('\r')
+        } else {
+            lines.trim_end_matches(BLANKS)
         };
         self.at = line_end(self.text, content.len().max(header_end));
         Some(())

@@ -1,36 +1,35 @@
-//! Lists of customers: ids or JSON, one a line, or a table with an id column.
+//! Reads customer lists: one ID or JSON value per line, or a table with an ID column.
 
 use std::cell::RefCell;
 use std::sync::Arc;
 
 use encoding_rs::Encoding;
-use journey_model::{
-    CustomerListReader, ImportOptions, ImportPlan, ImportTable, LineProblem, RowEnd,
-};
+use journey_model::{LineProblem, RowEnd};
 
 use crate::error::ReadError;
 use crate::input_file::InputFile;
 use crate::remark::Remark;
+use crate::table::{CustomerListReader, ImportOptions, ImportPlan, ImportTable};
 use crate::texts::{Kind, Rows, Texts};
 use crate::window::Window;
 
-/// One of a list.
+/// An entry of a customer list.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Listed<'t> {
-    /// An id and nothing else.
+    /// A bare customer ID.
     Id(&'t str),
     /// The text of a JSON value.
     Json(&'t str),
 }
 
-/// Reads a list and gives each customer, or what is wrong with a line, to `take`, until it asks to
-/// stop. Answers what there is to remark on the file.
+/// Passes each customer or line problem to `on_entry`, until it returns an error. Returns the
+/// warnings about the file.
 ///
 /// # Errors
-/// When the list cannot be read, and whatever `take` fails with.
+/// If the list cannot be read, or if `on_entry` fails.
 pub fn read_customers<E: From<ReadError>>(
     file: &InputFile,
-    mut take: impl FnMut(u64, Result<Listed<'_>, LineProblem>) -> Result<(), E>,
+    mut on_entry: impl FnMut(u64, Result<Listed<'_>, LineProblem>) -> Result<(), E>,
 ) -> Result<Vec<Remark>, E> {
     let rows = ListRows {
         name: Arc::clone(file.name()),
@@ -40,16 +39,16 @@ pub fn read_customers<E: From<ReadError>>(
     texts.read(|(line, text), rows| match (text, rows) {
         (Ok((Kind::Row, row)), Some(rows)) => match rows.reader.read_row(line, row) {
             Ok(None) => Ok(()),
-            Ok(Some(id)) => take(line, Ok(Listed::Id(&id))),
-            Err(problem) => take(line, Err(problem)),
+            Ok(Some(id)) => on_entry(line, Ok(Listed::Id(&id))),
+            Err(problem) => on_entry(line, Err(problem)),
         },
-        (Ok((_, text)), _) => take(line, Ok(Listed::Json(text))),
-        (Err(problem), _) => take(line, Err(problem)),
+        (Ok((_, text)), _) => on_entry(line, Ok(Listed::Json(text))),
+        (Err(problem), _) => on_entry(line, Err(problem)),
     })?;
     Ok(remarks(file, texts.encoding()))
 }
 
-/// Reads a whole table of customers with their traits and consent.
+/// Reads a whole list of customers with their traits and consent: a table, or JSON objects.
 ///
 /// # Errors
 /// When the file cannot be read completely, or has no valid header.
@@ -70,10 +69,7 @@ pub fn read_import_list(
     texts.read(|(line, text), _| {
         let pushed = text.and_then(|(kind, row)| match kind {
             Kind::Row => table.borrow_mut().push(line, row),
-            Kind::Json => {
-                let message = "the line is JSON; send JSON events with `journeyctl ingest`";
-                Err(LineProblem::new("not_a_table", message))
-            }
+            Kind::Json => table.borrow_mut().push_json(line, row),
         });
         pushed.map_err(|problem| no_table(format!("line {line}: {problem}")))
     })?;
@@ -95,9 +91,9 @@ struct ImportRows<'t> {
 }
 
 impl Rows for ImportRows<'_> {
-    fn look_at(&mut self, text: &str, first_line: u64) -> Result<(), ReadError> {
-        let looked = self.table.borrow_mut().look_at(text, first_line);
-        looked.map_err(|problem| ReadError::NoTable {
+    fn detect_format(&mut self, text: &str, first_line: u64) -> Result<(), ReadError> {
+        let result = self.table.borrow_mut().look_at(text, first_line);
+        result.map_err(|problem| ReadError::NoTable {
             file: Arc::clone(self.name),
             problem: problem.to_string(),
         })
@@ -118,9 +114,9 @@ struct ListRows {
 }
 
 impl Rows for ListRows {
-    fn look_at(&mut self, text: &str, first_line: u64) -> Result<(), ReadError> {
-        let looked = self.reader.look_at(text, first_line);
-        looked.map_err(|problem| ReadError::NoTable {
+    fn detect_format(&mut self, text: &str, first_line: u64) -> Result<(), ReadError> {
+        let result = self.reader.look_at(text, first_line);
+        result.map_err(|problem| ReadError::NoTable {
             file: Arc::clone(&self.name),
             problem: problem.to_string(),
         })

@@ -1,5 +1,5 @@
-//! How many equal rows lie before each row of a file, in bounded memory: `{row}` needs it, and only
-//! a look at the whole file tells.
+//! Counts the identical rows that precede each row of a file, in bounded memory. The `{row}`
+//! placeholder needs the count, which takes an extra pass over the file.
 
 use std::fs::File;
 use std::io::{self, Seek as _};
@@ -13,18 +13,18 @@ use crate::sorter::{Sorted, Sorter};
 use crate::texts::{Kind, Texts};
 use crate::window::Window;
 
-/// What is sorted in memory: two million rows.
+/// Memory for sorting: two million rows.
 const SORT_SIZE_BYTES_MAX: usize = 32 * 1024 * 1024;
 
-/// The rows of a file that have an equal one before them.
+/// The rows of a file that duplicate an earlier row.
 #[derive(Debug)]
-pub(crate) struct EqualRows {
-    /// Each with how many there are, in the order of rows.
+pub(crate) struct DuplicateRows {
+    /// Pairs of row number and count of earlier identical rows, in row order.
     repeated: Peekable<Sorted<(u64, u64)>>,
     n_rows: u64,
 }
 
-impl Default for EqualRows {
+impl Default for DuplicateRows {
     fn default() -> Self {
         Self {
             repeated: Sorted::default().peekable(),
@@ -33,8 +33,8 @@ impl Default for EqualRows {
     }
 }
 
-impl EqualRows {
-    /// Reads a whole file.
+impl DuplicateRows {
+    /// Scans the whole file.
     pub(crate) fn find(mut texts: Texts<MappedRows>) -> Result<Self, ReadError> {
         let mut by_hash = Sorter::<(u64, u64)>::new(SORT_SIZE_BYTES_MAX);
         let mut n_rows = 0;
@@ -63,8 +63,8 @@ impl EqualRows {
         })
     }
 
-    /// How many equal rows lie before the next one.
-    pub(crate) fn before_next(&mut self) -> Result<u64, ReadError> {
+    /// Advances to the next row, and returns the number of identical rows before it.
+    pub(crate) fn count_for_next_row(&mut self) -> Result<u64, ReadError> {
         self.n_rows += 1;
         let is_next = |pair: &io::Result<(u64, u64)>| match pair {
             Ok((row, _)) => *row == self.n_rows,
@@ -83,7 +83,7 @@ fn spill_error(source: io::Error) -> ReadError {
     ReadError::Spill(source)
 }
 
-/// A file that can be read twice: standard input is spilled to disk for that.
+/// A file that can be read twice. Standard input is copied to a temporary file for this.
 #[derive(Debug)]
 pub(crate) struct Rereadable<'f> {
     file: &'f InputFile,
@@ -101,7 +101,7 @@ impl<'f> Rereadable<'f> {
         Ok(Self { file, spilled })
     }
 
-    /// The file from its start; the window before must not be used any more.
+    /// Opens the file from its start. The previous window must no longer be used.
     pub(crate) fn window(&self) -> Result<Window, ReadError> {
         let Some(copy) = &self.spilled else {
             return Window::open(self.file);

@@ -1,50 +1,50 @@
-//! Why a file is not read, or not to its end.
+//! Errors that stop the reading of a file.
 
 use std::io;
 use std::sync::Arc;
 
-/// A whole file that cannot be read; a line that cannot be is a [`crate::BadLine`].
+/// A file cannot be read. An invalid line is reported as a [`crate::BadLine`] instead.
 #[derive(Debug, thiserror::Error)]
 pub enum ReadError {
-    /// It is not there, or may not be read.
+    /// The file is missing or cannot be opened.
     #[error("opening {file}")]
     Opening {
-        /// What people call it.
+        /// The file's display name.
         file: Arc<str>,
-        /// What the system says.
+        /// The I/O error.
         source: io::Error,
     },
-    /// It cannot be read on.
+    /// Reading failed after the file was opened.
     #[error("reading {file}")]
     Reading {
-        /// What people call it.
+        /// The file's display name.
         file: Arc<str>,
-        /// What the system says.
+        /// The I/O error.
         source: io::Error,
     },
-    /// It holds no text: a directory, an archive, a file of another program.
+    /// The input is not text: a directory, an archive or a binary format.
     #[error("{file} is {kind}")]
     NoText {
-        /// What people call it.
+        /// The file's display name.
         file: Arc<str>,
-        /// What it is, and what to do with it.
+        /// The kind of input, and how to convert it.
         kind: &'static str,
     },
-    /// Its table has no column that is needed.
+    /// The table is invalid, for example because a required column is missing.
     #[error("{file}: {problem}")]
     NoTable {
-        /// What people call it.
+        /// The file's display name.
         file: Arc<str>,
-        /// What is missing.
+        /// The problem with the table.
         problem: String,
     },
     /// Standard input is named more than once.
     #[error("standard input (`-`) is named {n_times} times; it can be read once")]
     ReadTwice {
-        /// How often.
+        /// The number of occurrences.
         n_times: usize,
     },
-    /// What does not fit into memory could not be written.
+    /// Rows that do not fit in memory could not be written to a temporary file.
     #[error("cannot write rows to the temporary directory (set TMPDIR to use another one)")]
     Spill(#[source] io::Error),
 }

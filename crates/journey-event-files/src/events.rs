@@ -1,31 +1,32 @@
-//! The events of a file, each with the line at which it begins.
+//! Reads the events of a file, with their line numbers.
 
 use std::fmt;
 use std::sync::Arc;
 
 use encoding_rs::Encoding;
-use journey_model::{JsonEventReader, LineProblem, MapReader, RowEnd, RowPlace};
+use journey_model::{JsonEventReader, LineProblem, RowEnd};
 use journey_types::{CustomerEvent, Timestamp};
 
-use crate::equal_rows::{EqualRows, Rereadable};
+use crate::equal_rows::{DuplicateRows, Rereadable};
 use crate::error::ReadError;
 use crate::format::LineFormat;
 use crate::input_file::InputFile;
 use crate::remark::Remark;
+use crate::table::{MapReader, RowPlace};
 use crate::texts::{Kind, Rows, Texts};
 use crate::window::Window;
 use crate::xes;
 
-/// A line that is no event.
+/// A line that is not a valid event.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct BadLine {
-    /// What people call the file.
+    /// The file's display name.
     pub file: Arc<str>,
-    /// From 1.
+    /// The line number, starting at 1.
     pub line: u64,
-    /// What is wrong with the line.
+    /// The reason why the line is invalid.
     pub problem: LineProblem,
-    /// Whether it looks like delimited text, which is read by a map, and there is none.
+    /// Whether the line appears to be delimited text, but no map was given.
     pub needs_map: bool,
 }
 
@@ -41,17 +42,17 @@ impl fmt::Display for BadLine {
     }
 }
 
-/// Reads a file and gives each event or fault to `take`, in order and with the line at which it
-/// begins, until it asks to stop. Answers what there is to remark on the file.
+/// Passes each event or invalid line to `on_event`, in file order and with its line number, until
+/// it returns an error. Returns the warnings about the file.
 ///
 /// # Errors
-/// When the file cannot be read, and whatever `take` fails with.
+/// If the file cannot be read, or if `on_event` fails.
 pub fn read_events<E: From<ReadError>>(
     file: &InputFile,
     format: &LineFormat,
-    take: impl FnMut(u64, Result<CustomerEvent, BadLine>) -> Result<(), E>,
+    on_event: impl FnMut(u64, Result<CustomerEvent, BadLine>) -> Result<(), E>,
 ) -> Result<Vec<Remark>, E> {
-    read_events_with_defaults(file, format, None, take)
+    read_events_with_defaults(file, format, None, on_event)
 }
 
 /// Like [`read_events`], for the content of a record such as a broker message. `record` is its ID
@@ -63,7 +64,7 @@ pub fn read_events_with_defaults<E: From<ReadError>>(
     file: &InputFile,
     format: &LineFormat,
     record: Option<(&str, Timestamp)>,
-    mut take: impl FnMut(u64, Result<CustomerEvent, BadLine>) -> Result<(), E>,
+    mut on_event: impl FnMut(u64, Result<CustomerEvent, BadLine>) -> Result<(), E>,
 ) -> Result<Vec<Remark>, E> {
     let mapped = |map| MapReader::new(Arc::clone(map), format.defaults.clone());
     let mapped = || format.map.as_ref().map(mapped).map(MappedRows);
@@ -81,12 +82,12 @@ pub fn read_events_with_defaults<E: From<ReadError>>(
     };
     if xes::begins_like_xml(&mut window)? {
         return xes::read(window, file.name(), &format.defaults, |line, event| {
-            take(line, event.map_err(|problem| bad(line, problem, false)))
+            on_event(line, event.map_err(|problem| bad(line, problem, false)))
         });
     }
-    let mut equal_rows = EqualRows::default();
+    let mut equal_rows = DuplicateRows::default();
     if let Some(file) = &rereadable {
-        equal_rows = EqualRows::find(Texts::new(window, mapped()))?;
+        equal_rows = DuplicateRows::find(Texts::new(window, mapped()))?;
         window = file.window()?;
     }
     let mut texts = Texts::new(window, mapped());
@@ -96,12 +97,12 @@ pub fn read_events_with_defaults<E: From<ReadError>>(
         (Ok((Kind::Row, row)), Some(MappedRows(reader))) => {
             let place = RowPlace {
                 line,
-                n_equal_before: equal_rows.before_next()?,
+                n_equal_before: equal_rows.count_for_next_row()?,
             };
             match reader.read_row(place, row) {
                 Ok(None) => Ok(()),
-                Ok(Some(event)) => take(line, Ok(event)),
-                Err(problem) => take(line, Err(bad(line, problem, false))),
+                Ok(Some(event)) => on_event(line, Ok(event)),
+                Err(problem) => on_event(line, Err(bad(line, problem, false))),
             }
         }
         (Ok((_, text)), rows) => {
@@ -115,10 +116,10 @@ pub fn read_events_with_defaults<E: From<ReadError>>(
             let needs_map = rows.is_none() && !begins_like_json(text);
             let mut events = events.into_iter();
             events.try_for_each(|event| {
-                take(line, event.map_err(|problem| bad(line, problem, needs_map)))
+                on_event(line, event.map_err(|problem| bad(line, problem, needs_map)))
             })
         }
-        (Err(problem), _) => take(line, Err(bad(line, problem, false))),
+        (Err(problem), _) => on_event(line, Err(bad(line, problem, false))),
     })?;
     Ok(remarks(file.name(), &json, &texts))
 }
@@ -126,7 +127,7 @@ pub fn read_events_with_defaults<E: From<ReadError>>(
 fn remarks(name: &Arc<str>, json: &JsonEventReader, texts: &Texts<MappedRows>) -> Vec<Remark> {
     let mut remarks = Vec::new();
     if !json.ignored().is_empty() {
-        remarks.push(Remark::fields_left_out(name, json.ignored()));
+        remarks.push(Remark::ignored_fields(name, json.ignored()));
     }
     if let Some(encoding) = texts.encoding() {
         let remedy = "`encoding` in the map's `format`";
@@ -134,7 +135,7 @@ fn remarks(name: &Arc<str>, json: &JsonEventReader, texts: &Texts<MappedRows>) -
     }
     let n_totals = texts.rows().map_or(0, |rows| rows.0.n_totals());
     if n_totals > 0 {
-        remarks.push(Remark::totals_left_out(name, n_totals));
+        remarks.push(Remark::skipped_totals(name, n_totals));
     }
     remarks
 }
@@ -149,7 +150,7 @@ fn begins_like_json(text: &str) -> bool {
 pub(crate) struct MappedRows(pub(crate) MapReader);
 
 impl Rows for MappedRows {
-    fn look_at(&mut self, text: &str, first_line: u64) -> Result<(), ReadError> {
+    fn detect_format(&mut self, text: &str, first_line: u64) -> Result<(), ReadError> {
         self.0.look_at(text, first_line);
         Ok(())
     }

@@ -1,4 +1,4 @@
-//! How lines become events: JSON by itself, delimited text by a map.
+//! Input formats: JSON needs no configuration, and delimited text needs a map.
 
 use std::sync::Arc;
 
@@ -7,30 +7,30 @@ use journey_model::{
 };
 use journey_types::{CatalogRevision, SourceName, WorkspaceId};
 
-/// How lines become events.
+/// Settings for converting lines to events.
 #[derive(Debug, Clone)]
 pub struct LineFormat {
-    /// How lines that are not JSON are read.
+    /// The map for lines that are not JSON.
     pub(crate) map: Option<Arc<MapDocument>>,
     pub(crate) defaults: LineDefaults,
 }
 
-/// Why a file holds no map to read by.
+/// A map file cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum MapError {
-    /// It has mistakes, drawn with their places.
+    /// The file has validation errors, rendered with their locations.
     #[error("the map has errors:\n{0}")]
-    Mistakes(String),
-    /// It holds no `map` document, or several.
+    Invalid(String),
+    /// The file contains no `map` document, or more than one.
     #[error("{0} must contain exactly one `map` document")]
-    NotOne(String),
-    /// It was checked and cannot be used: a fault of this program.
+    NotExactlyOne(String),
+    /// The map passed validation but cannot be compiled. This is a bug.
     #[error(transparent)]
     Unusable(#[from] CatalogError),
 }
 
 impl LineFormat {
-    /// JSON alone; events that name no workspace are of this one.
+    /// Reads JSON only. `workspace` is the default for events that name none.
     #[must_use]
     pub fn json(workspace: WorkspaceId) -> Self {
         Self {
@@ -39,16 +39,16 @@ impl LineFormat {
         }
     }
 
-    /// The same, and delimited text as the one `map` document of a file says. Answers also what
-    /// there is to warn of in that file, as it is shown; empty: nothing.
+    /// Reads JSON, and delimited text as defined by the single `map` document in `map`. Also
+    /// returns the rendered warnings about the map, which are empty if there are none.
     ///
     /// # Errors
-    /// When the file has mistakes, or holds something else.
+    /// If the file is invalid or does not contain exactly one map.
     pub fn mapped(workspace: WorkspaceId, map: &Source) -> Result<(Self, String), MapError> {
         let report = check(std::slice::from_ref(map), &Catalog::default());
         let rendered = report.render();
         if !report.is_publishable() {
-            return Err(MapError::Mistakes(rendered));
+            return Err(MapError::Invalid(rendered));
         }
         let documents = report.documents.into_iter();
         let documents: Vec<PublishedDocument> =
@@ -56,7 +56,7 @@ impl LineFormat {
         let catalog = Catalog::build(CatalogRevision::new(1), &documents)?;
         let mut maps = catalog.maps.values().cloned();
         let (Some(one), None) = (maps.next(), maps.next()) else {
-            return Err(MapError::NotOne(map.name.clone()));
+            return Err(MapError::NotExactlyOne(map.name.clone()));
         };
         let format = Self {
             map: Some(one),
@@ -65,20 +65,20 @@ impl LineFormat {
         Ok((format, rendered))
     }
 
-    /// The same, with that source for events that name none.
+    /// Sets the default source for events that name none.
     #[must_use]
     pub fn with_source(mut self, source: SourceName) -> Self {
         self.defaults.source = source;
         self
     }
 
-    /// How delimited text is read.
+    /// The map for delimited text.
     #[must_use]
     pub fn map(&self) -> Option<&MapDocument> {
         self.map.as_deref()
     }
 
-    /// What events belong to that do not say it.
+    /// The defaults for fields that an event omits.
     #[must_use]
     pub const fn defaults(&self) -> &LineDefaults {
         &self.defaults

@@ -1,4 +1,4 @@
-//! What can be read: a file on disk, standard input, or bytes that came some other way.
+//! Inputs: a file on disk, standard input, or bytes in memory.
 
 use std::fmt;
 use std::fs::File;
@@ -13,10 +13,10 @@ use crate::error::ReadError;
 /// The path that means standard input.
 const STANDARD_INPUT: &str = "-";
 
-/// Answers whether whoever waits for a file waits no more; from then on it says so for ever.
+/// Returns whether the read was cancelled. After the first `true`, it must always return `true`.
 pub type IsOver = Arc<dyn Fn() -> bool + Send + Sync>;
 
-/// A file, by the name that people call it.
+/// An input with a display name.
 #[derive(Clone)]
 pub struct InputFile {
     name: Arc<str>,
@@ -64,8 +64,8 @@ impl InputFile {
         }
     }
 
-    /// The same file, whose reading fails once `is_over` says so: a few bytes of gzip may unpack to
-    /// more than anybody waits for.
+    /// Returns a copy whose reads fail once `is_over` returns `true`. A small gzip file can take
+    /// very long to decompress.
     #[must_use]
     pub fn read_until(&self, is_over: IsOver) -> Self {
         Self {
@@ -74,7 +74,7 @@ impl InputFile {
         }
     }
 
-    /// What people call it.
+    /// The display name.
     #[must_use]
     pub const fn name(&self) -> &Arc<str> {
         &self.name
@@ -84,7 +84,7 @@ impl InputFile {
         matches!(self.content, Content::StandardInput)
     }
 
-    /// Its bytes from the start.
+    /// Opens a reader at the start of the file.
     pub(crate) fn open(&self) -> Result<Box<dyn Read>, ReadError> {
         let reader: Box<dyn Read> = match &self.content {
             Content::StandardInput => Box::new(io::stdin()),
@@ -93,7 +93,7 @@ impl InputFile {
         };
         Ok(match &self.is_over {
             None => reader,
-            Some(is_over) => Box::new(Awaited {
+            Some(is_over) => Box::new(Cancellable {
                 reader,
                 is_over: Arc::clone(is_over),
             }),
@@ -116,13 +116,13 @@ impl InputFile {
     }
 }
 
-/// A reader that fails once nobody waits for it any more.
-struct Awaited {
+/// A reader that fails after cancellation.
+struct Cancellable {
     reader: Box<dyn Read>,
     is_over: IsOver,
 }
 
-impl Read for Awaited {
+impl Read for Cancellable {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         if (self.is_over)() {
             return Err(io::Error::other("reading was interrupted"));
@@ -131,10 +131,11 @@ impl Read for Awaited {
     }
 }
 
-/// Finds out before anything is read that a file is not there, is a directory, or may not be read.
+/// Checks that all files can be opened, before any is read.
 ///
 /// # Errors
-/// The first such file.
+/// If standard input is named twice, or for the first file that is missing, unreadable or a
+/// directory.
 pub fn ensure_readable(files: &[InputFile]) -> Result<(), ReadError> {
     let n_times = files.iter().filter(|file| file.is_standard_input()).count();
     if n_times > 1 {
@@ -146,7 +147,7 @@ pub fn ensure_readable(files: &[InputFile]) -> Result<(), ReadError> {
     Ok(())
 }
 
-/// Bytes of all files as they lie on disk or in memory, for progress.
+/// The total size of the files before decompression, for progress reporting.
 #[must_use]
 pub fn size_bytes(files: &[InputFile]) -> u64 {
     let size_bytes = |file: &InputFile| match &file.content {

@@ -1,20 +1,19 @@
-//! Where a JSON value ends that stands among others, or over several lines.
+//! Finds the end of a JSON value that is followed by other values or spans several lines.
 //!
-//! Looks at the grammar between texts, numbers and words only: what lies in them is judged by
-//! whoever reads the value. That is enough to see at once that a line was cut off and another one
-//! begins.
+//! Only the structure is checked. The JSON parser validates strings, numbers and literals later.
+//! The structure is enough to detect a truncated line as soon as the next line starts.
 
 use journey_types::limits::JSON_DEPTH_MAX;
 
-/// How far a value reaches.
+/// The result of scanning for the end of a value.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Extent {
-    /// So many bytes from where it begins.
-    Whole(usize),
-    /// Further than the bytes so far.
-    Open,
-    /// No value goes on like this.
-    Broken,
+    /// The value is complete and has this many bytes.
+    Complete(usize),
+    /// The value continues beyond the available bytes.
+    Incomplete,
+    /// The bytes are not valid JSON.
+    Invalid,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -30,23 +29,23 @@ enum Expected {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Within {
-    Nothing,
+enum Token {
+    None,
     Text {
         is_name: bool,
         is_escaped: bool,
     },
     /// A number, `true`, `false` or `null`.
-    Word,
+    Literal,
 }
 
-/// Follows one value byte by byte.
+/// An incremental scanner for one JSON value.
 #[derive(Debug)]
 pub(crate) struct JsonExtent {
     n_bytes: usize,
     expected: Expected,
-    within: Within,
-    /// Of every bracket that is open, whether it is one of an object.
+    token: Token,
+    /// For each open bracket, whether it starts an object.
     open: Vec<bool>,
 }
 
@@ -55,51 +54,51 @@ impl JsonExtent {
         Self {
             n_bytes: 0,
             expected: Expected::Value,
-            within: Within::Nothing,
+            token: Token::None,
             open: Vec::new(),
         }
     }
 
-    /// Looks at all bytes from the start of the value on; those that it has seen it passes by.
-    pub(crate) fn follow(&mut self, bytes: &[u8]) -> Extent {
+    /// Continues the scan. `bytes` must start at the value; bytes seen earlier are skipped.
+    pub(crate) fn scan(&mut self, bytes: &[u8]) -> Extent {
         while let Some(byte) = bytes.get(self.n_bytes) {
-            // A word ends before the byte that is no part of it.
-            let is_behind = self.within == Within::Word && self.open.is_empty();
+            // A literal ends before the current byte, which is not part of it.
+            let is_past_end = self.token == Token::Literal && self.open.is_empty();
             if !self.step(*byte) {
-                return Extent::Broken;
+                return Extent::Invalid;
             }
-            if self.within == Within::Nothing
+            if self.token == Token::None
                 && self.open.is_empty()
                 && self.expected == Expected::CommaOrEnd
             {
-                return Extent::Whole(self.n_bytes + usize::from(!is_behind));
+                return Extent::Complete(self.n_bytes + usize::from(!is_past_end));
             }
             self.n_bytes += 1;
         }
-        Extent::Open
+        Extent::Incomplete
     }
 
-    /// Takes one byte; false where none like it can stand here.
+    /// Consumes one byte. Returns `false` if the byte is invalid here.
     fn step(&mut self, byte: u8) -> bool {
-        match self.within {
-            Within::Text {
+        match self.token {
+            Token::Text {
                 is_name,
                 is_escaped,
             } => match byte {
                 _ if is_escaped => {
-                    self.within = Within::Text {
+                    self.token = Token::Text {
                         is_name,
                         is_escaped: false,
                     };
                 }
                 b'\\' => {
-                    self.within = Within::Text {
+                    self.token = Token::Text {
                         is_name,
                         is_escaped: true,
                     };
                 }
                 b'"' => {
-                    self.within = Within::Nothing;
+                    self.token = Token::None;
                     self.expected = if is_name {
                         Expected::Colon
                     } else {
@@ -109,20 +108,20 @@ impl JsonExtent {
                 ..b' ' => return false,
                 _ => {}
             },
-            Within::Word if is_of_word(byte) => {}
-            Within::Word => {
-                self.within = Within::Nothing;
+            Token::Literal if is_literal_byte(byte) => {}
+            Token::Literal => {
+                self.token = Token::None;
                 self.expected = Expected::CommaOrEnd;
-                // Behind the last value nothing more is looked at.
-                return self.open.is_empty() || self.between(byte);
+                // Bytes after the top-level value are not checked.
+                return self.open.is_empty() || self.step_between_tokens(byte);
             }
-            Within::Nothing => return self.between(byte),
+            Token::None => return self.step_between_tokens(byte),
         }
         true
     }
 
-    /// A byte that is part of no text and no word.
-    fn between(&mut self, byte: u8) -> bool {
+    /// Consumes a byte outside of strings and literals.
+    fn step_between_tokens(&mut self, byte: u8) -> bool {
         use Expected as E;
         let takes_value = matches!(self.expected, E::Value | E::ValueOrEnd);
         let is_name = matches!(self.expected, E::Name | E::NameOrEnd);
@@ -138,7 +137,7 @@ impl JsonExtent {
                 };
             }
             b'"' if takes_value || is_name => {
-                self.within = Within::Text {
+                self.token = Token::Text {
                     is_name,
                     is_escaped: false,
                 };
@@ -156,14 +155,14 @@ impl JsonExtent {
                 self.expected = if is_object { E::Name } else { E::Value };
             }
             b':' if self.expected == E::Colon => self.expected = E::Value,
-            _ if takes_value && is_of_word(byte) => self.within = Within::Word,
+            _ if takes_value && is_literal_byte(byte) => self.token = Token::Literal,
             _ => return false,
         }
         true
     }
 }
 
-const fn is_of_word(byte: u8) -> bool {
+const fn is_literal_byte(byte: u8) -> bool {
     byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'+' | b'.')
 }
 

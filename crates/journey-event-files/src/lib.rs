@@ -24,6 +24,7 @@ mod remark;
 mod equal_rows;
 mod json_extent;
 mod sorter;
+mod table;
 mod texts;
 mod window;
 mod xes;
@@ -35,6 +36,10 @@ pub use format::{LineFormat, MapError};
 pub use input_file::{InputFile, IsOver, ensure_readable, size_bytes};
 pub use remark::Remark;
 pub use sorter::{Sortable, Sorted, Sorter};
+pub use table::{
+    CustomerListReader, ImportColumn, ImportDoubt, ImportKind, ImportMapping, ImportOptions,
+    ImportPlan, ImportRole, ImportScope, ImportTable, MapReader, RowPlace,
+};
 
 #[cfg(test)]
 mod tests;

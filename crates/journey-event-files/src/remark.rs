@@ -1,32 +1,32 @@
-//! What whoever reads the events of a file should know of how it was read.
+//! Warnings about how a file was read.
 
 use std::fmt;
 use std::sync::Arc;
 
 use encoding_rs::Encoding;
 
-/// A remark on a file that was read; as text it names the file.
+/// A warning about a file. Its `Display` output includes the file name.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Remark {
     file: Arc<str>,
-    what: What,
+    kind: Kind,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-enum What {
-    /// Fields of events that mean nothing here, as a list.
-    FieldsLeftOut(String),
-    /// No UTF-8: how the letters were found out, and what to set where they are wrong.
+enum Kind {
+    /// The list of ignored event fields.
+    IgnoredFields(String),
+    /// The file is not UTF-8. Holds the encoding used, and the setting that overrides it.
     EncodingGuessed(&'static str, &'static str),
-    /// Rows without a time.
-    TotalsLeftOut(u64),
+    /// The number of rows without a time, which were skipped as totals.
+    SkippedTotals(u64),
 }
 
 impl Remark {
-    pub(crate) fn fields_left_out(file: &Arc<str>, fields: &impl ToString) -> Self {
+    pub(crate) fn ignored_fields(file: &Arc<str>, fields: &impl ToString) -> Self {
         Self {
             file: Arc::clone(file),
-            what: What::FieldsLeftOut(fields.to_string()),
+            kind: Kind::IgnoredFields(fields.to_string()),
         }
     }
 
@@ -37,14 +37,14 @@ impl Remark {
     ) -> Self {
         Self {
             file: Arc::clone(file),
-            what: What::EncodingGuessed(encoding.name(), remedy),
+            kind: Kind::EncodingGuessed(encoding.name(), remedy),
         }
     }
 
-    pub(crate) fn totals_left_out(file: &Arc<str>, n_rows: u64) -> Self {
+    pub(crate) fn skipped_totals(file: &Arc<str>, n_rows: u64) -> Self {
         Self {
             file: Arc::clone(file),
-            what: What::TotalsLeftOut(n_rows),
+            kind: Kind::SkippedTotals(n_rows),
         }
     }
 }
@@ -52,15 +52,15 @@ impl Remark {
 impl fmt::Display for Remark {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let file = &self.file;
-        match &self.what {
-            What::FieldsLeftOut(fields) => {
+        match &self.kind {
+            Kind::IgnoredFields(fields) => {
                 write!(formatter, "{file}: unused fields were ignored: {fields}")
             }
-            What::EncodingGuessed(encoding, remedy) => write!(
+            Kind::EncodingGuessed(encoding, remedy) => write!(
                 formatter,
                 "{file} is not UTF-8 and was read as {encoding}; if characters are wrong, set {remedy}"
             ),
-            What::TotalsLeftOut(n_rows) => write!(
+            Kind::SkippedTotals(n_rows) => write!(
                 formatter,
                 "{file}: {n_rows} rows without a time were treated as totals and skipped"
             ),

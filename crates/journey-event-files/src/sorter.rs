@@ -1,30 +1,30 @@
-//! Things in order, however many: what does not fit into memory goes to temporary files in sorted
-//! runs, which are merged while they are read.
+//! External merge sort. Items that do not fit in memory are written to temporary files as sorted
+//! runs, which are merged on read.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 use std::fs::File;
 use std::io::{self, BufRead as _, BufReader, BufWriter, Read, Seek as _, Write};
 
-/// Runs that are merged at once: each takes a buffer and an open file. When there are so many they
-/// become one.
+/// Maximum number of runs. Each needs a buffer and an open file. At this limit, the runs are merged
+/// into one.
 const RUNS_MAX: usize = 64;
 
-/// What can be spilled to disk and read back.
+/// An item that can be spilled to disk and read back.
 pub trait Sortable: Ord + Sized {
-    /// About what it takes in memory.
+    /// The approximate size in memory.
     fn size_bytes(&self) -> usize;
 
-    /// Spills it to disk.
+    /// Serializes the item.
     ///
     /// # Errors
-    /// Those of `out`.
+    /// If writing to `out` fails.
     fn write(&self, out: &mut impl Write) -> io::Result<()>;
 
-    /// Reads what [`Self::write`] wrote.
+    /// Deserializes an item written by [`Self::write`].
     ///
     /// # Errors
-    /// Those of `run`.
+    /// If reading from `run` fails.
     fn read(run: &mut impl Read) -> io::Result<Self>;
 }
 
@@ -44,7 +44,7 @@ impl Sortable for (u64, u64) {
     }
 }
 
-/// Takes things in any order.
+/// Collects items and sorts them in bounded memory.
 #[derive(Debug)]
 pub struct Sorter<T> {
     size_bytes_max: usize,
@@ -54,7 +54,7 @@ pub struct Sorter<T> {
 }
 
 impl<T: Sortable> Sorter<T> {
-    /// Keeps about so many bytes in memory.
+    /// Creates a sorter that keeps about `size_bytes_max` bytes in memory.
     #[must_use]
     pub const fn new(size_bytes_max: usize) -> Self {
         Self {
@@ -65,13 +65,13 @@ impl<T: Sortable> Sorter<T> {
         }
     }
 
-    /// Takes one.
+    /// Adds an item.
     ///
     /// # Errors
-    /// When a run cannot be written.
-    pub fn push(&mut self, one: T) -> io::Result<()> {
-        self.size_bytes += one.size_bytes();
-        self.in_memory.push(one);
+    /// If a run cannot be written.
+    pub fn push(&mut self, item: T) -> io::Result<()> {
+        self.size_bytes += item.size_bytes();
+        self.in_memory.push(item);
         if self.size_bytes < self.size_bytes_max {
             return Ok(());
         }
@@ -85,10 +85,10 @@ impl<T: Sortable> Sorter<T> {
         Ok(())
     }
 
-    /// Ends the taking: from now on they come out in order.
+    /// Returns all items in sorted order.
     ///
     /// # Errors
-    /// When a run cannot be read.
+    /// If a run cannot be read.
     pub fn finish(mut self) -> io::Result<Sorted<T>> {
         self.in_memory.sort_unstable();
         Sorted::new(self.runs, self.in_memory)
@@ -97,20 +97,20 @@ impl<T: Sortable> Sorter<T> {
 
 fn write<T: Sortable>(sorted: impl Iterator<Item = io::Result<T>>) -> io::Result<File> {
     let mut out = BufWriter::new(tempfile::tempfile()?);
-    for one in sorted {
-        one?.write(&mut out)?;
+    for item in sorted {
+        item?.write(&mut out)?;
     }
     let mut file = out.into_inner()?;
     file.rewind()?;
     Ok(file)
 }
 
-/// All of them in order.
+/// An iterator over the sorted items.
 #[derive(Debug, Default)]
 pub struct Sorted<T: Sortable> {
     runs: Vec<BufReader<File>>,
     in_memory: std::vec::IntoIter<T>,
-    /// The next of each source; the one in memory comes after the runs.
+    /// The next item of each source, with the source's index. The in-memory source is last.
     heads: BinaryHeap<Reverse<(T, usize)>>,
 }
 
@@ -136,7 +136,7 @@ impl<T: Sortable> Sorted<T> {
             },
         };
         self.heads
-            .extend(next.map(|one| Reverse((one, source_idx))));
+            .extend(next.map(|item| Reverse((item, source_idx))));
         Ok(())
     }
 }
@@ -145,8 +145,8 @@ impl<T: Sortable> Iterator for Sorted<T> {
     type Item = io::Result<T>;
 
     fn next(&mut self) -> Option<Self::Item> {
-        let Reverse((one, source_idx)) = self.heads.pop()?;
-        Some(self.refill(source_idx).map(|()| one))
+        let Reverse((item, source_idx)) = self.heads.pop()?;
+        Some(self.refill(source_idx).map(|()| item))
     }
 }
 

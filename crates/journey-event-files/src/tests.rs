@@ -1,4 +1,4 @@
-//! Files as people have them, and what is said of their lines.
+//! Reading event files, and the problems reported for their lines.
 
 mod as_saved;
 mod bad_files;
@@ -29,13 +29,13 @@ properties: { quantity: { column: 3, type: int }, value: { column: 4, type: doub
 "#;
 
 /// A file of events.
-struct Written {
+struct TestFile {
     input: InputFile,
 }
 
-fn written(content: impl AsRef<[u8]>) -> Written {
+fn test_file(content: impl AsRef<[u8]>) -> TestFile {
     let content = content.as_ref().to_vec();
-    Written {
+    TestFile {
         input: InputFile::in_memory("events.jsonl", content),
     }
 }
@@ -59,8 +59,8 @@ fn gzip(content: impl AsRef<[u8]>) -> Vec<u8> {
     packed.finish().unwrap()
 }
 
-impl Written {
-    /// Each line as `number id` or `number: reason`.
+impl TestFile {
+    /// Returns each line as `number id` or `number: reason`.
     fn read(&self, format: &LineFormat) -> Result<Vec<String>, ReadError> {
         let mut seen = Vec::new();
         read_events::<ReadError>(&self.input, format, |line, event| {
@@ -85,12 +85,12 @@ fn event(id: &str) -> String {
 }
 
 #[test]
-fn blank_lines_are_no_events_but_count_as_lines() {
+fn blank_lines_are_skipped_but_counted() {
     let (first, last) = (event("a"), event("b"));
-    let file = written(format!("\u{feff}{first}\r\n\r\n   \n{last}"));
+    let file = test_file(format!("\u{feff}{first}\r\n\r\n   \n{last}"));
     let seen = file.read(&json_lines()).unwrap();
     assert_eq!(seen, ["1 a", "4 b"]);
-    assert_eq!(written("").read(&json_lines()).unwrap(), [""; 0]);
+    assert_eq!(test_file("").read(&json_lines()).unwrap(), [""; 0]);
 }
 
 #[test]
@@ -98,15 +98,15 @@ fn a_line_that_is_not_utf8_does_not_stop_the_rest() {
     let mut content = event("a").into_bytes();
     content.extend(b"\n\xff\xfe{}\n");
     content.extend(event("b").as_bytes());
-    let seen = written(content).read(&json_lines()).unwrap();
+    let seen = test_file(content).read(&json_lines()).unwrap();
     let reason = "2: not_utf8: the line is not UTF-8 text; convert the file (iconv -t UTF-8)";
     assert_eq!(seen, ["1 a", reason, "3 b"]);
 }
 
 #[test]
-fn a_line_that_is_no_event_is_named() {
+fn an_invalid_line_is_reported_with_its_number() {
     let content = [event("a"), "nonsense".to_owned(), event("b")].join("\n");
-    let seen = written(content).read(&json_lines()).unwrap();
+    let seen = test_file(content).read(&json_lines()).unwrap();
     assert_eq!(seen.len(), 3);
     assert!(seen[1].starts_with("2: not_json: "), "{seen:?}");
     assert_eq!(seen[2], "3 b");
@@ -117,34 +117,34 @@ fn a_line_of_any_length_is_skipped_in_bounded_memory() {
     let size = LINE_SIZE_BYTES_MAX;
     for n_bytes in [size + 1, size * 2, size * 2 + 7] {
         let content = [event("a"), "x".repeat(n_bytes), event("b")].join("\n");
-        let seen = written(content).read(&json_lines()).unwrap();
+        let seen = test_file(content).read(&json_lines()).unwrap();
         let reason = "2: line_too_long: longer than 1048576 bytes; each event must be on one line and its properties take at most 32 KiB";
         assert_eq!(seen, ["1 a", reason, "3 b"]);
     }
     let at_the_end = event("a") + "\n" + &"x".repeat(size * 2);
-    let seen = written(at_the_end).read(&json_lines()).unwrap();
+    let seen = test_file(at_the_end).read(&json_lines()).unwrap();
     assert_eq!(seen.len(), 2);
 }
 
 #[test]
-fn gzip_is_unpacked_also_in_several_members() {
+fn multi_member_gzip_is_decompressed() {
     let mut content = gzip(event("a") + "\n" + &event("b")[..20]);
     content.extend(gzip(&event("b")[20..]));
     content.extend(gzip(b"\nnonsense\n"));
-    let seen = written(content).read(&json_lines()).unwrap();
+    let seen = test_file(content).read(&json_lines()).unwrap();
     assert_eq!(seen[..2], ["1 a", "2 b"]);
     assert!(seen[2].starts_with("3: not_json: "), "{seen:?}");
 }
 
 #[test]
-fn damaged_gzip_gives_what_came_before_and_says_so() {
+fn damaged_gzip_yields_the_preceding_events_and_an_error() {
     let lines: Vec<String> = (0..2_000).map(|n| event(&format!("e{n}"))).collect();
     let whole = gzip(lines.join("\n"));
     for damaged in [
         whole[..whole.len() / 2].to_vec(),
         [&whole[..], &b"garbage"[..]].concat(),
     ] {
-        let seen = written(damaged).read(&json_lines()).unwrap();
+        let seen = test_file(damaged).read(&json_lines()).unwrap();
         let (last, before) = seen.split_last().unwrap();
         assert!(before.len() > 100, "{seen:?}");
         let end = before.len() + 1;
@@ -152,7 +152,7 @@ fn damaged_gzip_gives_what_came_before_and_says_so() {
         assert!(last.starts_with(&expected), "{last}");
         assert!(before.iter().all(|line| line.contains(" e")), "{before:?}");
     }
-    let only_the_start = written([0x1f, 0x8b, 8, 0]).read(&json_lines()).unwrap();
+    let only_the_start = test_file([0x1f, 0x8b, 8, 0]).read(&json_lines()).unwrap();
     assert!(
         only_the_start[0].starts_with("1: gzip_damaged: "),
         "{only_the_start:?}"
@@ -160,7 +160,7 @@ fn damaged_gzip_gives_what_came_before_and_says_so() {
 }
 
 #[test]
-fn files_that_hold_no_text_are_refused_by_name() {
+fn binary_files_are_rejected_with_their_format() {
     for (content, expected) in [
         (
             gzip(gzip(event("a"))),
@@ -183,11 +183,11 @@ fn files_that_hold_no_text_are_refused_by_name() {
             "is a Parquet file; export it as JSON Lines",
         ),
     ] {
-        let refused = written(content)
+        let error = test_file(content)
             .read(&json_lines())
             .unwrap_err()
             .to_string();
-        assert!(refused.ends_with(expected), "{refused}");
+        assert!(error.ends_with(expected), "{error}");
     }
 }
 
@@ -201,15 +201,15 @@ fn a_gzip_bomb_is_read_in_bounded_memory() {
     }
     packed.write_all(b"\n").unwrap();
     packed.write_all(event("a").as_bytes()).unwrap();
-    let seen = written(packed.finish().unwrap())
+    let seen = test_file(packed.finish().unwrap())
         .read(&json_lines())
         .unwrap();
     assert!(seen[0].starts_with("1: line_too_long: "), "{seen:?}");
     assert_eq!(seen[1], "2 a");
 }
 
-/// An error with what lies below it.
-fn whole(error: &dyn std::error::Error) -> String {
+/// Formats an error with its chain of causes.
+fn error_chain(error: &dyn std::error::Error) -> String {
     let causes = std::iter::successors(Some(error), |error| error.source());
     let causes: Vec<String> = causes.map(ToString::to_string).collect();
     causes.join(": ")
@@ -229,9 +229,9 @@ fn directories_and_missing_files_are_found_before_anything_is_read() {
         ),
         (missing, "none: No such file"),
     ] {
-        let refused = ensure_readable(&[file.clone(), bad]).unwrap_err();
-        let refused = whole(&refused);
-        assert!(refused.contains(expected), "{refused}");
+        let error = ensure_readable(&[file.clone(), bad]).unwrap_err();
+        let error = error_chain(&error);
+        assert!(error.contains(expected), "{error}");
     }
     let standard_input = InputFile::at(Path::new("-"));
     let twice = ensure_readable(&[standard_input.clone(), standard_input.clone()]);
@@ -243,7 +243,7 @@ fn directories_and_missing_files_are_found_before_anything_is_read() {
 }
 
 #[test]
-fn lines_of_all_forms_stand_in_one_file() {
+fn one_file_can_mix_all_line_formats() {
     let content = [
         "customer_id date n value".to_owned(),
         "00001 19970101 1 11.77".to_owned(),
@@ -252,10 +252,10 @@ fn lines_of_all_forms_stand_in_one_file() {
         r#"{"type":"track","userId":"u","event":"e","messageId":"sg","timestamp":"2026-01-05T09:00:00Z"}"#.to_owned(),
         "00002 19970102 1 2".to_owned(),
     ];
-    let file = written(content.join("\n"));
+    let file = test_file(content.join("\n"));
     let seen = file.read(&mapped(CDNOW_MAP).unwrap()).unwrap();
     assert_eq!(seen, ["2 cdnow-2", "3 a", "4 ce", "5 sg", "6 cdnow-6"]);
-    // Without the map, the delimited lines say how they are read.
+    // Without the map, delimited lines are reported as needing one.
     let seen = file.read(&json_lines()).unwrap();
     let expected =
         "2: not_json: `00001` is not a JSON number (put an id in quotes) at column 1; needs a map";
@@ -264,9 +264,9 @@ fn lines_of_all_forms_stand_in_one_file() {
 }
 
 #[test]
-fn lines_that_name_no_workspace_belong_to_the_chosen_one() {
+fn lines_without_a_workspace_use_the_default() {
     let named = event("b").replacen('{', r#"{"workspace":"default","#, 1);
-    let file = written([event("a"), named].join("\n"));
+    let file = test_file([event("a"), named].join("\n"));
     let mut customers = Vec::new();
     read_events::<ReadError>(&file.input, &json_lines(), |_, event| {
         customers.push(event.unwrap().customer.to_string());
@@ -277,7 +277,7 @@ fn lines_that_name_no_workspace_belong_to_the_chosen_one() {
 }
 
 #[test]
-fn what_takes_the_events_can_stop_the_reading() {
+fn a_callback_error_stops_the_read() {
     #[derive(Debug, PartialEq)]
     struct Enough;
     impl From<ReadError> for Enough {
@@ -285,7 +285,7 @@ fn what_takes_the_events_can_stop_the_reading() {
             panic!("{error}")
         }
     }
-    let file = written([event("a"), event("b")].join("\n"));
+    let file = test_file([event("a"), event("b")].join("\n"));
     let mut n_seen = 0;
     let stopped = read_events(&file.input, &json_lines(), |_, _| {
         n_seen += 1;
@@ -295,7 +295,7 @@ fn what_takes_the_events_can_stop_the_reading() {
 }
 
 #[test]
-fn reading_ends_when_it_is_told_also_within_a_line() {
+fn cancellation_stops_the_read_within_a_line() {
     let n_asked = Arc::new(AtomicU32::new(0));
     let counted = Arc::clone(&n_asked);
     let zeros = gzip(vec![b'x'; 64 * 1024 * 1024]);
@@ -303,22 +303,22 @@ fn reading_ends_when_it_is_told_also_within_a_line() {
         counted.fetch_add(1, Ordering::Relaxed) > 2
     }));
     let ended = read_events::<ReadError>(&file, &json_lines(), |_, _| Ok(()));
-    let ended = whole(&ended.unwrap_err());
+    let ended = error_chain(&ended.unwrap_err());
     assert_eq!(ended, "reading bomb.gz: reading was interrupted");
 }
 
 #[test]
 fn columns_become_an_event_of_the_workspace() {
-    let file = written(
+    let file = test_file(
         " customer_id  date n value\r\n 00001 19970101  1   11.77\r\n\r\n 00002 1997 1 2\r\n",
     );
     let format = mapped(CDNOW_MAP).unwrap();
     let mut events = Vec::new();
-    let mut faults = Vec::new();
+    let mut problems = Vec::new();
     read_events::<ReadError>(&file.input, &format, |_, event| {
         match event {
             Ok(event) => events.push(event),
-            Err(bad) => faults.push((bad.line, bad.problem.to_string())),
+            Err(bad) => problems.push((bad.line, bad.problem.to_string())),
         }
         Ok(())
     })
@@ -331,18 +331,18 @@ fn columns_become_an_event_of_the_workspace() {
     assert_eq!(event.occurred_at.to_string(), "1997-01-01T00:00:00Z");
     assert_eq!(event.properties.get("quantity"), Some(&Value::Int(1)));
     assert_eq!(event.properties.get("value"), Some(&Value::Double(11.77)));
-    let [(4, reason)] = faults.as_slice() else {
-        panic!("{faults:?}");
+    let [(4, reason)] = problems.as_slice() else {
+        panic!("{problems:?}");
     };
     assert!(reason.contains("1997"), "{reason}");
 }
 
 #[test]
-fn a_map_with_mistakes_is_refused_with_their_places() {
+fn an_invalid_map_is_rejected_with_error_locations() {
     let mistaken = CDNOW_MAP.replace("occurred_at:", "occured_at:");
-    let refused = mapped(&mistaken).unwrap_err().to_string();
+    let error = mapped(&mistaken).unwrap_err().to_string();
     for part in ["the map has errors", "map.yaml:5", "occurred_at"] {
-        assert!(refused.contains(part), "{part:?} is missing in:\n{refused}");
+        assert!(error.contains(part), "{part:?} is missing in:\n{error}");
     }
 }
 
@@ -353,17 +353,17 @@ fn a_map_file_holds_exactly_one_map() {
         format!("{CDNOW_MAP}---{second}"),
         "schema: s\nevents: {}\n".to_owned(),
     ] {
-        let refused = mapped(&text).unwrap_err().to_string();
-        assert_eq!(refused, "map.yaml must contain exactly one `map` document");
+        let error = mapped(&text).unwrap_err().to_string();
+        assert_eq!(error, "map.yaml must contain exactly one `map` document");
     }
 }
 
 #[test]
-fn bytes_of_files_are_added_up() {
+fn file_sizes_are_summed() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("a");
     std::fs::write(&path, "12345").unwrap();
     let missing = InputFile::at(&directory.path().join("none"));
-    let files = [InputFile::at(&path), written("678").input, missing];
+    let files = [InputFile::at(&path), test_file("678").input, missing];
     assert_eq!(size_bytes(&files), 8);
 }

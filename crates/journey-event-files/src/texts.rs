@@ -1,12 +1,12 @@
-//! Cuts a file into texts that are read for themselves: JSON values, and rows of a table.
+//! Splits a file into texts that are parsed independently: JSON values and table rows.
 //!
 //! ```text
-//!   Window ─┬─ `{"` ─► one value, over as many lines as it takes
-//!           ├─ `[`  ─► the values of a list, one by one, however long it is
-//!           └─ else ─► a row: a line, or several where quotes hold line breaks
+//!   Window ─┬─ `{"` ─► one value, which can span several lines
+//!           ├─ `[`  ─► the values of an array of any length, one by one
+//!           └─ else ─► a row: a line, or several if quotes contain line breaks
 //! ```
 //!
-//! What is wrong costs its line, and the next one is looked at afresh.
+//! An error affects only its own line. Splitting resumes at the next line.
 
 mod json;
 mod rows;
@@ -17,45 +17,45 @@ use journey_model::{LineProblem, RowEnd, line_size_bytes};
 use crate::error::ReadError;
 use crate::window::Window;
 
-/// Longest line that is read: an event with full properties takes about 40 KiB. However much a gzip
-/// file unpacks to, no more than a line of it is in memory.
+/// Maximum line length. An event with the largest allowed properties takes about 40 KiB. The limit
+/// bounds memory use regardless of the decompressed size of a gzip file.
 pub(crate) const LINE_SIZE_BYTES_MAX: usize = 1024 * 1024;
 
-/// How rows of a table are cut, and what is looked at before.
+/// Detects the format of a table and finds its row boundaries.
 pub(crate) trait Rows {
-    /// Looks at the text with which the table begins.
+    /// Detects the format from a sample at the start of the table.
     ///
     /// # Errors
-    /// When no row of it can be read.
-    fn look_at(&mut self, text: &str, first_line: u64) -> Result<(), ReadError>;
-    /// How far the first row of a text reaches.
+    /// If no row of the table can be read.
+    fn detect_format(&mut self, text: &str, first_line: u64) -> Result<(), ReadError>;
+    /// Finds the end of the first row in `text`.
     fn row_end(&self, text: &str) -> RowEnd;
-    /// The encoding of texts that are no UTF, where it is known.
+    /// The declared encoding for text that is not Unicode, if any.
     fn encoding(&self) -> Option<&'static Encoding>;
 }
 
-/// What was found.
+/// The kind of a text.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Kind {
     Json,
     Row,
 }
 
-/// The texts of one file.
+/// Splits one file into texts.
 pub(crate) struct Texts<R> {
     window: Window,
-    /// Of a table, if there may be one.
+    /// The row splitter, if the file may contain a table.
     rows: Option<R>,
-    has_looked: bool,
-    /// Whether letters beyond ASCII have shown that the text is UTF-8, or its encoding is settled.
-    is_encoding_settled: bool,
-    /// Told once, where rows are in another encoding than UTF-8.
+    is_format_detected: bool,
+    /// Whether the encoding is known. The first non-ASCII bytes decide it.
+    is_encoding_known: bool,
+    /// The encoding of the rows, if it is not UTF-8. Reported once as a warning.
     encoding: Option<&'static Encoding>,
-    /// The line of a list that is open, and whether something of it was read.
+    /// The start line of the open JSON array, and whether it has yielded a value.
     list: Option<(u64, bool)>,
 }
 
-/// One text and the line at which it begins.
+/// A text with its start line.
 pub(crate) type Text<'t> = (u64, Result<(Kind, &'t str), LineProblem>);
 
 impl<R: Rows> Texts<R> {
@@ -63,8 +63,8 @@ impl<R: Rows> Texts<R> {
         Self {
             window,
             rows,
-            has_looked: false,
-            is_encoding_settled: false,
+            is_format_detected: false,
+            is_encoding_known: false,
             encoding: None,
             list: None,
         }
@@ -74,15 +74,15 @@ impl<R: Rows> Texts<R> {
         self.rows.as_ref()
     }
 
-    /// The encoding of the rows, where it is none of Unicode.
+    /// The encoding of the rows, if it is not a Unicode encoding.
     pub(crate) const fn encoding(&self) -> Option<&'static Encoding> {
         self.encoding
     }
 
-    /// Gives each text to `take`, with what cuts the rows, until it asks to stop.
+    /// Passes each text and the row splitter to `on_text`, until it returns an error.
     pub(crate) fn read<E: From<ReadError>>(
         &mut self,
-        mut take: impl FnMut(Text<'_>, Option<&mut R>) -> Result<(), E>,
+        mut on_text: impl FnMut(Text<'_>, Option<&mut R>) -> Result<(), E>,
     ) -> Result<(), E> {
         while self.skip_blank()? {
             let line = self.window.line();
@@ -92,24 +92,24 @@ impl<R: Rows> Texts<R> {
                 Found::Text(kind, n_bytes) => {
                     let text = std::str::from_utf8(&self.window.bytes()[..n_bytes]);
                     let text = text.map(|text| (kind, text)).map_err(|_| not_utf8());
-                    take((line, text), self.rows.as_mut())?;
-                    self.window.take(n_bytes);
+                    on_text((line, text), self.rows.as_mut())?;
+                    self.window.consume(n_bytes);
                 }
                 Found::TooLong => {
-                    take((line, Err(too_long())), self.rows.as_mut())?;
+                    on_text((line, Err(too_long())), self.rows.as_mut())?;
                     self.skip_line()?;
                 }
             }
         }
         let line = self.window.line();
         if let Some(problem) = self.window.take_damage_problem() {
-            take((line, Err(problem)), self.rows.as_mut())?;
+            on_text((line, Err(problem)), self.rows.as_mut())?;
         } else if let Some((opened, _)) = self.list {
             let message = format!(
                 "the list that begins at line {opened} is never closed; is the file truncated \
                  here?"
             );
-            take(
+            on_text(
                 (line, Err(LineProblem::new("not_json", message))),
                 self.rows.as_mut(),
             )?;
@@ -117,34 +117,34 @@ impl<R: Rows> Texts<R> {
         Ok(())
     }
 
-    /// Moves on to the first line that holds something; false at the end.
+    /// Advances to the next non-blank line. Returns `false` at the end of the file.
     fn skip_blank(&mut self) -> Result<bool, ReadError> {
         loop {
             let bytes = self.window.bytes();
             let first = bytes.iter().position(|byte| !byte.is_ascii_whitespace());
             let mut blank = &bytes[..first.unwrap_or(bytes.len())];
             if first.is_none() && blank.ends_with(b"\r") {
-                // Its `\n` may still come.
+                // The `\n` of a CRLF may be in the next chunk.
                 blank = &blank[..blank.len() - 1];
             }
-            // The blanks before a row may be its first columns.
+            // Leading whitespace may be a row's first, empty columns.
             let line_end = blank.iter().rposition(|byte| matches!(byte, b'\n' | b'\r'));
             let n_bytes = match line_end {
                 Some(last) => last + 1,
                 None if blank.len() > LINE_SIZE_BYTES_MAX => blank.len(),
                 None => 0,
             };
-            self.window.take(n_bytes);
+            self.window.consume(n_bytes);
             if first.is_some() {
                 return Ok(true);
             }
-            if !self.window.read_on()? {
+            if !self.window.read_more()? {
                 return Ok(false);
             }
         }
     }
 
-    /// The bytes of the first line with its end; `None` where it is too long.
+    /// The length of the next line including its terminator, or `None` if it is too long.
     fn line(&mut self) -> Result<Option<usize>, ReadError> {
         self.line_from(0)
     }
@@ -157,12 +157,12 @@ impl<R: Rows> Texts<R> {
                 let end = searched + n_bytes;
                 return Ok((end - start <= LINE_SIZE_BYTES_MAX).then_some(end));
             }
-            // A `\r` at the end may have its `\n` still to come.
+            // The `\n` of a CRLF may be in the next chunk.
             searched = bytes.len().saturating_sub(1).max(start);
             if bytes.len() - start > LINE_SIZE_BYTES_MAX {
                 return Ok(None);
             }
-            if !self.window.read_on()? {
+            if !self.window.read_more()? {
                 return Ok(Some(self.window.bytes().len()));
             }
         }
@@ -172,26 +172,26 @@ impl<R: Rows> Texts<R> {
         loop {
             let bytes = self.window.bytes();
             if let Some(n_bytes) = line_size_bytes(bytes) {
-                self.window.take(n_bytes);
+                self.window.consume(n_bytes);
                 return Ok(());
             }
             let n_bytes = bytes.len() - usize::from(bytes.ends_with(b"\r"));
-            self.window.take(n_bytes);
-            if !self.window.read_on()? {
+            self.window.consume(n_bytes);
+            if !self.window.read_more()? {
                 let n_left = self.window.bytes().len();
-                self.window.take(n_left);
+                self.window.consume(n_left);
                 return Ok(());
             }
         }
     }
 }
 
-/// What [`Texts::find`] found.
+/// The result of [`Texts::find`].
 #[derive(Debug)]
 enum Found {
-    /// A text of so many bytes.
+    /// A text and its length in bytes.
     Text(Kind, usize),
-    /// Punctuation between values, which was taken.
+    /// Punctuation between values, already consumed.
     Nothing,
     TooLong,
 }

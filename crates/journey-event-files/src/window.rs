@@ -1,5 +1,5 @@
-//! The text of a file, plain or gzip, in any usual encoding, as a window that moves on in bounded
-//! memory.
+//! A sliding window over the text of a file. Decompresses gzip and decodes common encodings, in
+//! bounded memory.
 
 use std::io::{self, Cursor, Read};
 use std::sync::Arc;
@@ -13,12 +13,12 @@ use journey_model::{LineProblem, n_line_ends};
 use crate::error::ReadError;
 use crate::input_file::InputFile;
 
-/// What is read at once.
-const PIECE_SIZE_BYTES: usize = 64 * 1024;
+/// Size of one read.
+const CHUNK_SIZE_BYTES: usize = 64 * 1024;
 /// First bytes of a gzip file.
 const GZIP_MAGIC: &[u8] = &[0x1f, 0x8b];
-/// First bytes of files that hold no text, and what to do with them.
-const NO_TEXT: [(&[u8], &str); 6] = [
+/// Magic numbers of binary formats, with advice on converting them.
+const BINARY_FORMATS: [(&[u8], &str); 6] = [
     (
         &[0x28, 0xb5, 0x2f, 0xfd],
         "compressed with zstd; decompress it (zstd -d), or use gzip",
@@ -41,40 +41,40 @@ const NO_TEXT: [(&[u8], &str); 6] = [
         "an old Excel file; save it as CSV",
     ),
 ];
-/// First bytes of text in UTF-16, and what it is. Without a mark, the letters of its first words
-/// show it: every other byte is 0.
+/// The byte order marks of UTF-16. Without a mark, UTF-16 is detected by the zero in every other
+/// byte of the first characters.
 const UTF_16: [(&[u8], &Encoding); 2] = [(&[0xff, 0xfe], UTF_16LE), (&[0xfe, 0xff], UTF_16BE)];
-/// How many bytes tell the kinds of files apart.
+/// The number of bytes needed to detect the file type.
 const SNIFFED_SIZE_BYTES: usize = 4;
 
 /// How reading ended.
 #[derive(Debug)]
 enum End {
-    /// Nothing is left.
+    /// The end of the file was reached.
     OfFile,
-    /// The gzip data is damaged; what came before was read.
+    /// The gzip data is damaged. The preceding data was read.
     Damaged(io::Error),
 }
 
-/// The text that was read and not taken yet, and the line at which it begins.
+/// The buffered text that is not consumed yet, and its start line.
 pub(crate) struct Window {
     name: Arc<str>,
     reader: Box<dyn Read>,
     is_gzip: bool,
     bytes: Vec<u8>,
-    /// What is before it was taken.
+    /// The offset of the first unconsumed byte.
     start: usize,
     line: u64,
     end: Option<End>,
 }
 
 impl Window {
-    /// Opens a file and finds out what it is by its first bytes.
+    /// Opens a file and detects its type from its first bytes.
     pub(crate) fn open(file: &InputFile) -> Result<Self, ReadError> {
         Self::of(Arc::clone(file.name()), file.open()?)
     }
 
-    /// Opens what a reader gives.
+    /// Like [`Self::open`], for a reader.
     pub(crate) fn of(name: Arc<str>, raw: Box<dyn Read>) -> Result<Self, ReadError> {
         let (mut start, mut reader) = sniff(raw).map_err(|source| ReadError::Reading {
             file: Arc::clone(&name),
@@ -82,19 +82,19 @@ impl Window {
         })?;
         let is_gzip = start.starts_with(GZIP_MAGIC);
         if is_gzip {
-            // What is broken at its very start is reported with the first line.
+            // An error at the very start is reported on the first line.
             match sniff(Box::new(MultiGzDecoder::new(reader))) {
                 Ok((inner, unpacked)) => (start, reader) = (inner, unpacked),
                 Err(error) => {
                     start.clear();
-                    reader = Box::new(Broken(Some(error)));
+                    reader = Box::new(FailingReader(Some(error)));
                 }
             }
         }
         let kind = if is_gzip && start.starts_with(GZIP_MAGIC) {
             Some("gzip inside gzip; decompress it once (gunzip)")
         } else {
-            let mut kinds = NO_TEXT.into_iter();
+            let mut kinds = BINARY_FORMATS.into_iter();
             let found = kinds.find(|(magic, _)| start.starts_with(magic));
             found.map(|(_, kind)| kind)
         };
@@ -121,29 +121,29 @@ impl Window {
             end: None,
         };
         window.fill(SNIFFED_SIZE_BYTES)?;
-        // A byte order mark, as some tools write it, is no part of the first line.
+        // A byte order mark is not part of the first line.
         if window.bytes().starts_with("\u{feff}".as_bytes()) {
             window.start += "\u{feff}".len();
         }
         Ok(window)
     }
 
-    /// What was read and not taken.
+    /// The buffered bytes that are not consumed yet.
     pub(crate) fn bytes(&self) -> &[u8] {
         &self.bytes[self.start..]
     }
 
-    /// The line at which it begins, from 1.
+    /// The line number of the first unconsumed byte, starting at 1.
     pub(crate) const fn line(&self) -> u64 {
         self.line
     }
 
-    /// Whether nothing comes behind what was read.
+    /// Whether the input has no more data to buffer.
     pub(crate) const fn is_at_end(&self) -> bool {
         self.end.is_some()
     }
 
-    /// Whether a text of so many bytes is what is left of a damaged file: it may have gone on.
+    /// Whether the next `n_bytes` are the possibly truncated last line of a damaged file.
     pub(crate) fn is_cut_off_at(&self, n_bytes: usize) -> bool {
         let is_damaged = matches!(self.end, Some(End::Damaged(_)));
         is_damaged && n_bytes == self.bytes().len() && !self.bytes().ends_with(b"\n")
@@ -160,24 +160,24 @@ impl Window {
         Some(LineProblem::new("gzip_damaged", message))
     }
 
-    /// Moves on behind so many bytes.
-    pub(crate) fn take(&mut self, n_bytes: usize) {
+    /// Advances past `n_bytes`.
+    pub(crate) fn consume(&mut self, n_bytes: usize) {
         self.line += n_line_ends(&self.bytes[self.start..self.start + n_bytes]);
         self.start += n_bytes;
     }
 
-    /// Reads on; whether there is more now.
+    /// Buffers another chunk, and returns whether there was more data.
     ///
     /// # Errors
-    /// When the file cannot be read on. Damaged gzip is an end.
-    pub(crate) fn read_on(&mut self) -> Result<bool, ReadError> {
+    /// If reading fails. Damaged gzip data counts as the end of the file.
+    pub(crate) fn read_more(&mut self) -> Result<bool, ReadError> {
         if self.end.is_some() {
             return Ok(false);
         }
         self.bytes.drain(..self.start);
         self.start = 0;
         let n_before = self.bytes.len();
-        self.bytes.resize(n_before + PIECE_SIZE_BYTES, 0);
+        self.bytes.resize(n_before + CHUNK_SIZE_BYTES, 0);
         let read = loop {
             match self.reader.read(&mut self.bytes[n_before..]) {
                 Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
@@ -199,49 +199,49 @@ impl Window {
         Ok(self.end.is_none())
     }
 
-    /// Reads on until there are so many bytes, or the end.
+    /// Reads until `n_bytes` are buffered or the file ends.
     pub(crate) fn fill(&mut self, n_bytes: usize) -> Result<(), ReadError> {
-        while self.bytes().len() < n_bytes && self.read_on()? {}
+        while self.bytes().len() < n_bytes && self.read_more()? {}
         Ok(())
     }
 
-    /// Takes all that follows as text of another encoding, which is told: the one declared, else the
-    /// one that the bytes at hand speak for.
+    /// Decodes all unconsumed input with the declared encoding, or else with one guessed from the
+    /// buffered bytes. Returns the encoding.
     pub(crate) fn decode(&mut self, declared: Option<&'static Encoding>) -> &'static Encoding {
         let encoding = declared.unwrap_or_else(|| {
             let mut detector = EncodingDetector::new(chardetng::Iso2022JpDetection::Allow);
             detector.feed(self.bytes(), self.is_at_end());
             detector.guess(None, chardetng::Utf8Detection::Deny)
         });
-        let at_hand = self.bytes.split_off(self.start);
+        let buffered = self.bytes.split_off(self.start);
         self.bytes.clear();
         self.start = 0;
         let rest: Box<dyn Read> = match self.end.take() {
             None => std::mem::replace(&mut self.reader, Box::new(io::empty())),
             Some(End::OfFile) => Box::new(io::empty()),
-            Some(End::Damaged(error)) => Box::new(Broken(Some(error))),
+            Some(End::Damaged(error)) => Box::new(FailingReader(Some(error))),
         };
-        self.reader = decoded(Box::new(Cursor::new(at_hand).chain(rest)), encoding);
+        self.reader = decoded(Box::new(Cursor::new(buffered).chain(rest)), encoding);
         encoding
     }
 }
 
-/// Text of an encoding as UTF-8.
+/// Transcodes a reader to UTF-8.
 fn decoded(reader: Box<dyn Read>, encoding: &'static Encoding) -> Box<dyn Read> {
     let mut builder = DecodeReaderBytesBuilder::new();
     Box::new(builder.encoding(Some(encoding)).build(reader))
 }
 
 /// A reader that fails once.
-struct Broken(Option<io::Error>);
+struct FailingReader(Option<io::Error>);
 
-impl Read for Broken {
+impl Read for FailingReader {
     fn read(&mut self, _: &mut [u8]) -> io::Result<usize> {
         self.0.take().map_or(Ok(0), Err)
     }
 }
 
-/// The first bytes, and a reader that still gives them.
+/// Returns the first bytes, and a reader that still includes them.
 fn sniff(mut reader: Box<dyn Read>) -> io::Result<(Vec<u8>, Box<dyn Read>)> {
     let mut start = Vec::new();
     reader
@@ -252,7 +252,7 @@ fn sniff(mut reader: Box<dyn Read>) -> io::Result<(Vec<u8>, Box<dyn Read>)> {
     Ok((start, Box::new(whole)))
 }
 
-/// What unpacking says of data that is no gzip (any more).
+/// Whether a decompression error means corrupt or truncated gzip data.
 fn is_damage(error: &io::Error) -> bool {
     matches!(
         error.kind(),

@@ -46,18 +46,18 @@ pub(crate) fn begins_like_xml(window: &mut Window) -> Result<bool, ReadError> {
         }
         let may_follow = STARTS.iter().any(|start| start.starts_with(text));
         let is_short = window.bytes().len() < LEADING_BLANK_SIZE_BYTES_MAX;
-        if !may_follow || !is_short || !window.read_on()? {
+        if !may_follow || !is_short || !window.read_more()? {
             return Ok(false);
         }
     }
 }
 
-/// Passes each event or problem to `take`, in file order and with its line.
+/// Passes each event or problem to `on_event`, in file order and with its line.
 pub(crate) fn read<E: From<ReadError>>(
     window: Window,
     file: &Arc<str>,
     defaults: &LineDefaults,
-    mut take: impl FnMut(u64, Result<CustomerEvent, LineProblem>) -> Result<(), E>,
+    mut on_event: impl FnMut(u64, Result<CustomerEvent, LineProblem>) -> Result<(), E>,
 ) -> Result<Vec<Remark>, E> {
     let mut elements = Elements::new(window);
     while let Some(root) = elements.next_child() {
@@ -67,11 +67,11 @@ pub(crate) fn read<E: From<ReadError>>(
         }
         while let Some(child) = elements.next_child() {
             if child.tag == Tag::Trace {
-                read_trace(&mut elements, defaults, &mut take)?;
+                read_trace(&mut elements, defaults, &mut on_event)?;
             } else if child.tag == Tag::Event {
                 let mut trace = Trace::default();
                 trace.read_event(&mut elements, child.line);
-                trace.flush(defaults, &mut take)?;
+                trace.flush(defaults, &mut on_event)?;
             } else {
                 elements.skip();
             }
@@ -79,14 +79,14 @@ pub(crate) fn read<E: From<ReadError>>(
     }
     let mut remarks = Vec::new();
     if elements.has_skipped_nested {
-        remarks.push(Remark::fields_left_out(file, &"attributes of attributes"));
+        remarks.push(Remark::ignored_fields(file, &"attributes of attributes"));
     }
     if let Some(encoding) = elements.guessed_encoding() {
         let remedy = "`encoding` in its XML declaration";
         remarks.push(Remark::encoding_guessed(file, encoding, remedy));
     }
     if let Some((line, problem)) = elements.finish()? {
-        take(line, Err(problem))?;
+        on_event(line, Err(problem))?;
     }
     Ok(remarks)
 }
@@ -94,7 +94,7 @@ pub(crate) fn read<E: From<ReadError>>(
 fn read_trace<E>(
     elements: &mut Elements,
     defaults: &LineDefaults,
-    take: &mut impl FnMut(u64, Result<CustomerEvent, LineProblem>) -> Result<(), E>,
+    on_event: &mut impl FnMut(u64, Result<CustomerEvent, LineProblem>) -> Result<(), E>,
 ) -> Result<(), E> {
     let (mut trace, mut flushed_at) = (Trace::default(), elements.position());
     while let Some(child) = elements.next_child() {
@@ -105,10 +105,10 @@ fn read_trace<E>(
         }
         if elements.position() - flushed_at > TRACE_BUFFER_SIZE_BYTES {
             flushed_at = elements.position();
-            trace.flush(defaults, take)?;
+            trace.flush(defaults, on_event)?;
         }
     }
-    trace.flush(defaults, take)
+    trace.flush(defaults, on_event)
 }
 
 #[derive(Default)]
@@ -134,11 +134,11 @@ impl Trace {
     fn flush<E>(
         &mut self,
         defaults: &LineDefaults,
-        take: &mut impl FnMut(u64, Result<CustomerEvent, LineProblem>) -> Result<(), E>,
+        on_event: &mut impl FnMut(u64, Result<CustomerEvent, LineProblem>) -> Result<(), E>,
     ) -> Result<(), E> {
         for (line, event) in std::mem::take(&mut self.events) {
             self.n_flushed += 1;
-            take(line, self.convert(event, defaults))?;
+            on_event(line, self.convert(event, defaults))?;
         }
         Ok(())
     }

@@ -5,6 +5,8 @@ use std::fmt;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::{Duration, Instant};
 
+use rustix::process::{Resource, getrlimit, setrlimit};
+
 use crate::corpus;
 use crate::draw::Draw;
 use crate::minimise::minimise;
@@ -15,6 +17,11 @@ use crate::target::Target;
 const CORPUS_INPUTS_MAX: usize = 4_096;
 /// One input may take so long, also on a busy machine and without optimisation.
 const RUN_TIME_MAX: Duration = Duration::from_secs(10);
+/// The peak memory of one input, which is also the bound for checking a document.
+const MEMORY_BYTES_MAX: u64 = 64 << 20;
+/// The memory of the whole process. An input far above its own limit ends the process here, before it
+/// exhausts the machine.
+const PROCESS_MEMORY_BYTES_MAX: u64 = 4 << 30;
 
 /// Linux counts processor time in hundredths of a second.
 const TICK_MS: u64 = 10;
@@ -87,6 +94,7 @@ pub(crate) fn fuzz(
     seed: u64,
     limits: Limits,
 ) -> anyhow::Result<Result<Report, Finding>> {
+    limit_process_memory();
     let mut inputs = target.seeds();
     inputs.extend(
         corpus::kept(target.name())?
@@ -160,6 +168,18 @@ fn now() -> Instant {
     Instant::now()
 }
 
+fn limit_process_memory() {
+    let mut limit = getrlimit(Resource::Data);
+    let lowest = limit
+        .current
+        .unwrap_or(u64::MAX)
+        .min(PROCESS_MEMORY_BYTES_MAX);
+    limit.current = Some(lowest);
+    if let Err(error) = setrlimit(Resource::Data, limit) {
+        eprintln!("the memory of the process is not limited: {error}");
+    }
+}
+
 fn is_quick(target: &dyn Target, input: &[u8]) -> bool {
     let used_before = processor_time();
     let started = now();
@@ -191,7 +211,18 @@ fn minimise_panic(target: &dyn Target, input: Vec<u8>) -> Vec<u8> {
     }
 }
 
-fn run_guarded(target: &dyn Target, input: &[u8]) -> Result<u64, String> {
+/// Runs one input. A panic and too much memory are failures.
+pub(crate) fn run_guarded(target: &dyn Target, input: &[u8]) -> Result<u64, String> {
+    let mut outcome = Ok(0);
+    let peak = allocation_counter::measure(|| outcome = run_caught(target, input)).bytes_max;
+    if peak > MEMORY_BYTES_MAX {
+        Err(format!("it allocated {} MiB", peak >> 20))
+    } else {
+        outcome
+    }
+}
+
+fn run_caught(target: &dyn Target, input: &[u8]) -> Result<u64, String> {
     catch_unwind(AssertUnwindSafe(|| target.run(input))).map_err(|panic| {
         let text = panic.downcast_ref::<&str>().map(|text| (*text).to_owned());
         let text = text.or_else(|| panic.downcast_ref::<String>().cloned());

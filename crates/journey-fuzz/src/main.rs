@@ -7,7 +7,7 @@
 //!   corpus (built in, `corpus/<target>/`) ─► mutate: flip, insert, remove, repeat, dictionary, splice
 //!        ▲ an input with an outcome not seen before          │
 //!        └──────────────────── target ◄──────────────────────┘
-//!                                │ panic, or too slow
+//!                                │ panic, too slow, or too much memory
 //!                                ▼
 //!                  made smaller, printed, with the seed that repeats it
 //! ```
@@ -27,7 +27,7 @@ use std::time::Duration;
 
 use clap::Parser;
 
-use self::fuzzer::{Limits, fuzz};
+use self::fuzzer::{Limits, fuzz, run_guarded};
 use self::target::Target;
 
 /// Fuzzes one target.
@@ -51,7 +51,9 @@ struct Arguments {
 }
 
 fn main() -> ExitCode {
-    match run(&Arguments::parse()) {
+    // A spawned thread has the stack size of a node's threads. The main thread has more.
+    let ended = std::thread::spawn(|| run(&Arguments::parse())).join();
+    match ended.unwrap_or_else(|panic| std::panic::resume_unwind(panic)) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             eprintln!("journey-fuzz: {error:#}");
@@ -76,7 +78,7 @@ fn run(arguments: &Arguments) -> anyhow::Result<()> {
         None => anyhow::bail!("no target {:?}; `list` names all", arguments.target),
     };
     if let Some(path) = &arguments.input {
-        let outcome = target.run(&std::fs::read(path)?);
+        let outcome = run_guarded(target, &std::fs::read(path)?).map_err(anyhow::Error::msg)?;
         eprintln!("outcome {outcome:016x}");
         return Ok(());
     }

@@ -1,9 +1,11 @@
 //! All targets.
 
 mod cel;
+mod chains;
 mod event_line;
 mod log_recovery;
 mod mail_report;
+mod products;
 mod protobuf;
 mod table;
 mod template;
@@ -22,5 +24,7 @@ pub(crate) fn all() -> Vec<Box<dyn Target>> {
         Box::new(protobuf::Protobuf),
         Box::new(log_recovery::LogRecovery),
         Box::new(mail_report::MailReport),
+        Box::new(chains::Chains),
+        Box::new(products::Products),
     ]
 }

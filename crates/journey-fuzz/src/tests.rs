@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use crate::draw::Draw;
-use crate::fuzzer::{Limits, fuzz};
+use crate::fuzzer::{Limits, fuzz, run_guarded};
 use crate::minimise::minimise;
 use crate::mutation::Mutator;
 use crate::target::Target;
@@ -25,6 +25,22 @@ fn limits() -> Limits {
 }
 
 fn survives(name: &str) {
+    survives_within(name, limits());
+}
+
+/// For targets with large inputs: all seeds, however long they take, and a few mutations.
+fn survives_its_seeds(target: &str) {
+    let mut limits = limits();
+    if limits.n_runs_max < u64::MAX {
+        let all = targets::all();
+        let seeds = all.iter().find(|it| it.name() == target).unwrap().seeds();
+        limits.n_runs_max = seeds.len() as u64 + 10;
+        limits.time_max = Duration::MAX;
+    }
+    survives_within(target, limits);
+}
+
+fn survives_within(name: &str, limits: Limits) {
     let targets = targets::all();
     let target = targets.iter().find(|target| target.name() == name).unwrap();
     for (file, input) in corpus::kept(name).unwrap() {
@@ -32,7 +48,7 @@ fn survives(name: &str) {
         println!("{name}: kept input {file}");
         target.run(&input);
     }
-    match fuzz(target.as_ref(), 7, limits()).unwrap() {
+    match fuzz(target.as_ref(), 7, limits).unwrap() {
         Ok(report) => println!("{report}"),
         Err(finding) => panic!("{finding}"),
     }
@@ -61,6 +77,16 @@ fn tables_never_break_the_readers() {
 #[test]
 fn templates_never_break_check_and_rendering() {
     survives("template");
+}
+
+#[test]
+fn long_chains_stay_within_the_stack_and_the_memory_cap() {
+    survives_its_seeds("chains");
+}
+
+#[test]
+fn large_products_stay_within_the_memory_cap() {
+    survives_its_seeds("products");
 }
 
 #[test]
@@ -95,6 +121,8 @@ fn every_target_is_run_above() {
             "protobuf",
             "log-recovery",
             "mail-report",
+            "chains",
+            "products",
         ]
     );
 }
@@ -121,8 +149,20 @@ impl Target for Picky {
 
     fn run(&self, input: &[u8]) -> u64 {
         assert!(!input.windows(3).any(|word| word == b"bug"), "found it");
+        if input == b"large" {
+            std::hint::black_box(Vec::<u8>::with_capacity(65 << 20));
+        }
         input.len() as u64
     }
+}
+
+#[test]
+fn an_input_above_the_memory_cap_is_a_failure() {
+    assert_eq!(run_guarded(&Picky, b"small"), Ok(5));
+    assert_eq!(
+        run_guarded(&Picky, b"large").unwrap_err(),
+        "it allocated 65 MiB"
+    );
 }
 
 #[test]

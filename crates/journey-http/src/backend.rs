@@ -1,6 +1,5 @@
 //! The state that all routes share.
 
-use std::collections::BTreeMap;
 use std::fmt;
 use std::str::FromStr;
 use std::sync::Arc;
@@ -13,7 +12,6 @@ use tokio::sync::{Mutex, watch};
 use tokio::time::Instant;
 
 use crate::body::BodyBudget;
-use crate::receipt_warnings::WarningGate;
 use crate::webhooks::WebhookEndpoints;
 
 /// The address of the public listener as its clients see it. It can have a path prefix, which a
@@ -59,7 +57,7 @@ impl fmt::Display for PublicUrl {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Port {
     Public,
-    /// The console's port, on a loopback node without credentials.
+    /// The console's port. Except for links, only on a loopback node without credentials.
     Console,
 }
 
@@ -79,12 +77,9 @@ pub(crate) struct Backend {
     pub(crate) public_bodies: BodyBudget,
     pub(crate) server_bodies: BodyBudget,
     pub(crate) json_bodies: BodyBudget,
+    pub(crate) large_json_bodies: BodyBudget,
     /// A budget of their own keeps tracking traffic from delaying receipts and opt-outs.
     pub(crate) callback_bodies: BodyBudget,
-    /// By the name of the connector.
-    pub(crate) callback_warnings: BTreeMap<String, WarningGate>,
-    /// The same for account errors in receipts, which a rejected callback must not hide.
-    pub(crate) account_warnings: BTreeMap<String, WarningGate>,
     /// The start of the last quorum read of the write keys, and whether it succeeded.
     pub(crate) key_refresh: Mutex<Option<(Instant, bool)>>,
 }

@@ -33,13 +33,14 @@ pub(crate) async fn receive(
     body: &mut Body,
 ) -> Result<Response, HttpError> {
     let rest = request.uri.path().strip_prefix(PREFIX);
-    let found = rest.and_then(|rest| find(backend.node.connectors(), rest));
+    let connectors = backend.node.connectors();
+    let found = rest.and_then(|rest| find(&connectors, rest));
     let (name, connector, path) = found.ok_or_else(not_found)?;
     let result = apply(backend, request, body, (name, connector, path)).await;
     // With a wrong secret or public URL, receipts and opt-outs would be lost unnoticed.
     if let Err(error) = &result
         && error.status != StatusCode::NOT_FOUND
-        && (backend.callback_warnings.get(name)).is_some_and(|it| it.opens(backend.node.now()))
+        && connector.callback_warnings.opens(backend.node.now())
     {
         let reason = &error.code;
         tracing::warn!(connector = name, reason, "callback rejected");
@@ -109,9 +110,6 @@ async fn store(
                 let Some(message) = message else {
                     continue;
                 };
-                if let Some(code) = event.account_error() {
-                    warn_of_account(backend, name, code);
-                }
                 let channel = channel.as_deref().or(only_channel.map(|it| it.as_str()));
                 let event = event.for_message(message, channel, backend.node.now());
                 let event = event.map_err(|_| HttpError::unavailable("INTERNAL"))?;
@@ -123,18 +121,6 @@ async fn store(
         }
     }
     respond(&submit(backend, &sender_of(name), events, reservation).await?).map(drop)
-}
-
-/// No attempt fails in this case, so neither the circuit breaker nor the Delivery page shows it.
-fn warn_of_account(backend: &Backend, connector: &str, code: &str) {
-    let gate = backend.account_warnings.get(connector);
-    if gate.is_some_and(|it| it.opens(backend.node.now())) {
-        tracing::warn!(
-            connector,
-            code,
-            "the provider drops messages because of the account or sender"
-        );
-    }
 }
 
 fn rejection(error: CallbackError) -> HttpError {

@@ -33,7 +33,7 @@ impl Caller {
         request: &Parts,
         key_text: Option<&str>,
     ) -> Result<Self, HttpError> {
-        if port == Port::Console {
+        if port == Port::Console && !backend.node.access().tokens().has_users() {
             let key = key_text.and_then(|it| backend.node.access().write_keys().find(it));
             return Ok(Self::of_console(key.as_deref()));
         }

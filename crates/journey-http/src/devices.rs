@@ -43,8 +43,8 @@ pub(crate) fn web_push_key(me: &SignedIn<'_>) -> Result<Response, HttpError> {
     let mut pairs = me.request.uri.query().unwrap_or_default().split('&');
     let channel = pairs.find_map(|it| percent_decode(it.strip_prefix("channel=")?));
     let channel = channel.as_deref().unwrap_or("web_push");
-    let mut connectors = me.backend.node.connectors().values();
-    let connector = connectors.find(|it| {
+    let connectors = me.backend.node.connectors();
+    let connector = connectors.values().find(|it| {
         it.workspace == me.customer.workspace && it.channels.iter().any(|it| it.as_str() == channel)
     });
     let key = connector.and_then(|it| it.endpoint.vapid_public_key());

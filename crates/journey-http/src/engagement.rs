@@ -89,7 +89,10 @@ impl Engagements {
                 let response = (StatusCode::FOUND, location).into_response();
                 (response, Some(link.payload))
             }
-            LinkKind::Unsubscribe | LinkKind::Preferences | LinkKind::Confirm => return None,
+            LinkKind::Unsubscribe
+            | LinkKind::Preferences
+            | LinkKind::Confirm
+            | LinkKind::Browser => return None,
         };
         let headers = response.headers_mut();
         headers.insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));

@@ -3,7 +3,7 @@
 //!
 //! The event comes last, so a journey that answers it already sees the opt-out or its end.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -13,8 +13,8 @@ use journey_node::connectors::ConfiguredConnector;
 use journey_node::node::Node;
 use journey_proto::v1 as wire;
 use journey_types::{
-    AddressId, Channel, CustomerEvent, CustomerId, CustomerKey, EventId, EventName, Fingerprint,
-    IdentifierKind, InvalidId, SourceName, StoredFormat, Value,
+    AddressId, Channel, ChannelKind, CustomerEvent, CustomerId, CustomerKey, EventId, EventName,
+    Fingerprint, IdentifierKind, InvalidId, SourceName, StoredFormat, Value,
 };
 use journey_wire::event_to_wire;
 use tonic::Status;
@@ -44,37 +44,41 @@ pub(crate) async fn receive(
     let address = Address::new(&item.address);
     let address = address.ok_or_else(|| HttpError::invalid("invalid_sender", "it is empty"))?;
     let invalid = |error: InvalidId| HttpError::invalid("invalid_message", error.to_string());
-    let channels = channels_of(connector, item.medium).map_err(invalid)?;
+    let channels = channels_of(node, connector, item.medium).map_err(invalid)?;
     let source = SourceName::new(CONNECTOR_SOURCE).map_err(invalid)?;
     let event_id = EventId::new(item.id.as_str()).map_err(invalid)?;
 
-    let id = address.id(node.cluster_key(), &connector.workspace);
+    let kind = match item.medium {
+        Medium::Sms => ChannelKind::Sms,
+        Medium::WhatsApp => ChannelKind::WhatsApp,
+    };
+    let ids = address.ids(node.cluster_key(), &connector.workspace, Some(kind));
     let is_opt_out = item.keyword == Some(Keyword::Stop);
-    let is_change = is_opt_out || item.keyword == Some(Keyword::Start);
-    let mut changes = Vec::new();
-    for channel in channels.iter().filter(|_| is_change) {
-        let of_channel = EventId::new(format!("{event_id}~{channel}")).map_err(invalid)?;
-        changes.push(AddressRequest {
-            id,
-            workspace: connector.workspace.clone(),
-            address: Some(address.as_str().to_owned()),
-            change: AddressChange::Keyword {
-                channel: channel.clone(),
-                is_opt_out,
-                message: Fingerprint::of(node.cluster_key(), &source, &of_channel),
-            },
-        });
+    let mut customers = BTreeSet::new();
+    for (idx, id) in ids.into_iter().enumerate() {
+        // One record is enough for STOP. An imported opt-out can be stored under any spelling.
+        let is_change = (is_opt_out && idx == 0) || item.keyword == Some(Keyword::Start);
+        let mut changes = Vec::new();
+        for channel in channels.iter().filter(|_| is_change) {
+            let of_channel = EventId::new(format!("{event_id}~{channel}")).map_err(invalid)?;
+            changes.push(AddressRequest {
+                id,
+                workspace: connector.workspace.clone(),
+                address: (idx == 0).then(|| address.as_str().to_owned()),
+                change: AddressChange::Keyword {
+                    channel: channel.clone(),
+                    is_opt_out,
+                    message: Fingerprint::of(node.cluster_key(), &source, &of_channel),
+                },
+            });
+        }
+        let holders = Box::pin(holders_after(Arc::clone(node), id, changes));
+        customers.extend(read(backend, holders).await?.unwrap_or_default());
     }
-    let found = read(
-        backend,
-        Box::pin(holders_after(Arc::clone(node), id, changes)),
-    )
-    .await?;
-    let mut customers = found.unwrap_or_default();
     // An opt-out creates no customer.
     if customers.is_empty() && !is_opt_out && address.is_phone() {
         let id = [IdentifierKind::Phone.prefix(), address.as_str()].concat();
-        customers.push(CustomerId::new(id).map_err(invalid)?);
+        customers.insert(CustomerId::new(id).map_err(invalid)?);
     }
 
     let channel = channels.first().map_or("", Channel::as_str);
@@ -98,13 +102,21 @@ pub(crate) async fn receive(
     ingest(backend, name, customers.into_iter().map(event_of).collect()).await
 }
 
-/// The connector's channels on the medium. STOP applies to all, because they share a sender.
-fn channels_of(connector: &ConfiguredConnector, medium: Medium) -> Result<Vec<Channel>, InvalidId> {
+/// The connector's channels on the medium, which share a sender, and the medium's main channel,
+/// through which STOP reaches the channels of other connectors.
+fn channels_of(
+    node: &Node,
+    connector: &ConfiguredConnector,
+    medium: Medium,
+) -> Result<Vec<Channel>, InvalidId> {
+    let catalog = node.catalog();
+    let policies = &catalog.within(&connector.workspace).policies;
     let channels = connector.channels.iter();
-    let channels = channels.filter(|it| Medium::of(it.as_str()) == medium);
+    let channels = channels.filter(|it| Medium::of(policies.kind_of(it.as_str())) == medium);
     let mut channels: Vec<Channel> = channels.cloned().collect();
-    if channels.is_empty() {
-        channels.push(Channel::new(medium.channel())?);
+    let main = Channel::new(medium.channel())?;
+    if !channels.contains(&main) {
+        channels.push(main);
     }
     Ok(channels)
 }

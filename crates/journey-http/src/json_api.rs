@@ -100,6 +100,12 @@ async fn dispatch(
     let backend = backend.ok_or_else(|| ServerError::Unavailable {
         reason: "the node is starting or stopping".to_owned(),
     })?;
+    // Otherwise, this API would bypass the login of the console on the same port.
+    let is_anonymous = !request.headers.contains_key("authorization") && method.name() != "SignIn";
+    if is_anonymous && access != JsonAccess::Tokens && backend.node.access().tokens().has_users() {
+        let reason = "this cluster has users, so the JSON API requires a token".to_owned();
+        return Err(ServerError::Unauthenticated { reason }.into());
+    }
     Ok(call(backend, &method, request, body).await)
 }
 
@@ -161,7 +167,11 @@ async fn read_request(
     headers: &HeaderMap,
     body: &mut Body,
 ) -> Result<Vec<u8>, Status> {
-    let (bytes, mut reservation) = backend.json_bodies.read(headers, body).await?;
+    let bodies = match method.input().get_field_by_name("attachments") {
+        Some(_) => &backend.large_json_bodies,
+        None => &backend.json_bodies,
+    };
+    let (bytes, mut reservation) = bodies.read(headers, body).await?;
     if bytes.is_empty() {
         return Ok(bytes);
     }

@@ -30,7 +30,6 @@ mod limits;
 mod links;
 mod me;
 mod message;
-mod receipt_warnings;
 mod routes;
 mod server;
 mod submit;

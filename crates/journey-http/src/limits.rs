@@ -39,6 +39,13 @@ pub(crate) const SERVER_BODIES: BodyLimits = BodyLimits {
     memory_bytes_max: 256 * MIB,
 };
 
+/// For the calls of the JSON API whose requests can carry attachments. Each takes about three times
+/// its size while it is parsed.
+pub(crate) const LARGE_BODIES: BodyLimits = BodyLimits {
+    size_bytes_max: 16 * MIB,
+    ..SERVER_BODIES
+};
+
 /// Maximum size of a request's headers, and of a connection's read buffer. It leaves room for the
 /// cookies of a first-party domain.
 pub(crate) const HEADERS_SIZE_BYTES_MAX: usize = 32 * KIB;
@@ -109,10 +116,6 @@ pub(crate) const RECEIPT_LOOKUPS_MAX: usize = 32;
 /// How long the first lookup of a message token may take. A slower lookup is repeated after the other
 /// receipts are stored, which must happen before the provider closes the connection.
 pub(crate) const RECEIPT_FIRST_LOOKUP_TIMEOUT: Duration = Duration::from_millis(250);
-
-/// Minimum interval between two warnings about a receipt webhook's rejected requests, which anyone
-/// can cause.
-pub(crate) const RECEIPT_WARNING_INTERVAL: TimeSpan = TimeSpan::from_secs(600);
 
 /// Number of Mailgun signatures that an endpoint remembers, in about 3 MB.
 pub(crate) const MAILGUN_SIGNATURES_MAX: usize = 100_000;

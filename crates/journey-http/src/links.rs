@@ -1,4 +1,5 @@
-//! The hosted pages behind the links in a message: unsubscribe, preference center and double opt-in.
+//! The hosted pages behind the links in a message: unsubscribe, preference center, double opt-in
+//! and the browser view.
 //!
 //! Mail gateways fetch every link, so only a POST changes consent. A change is an ordinary consent
 //! event, and a page reports it only after the customer's state shows it.
@@ -7,8 +8,10 @@
 //!   signed link ─► message ─► customer ─► (POST: changes ─► events ─► customer again) ─► page
 //! ```
 
+mod browser_view;
 mod choices;
 mod languages;
+mod other_recipient;
 mod page;
 mod words;
 
@@ -19,8 +22,8 @@ use axum::http::request::Parts;
 use axum::http::{HeaderMap, Method};
 use axum::response::Response;
 use data_encoding::HEXLOWER;
-use journey_customer::{CustomerState, OWN_SOURCE};
-use journey_node::outgoing::LinkScope;
+use journey_customer::{ConsentReader, CustomerState, OWN_SOURCE};
+use journey_node::outgoing::{LinkScope, OTHER_RECIPIENT_MARK};
 use journey_proto::v1 as wire;
 use journey_types::{Link, LinkKind, Value};
 use ring::digest::{SHA256, digest};
@@ -44,16 +47,24 @@ struct ConsentLink {
 
 /// Answers a GET, HEAD or POST for a path under `/m/`.
 pub(crate) async fn respond(backend: &Backend, request: &Parts, body: &mut Body) -> Response {
-    let notice = match ConsentLink::verify(backend, request.uri.path()) {
-        None => Notice::Invalid,
-        Some(link) => match link.serve(backend, request, body).await {
-            Ok(Some(response)) => return response,
-            Ok(None) => Notice::Inactive,
-            Err(error) => {
-                tracing::debug!(reason = error.code, "consent page is unavailable");
-                Notice::Unavailable
-            }
+    let link = Link::from_path(backend.node.cluster_key(), request.uri.path());
+    let served = match link {
+        Some(link) if link.kind == LinkKind::Browser => {
+            Some(browser_view::serve(backend, &link).await)
+        }
+        link => match link.and_then(ConsentLink::of) {
+            Some(link) => Some(link.serve(backend, request, body).await),
+            None => None,
         },
+    };
+    let notice = match served {
+        None => Notice::Invalid,
+        Some(Ok(Some(response))) => return response,
+        Some(Ok(None)) => Notice::Inactive,
+        Some(Err(error)) => {
+            tracing::debug!(reason = error.code, "hosted page is unavailable");
+            Notice::Unavailable
+        }
     };
     body::discard(body).await;
     notice.response(Words::choose(None, &request.headers))
@@ -65,15 +76,14 @@ pub(crate) fn unavailable(headers: &HeaderMap) -> Response {
 }
 
 impl ConsentLink {
-    fn verify(backend: &Backend, path: &str) -> Option<Self> {
-        let link = Link::from_path(backend.node.cluster_key(), path)?;
+    fn of(link: Link) -> Option<Self> {
         let action = match link.kind {
             LinkKind::Unsubscribe => Action::Unsubscribe,
             LinkKind::Preferences => Action::Preferences,
             LinkKind::Confirm => Action::Confirm,
-            LinkKind::Open | LinkKind::Click => return None,
+            LinkKind::Browser | LinkKind::Open | LinkKind::Click => return None,
         };
-        let scope = LinkScope::from_payload(&link.payload)?;
+        let scope = LinkScope::from_payload(link.payload.trim_start_matches(OTHER_RECIPIENT_MARK))?;
         Some(Self {
             link,
             action,
@@ -88,20 +98,28 @@ impl ConsentLink {
         request: &Parts,
         body: &mut Body,
     ) -> Result<Option<Response>, HttpError> {
-        let posted = match request.method == Method::POST {
-            true => Some(backend.public_bodies.read(&request.headers, body).await?),
-            false => None,
+        let posted = if request.method == Method::POST {
+            Some(backend.public_bodies.read(&request.headers, body).await?)
+        } else {
+            None
         };
+        if self.link.payload.starts_with(OTHER_RECIPIENT_MARK) {
+            if self.action == Action::Confirm {
+                return Ok(None);
+            }
+            return other_recipient::serve(backend, request, &self.link.message_token, &self.scope)
+                .await;
+        }
         let Some(message) = message::resolve(backend, &self.link.message_token).await? else {
             return Ok(None);
         };
         let Some(mut state) = read_customer(backend, &message).await? else {
             return Ok(None);
         };
-        let catalog = backend.node.catalog();
-        let catalog = catalog.within(&message.customer.workspace);
+        let (catalog, workspace) = (backend.node.catalog(), &message.customer.workspace);
         let choices = Choices {
-            catalog,
+            consent: ConsentReader::new(&catalog, backend.node.cluster_key(), workspace),
+            policies: &catalog.within(workspace).policies,
             scope: &self.scope,
             address_id: message.address_id,
         };
@@ -126,7 +144,7 @@ impl ConsentLink {
         let locale = state.profile.traits.get("locale").and_then(Value::as_text);
         let page = Page {
             words: Words::choose(locale, &request.headers),
-            brand: Some(&catalog.brand),
+            brand: Some(&catalog.within(workspace).brand),
         };
         if self.action == Action::Preferences {
             let is_saved = request.method == Method::POST;
@@ -134,9 +152,14 @@ impl ConsentLink {
         }
         let is_done = choices.changes(self.action, "", &state).is_empty();
         let preferences = self.preferences_url(backend);
-        Ok(Some(match self.action == Action::Confirm {
-            true => page.confirm(&self.scope, is_done, &preferences),
-            false => page.unsubscribe(&self.scope, is_done, &preferences),
+        let scope = LinkScope {
+            channel: choices.policies.resolve(&self.scope.channel).main(),
+            purposes: self.scope.purposes.clone(),
+        };
+        Ok(Some(if self.action == Action::Confirm {
+            page.confirm(&scope, is_done, &preferences)
+        } else {
+            page.unsubscribe(&scope, is_done, &preferences)
         }))
     }
 
@@ -164,9 +187,10 @@ fn event(change: &Change, message: &ResolvedMessage, state: &CustomerState) -> w
     let mut properties = serde_json::Map::new();
     if let Some(purpose) = &change.purpose {
         // In a text, a comma would separate two purposes.
-        let value = match purpose.contains(',') {
-            true => json!([purpose]),
-            false => json!(purpose),
+        let value = if purpose.contains(',') {
+            json!([purpose])
+        } else {
+            json!(purpose)
         };
         properties.insert("purpose".to_owned(), value);
     }

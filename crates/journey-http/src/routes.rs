@@ -147,9 +147,10 @@ async fn dispatch(
         return Err(HttpError::new(status, "method_not_allowed", message));
     }
     let Some(backend) = backend else {
-        return match route == Route::Link {
-            true => Ok(links::unavailable(&request.headers)),
-            false => Err(HttpError::unavailable("UNAVAILABLE")),
+        return if route == Route::Link {
+            Ok(links::unavailable(&request.headers))
+        } else {
+            Err(HttpError::unavailable("UNAVAILABLE"))
         };
     };
     match route {

@@ -116,9 +116,6 @@ impl HttpServer {
         api_runtime: Handle,
         serving: watch::Receiver<bool>,
     ) {
-        let names = || node.connectors().keys().cloned();
-        let callback_warnings = names().map(|name| (name, Default::default())).collect();
-        let account_warnings = names().map(|name| (name, Default::default())).collect();
         self.shared.backend.store(Some(Arc::new(Backend {
             node,
             services,
@@ -130,9 +127,8 @@ impl HttpServer {
             public_bodies: BodyBudget::new(PUBLIC_BODIES),
             server_bodies: BodyBudget::new(SERVER_BODIES),
             json_bodies: BodyBudget::new(SERVER_BODIES),
+            large_json_bodies: BodyBudget::new(crate::limits::LARGE_BODIES),
             callback_bodies: BodyBudget::new(PUBLIC_BODIES),
-            callback_warnings,
-            account_warnings,
             key_refresh: Mutex::default(),
         })));
     }
@@ -189,7 +185,9 @@ impl ConsoleRoutes {
         if json_api::has(request.uri().path()) {
             return self.respond_json(request).await;
         }
-        if !self.0.options.is_console_open {
+        // A link is its own credential.
+        let is_link = Route::of(request.uri().path()) == Some(Route::Link);
+        if !self.0.options.is_console_open && !is_link {
             let message = "the console's port accepts events only on a loopback node without \
                            [auth]; send them to the address of --public-listen";
             return HttpError::new(StatusCode::NOT_FOUND, "not_found", message).into_response();
@@ -236,6 +234,7 @@ async fn serve(connection: Connection, shared: Arc<Shared>) {
         .timer(TokioTimer::new())
         .header_read_timeout(HEADERS_TIMEOUT)
         .max_buf_size(HEADERS_SIZE_BYTES_MAX)
+        .max_header_size(HEADERS_SIZE_BYTES_MAX)
         .serve_connection(TokioIo::new(connection), service);
     tokio::pin!(served);
     let ended = tokio::select! {

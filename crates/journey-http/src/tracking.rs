@@ -14,6 +14,7 @@ use axum::body::Body;
 use axum::http::request::Parts;
 use axum::response::Response;
 use journey_server::CallConnection;
+use journey_types::Value;
 
 use self::call::CallReader;
 use self::outcome::Outcome;
@@ -39,9 +40,10 @@ pub(crate) async fn receive(
         caller = Some(found);
     }
     let is_server = port == Port::Console || caller.as_ref().is_some_and(|it| !it.is_browser());
-    let budget = match is_server {
-        true => &backend.server_bodies,
-        false => &backend.public_bodies,
+    let budget = if is_server {
+        &backend.server_bodies
+    } else {
+        &backend.public_bodies
     };
     let (bytes, mut reservation) = budget.read(&request.headers, body).await?;
     let payload = Payload::parse(bytes.clone(), call_type, &mut reservation)?;
@@ -55,6 +57,9 @@ pub(crate) async fn receive(
     let _active = connection.map(CallConnection::begin_call);
 
     let mut outcome = Outcome::new(payload.calls.len(), caller.is_browser());
+    let is_mobile = |call: &Value| call.field("channel").and_then(Value::as_text) == Some("mobile");
+    outcome.repeats_after_error =
+        call_type.is_none() && (caller.is_browser() || payload.calls.iter().any(is_mobile));
     let mut reader = CallReader::new(&backend.node, &caller);
     let (mut indexes, mut events) = (Vec::new(), Vec::new());
     let mut rejected = Vec::new();

@@ -64,7 +64,11 @@ pub(crate) async fn receive(
     name: &str,
     url_secret: Option<&str>,
 ) -> Result<Response, HttpError> {
-    let endpoint = backend.webhooks.get(name).ok_or_else(|| {
+    let connector = backend.node.connectors().get(name).cloned();
+    let stored = connector
+        .as_ref()
+        .and_then(|it| it.receipt_endpoint.as_deref()?.downcast_ref());
+    let endpoint = backend.webhooks.get(name).or(stored).ok_or_else(|| {
         let message = "this node has no such webhook; add it under [inbound-webhooks] in the \
                        node's configuration";
         HttpError::new(StatusCode::NOT_FOUND, "not_found", message)

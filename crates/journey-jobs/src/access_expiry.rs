@@ -11,7 +11,7 @@ use tokio_util::sync::CancellationToken;
 /// Interval between scans of the settings, which are few and in memory.
 const SCAN_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Frees the settings that expired tokens and approvals occupy.
+/// Removes expired API tokens and publish approvals.
 #[derive(Clone)]
 pub(crate) struct AccessExpiry(pub(crate) Arc<Node>);
 

@@ -11,7 +11,7 @@ use tokio_util::sync::CancellationToken;
 /// An archive exceeds its size limit by at most the events that arrive in this interval.
 const EXPIRY_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Enforces the retention limits of the archives.
+/// Deletes old events from the event archive, and old records from the outbound stream.
 #[derive(Clone)]
 pub(crate) struct ArchiveExpiry(pub(crate) Arc<Node>);
 

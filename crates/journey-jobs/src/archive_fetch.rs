@@ -39,7 +39,7 @@ const PAGE_WAIT_MAX: Duration = Duration::from_secs(10);
 /// Identifies an archive of this node.
 type ArchiveId = (ArchiveKind, PartitionId);
 
-/// Fills the gaps in this node's archives from other replicas.
+/// Fills the gaps in this node's event archive and outbound stream from other replicas.
 #[derive(Clone)]
 pub(crate) struct Fetcher {
     node: Arc<Node>,
@@ -133,9 +133,10 @@ impl Fetcher {
                 }
             }
             let is_up = peer.is_member() && peer.state != NodeState::Down;
-            patience = patience.max(Some(match is_up && placed.role == ReplicaRole::Leaving {
-                true => PATIENCE_WITH_LEAVING,
-                false => PATIENCE,
+            patience = patience.max(Some(if is_up && placed.role == ReplicaRole::Leaving {
+                PATIENCE_WITH_LEAVING
+            } else {
+                PATIENCE
             }));
         }
         patience

@@ -12,7 +12,8 @@ use tokio_util::sync::CancellationToken;
 /// An erasure also works without an index, so indexing is never urgent. A poll reads no file.
 const POLL_INTERVAL: Duration = Duration::from_secs(60);
 
-/// Builds the missing indexes of all archives, one segment at a time.
+/// Indexes the customers of closed archive and stream segments, so that erasures can skip those
+/// segments. Builds the missing indexes of all archives, one segment at a time.
 #[derive(Clone)]
 pub(crate) struct ArchiveIndex(pub(crate) Arc<Node>);
 

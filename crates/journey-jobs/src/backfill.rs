@@ -45,7 +45,7 @@ const FEEDS_PER_TURN_MAX: usize = 256;
 /// Events of customers, of each the newest first.
 type Unsent = VecDeque<(CustomerKey, Vec<(Sequence, CustomerEvent)>)>;
 
-/// Runs the backfills that publishes have requested.
+/// Backfills the new aggregates of a publish from the event archive.
 #[derive(Clone)]
 pub(crate) struct AggregateBackfill {
     node: Arc<Node>,
@@ -132,9 +132,10 @@ async fn backfill_partition(node: &Node, handle: &PartitionHandle) -> Result<(),
     if node.archives().are_kept() {
         requests.sort_by_key(|it| it.revision);
         let aggregates = requests.iter().flat_map(|request| {
-            let revision = match request.is_window_only() {
-                true => EarlierEvents::WINDOW_ONLY,
-                false => CatalogRevision::new(request.revision),
+            let revision = if request.is_window_only() {
+                EarlierEvents::WINDOW_ONLY
+            } else {
+                CatalogRevision::new(request.revision)
             };
             request.aggregates.iter().map(move |id| (*id, revision))
         });
@@ -217,9 +218,10 @@ impl Backfill<'_> {
             aggregates: Arc::clone(&self.aggregates),
             customers: customers.collect(),
         };
-        let outcomes = match owner == self.handle.partition() {
-            true => delivery.submit(self.handle).await?,
-            false => delivery.send(self.node, owner).await.map_err(later)?,
+        let outcomes = if owner == self.handle.partition() {
+            delivery.submit(self.handle).await?
+        } else {
+            delivery.send(self.node, owner).await.map_err(later)?
         };
         let sent: Unsent = unsent.drain(..outcomes.len()).collect();
         let mut is_busy = sent.is_empty();
@@ -252,9 +254,10 @@ impl Backfill<'_> {
                     .iter()
                     .any(|id| self.aggregates.contains_key(id))
         };
-        match BackfillRequest::all(&self.node.metadata().current()).any(is_new_again) {
-            true => Err(later("an aggregate was republished")),
-            false => Ok(()),
+        if BackfillRequest::all(&self.node.metadata().current()).any(is_new_again) {
+            Err(later("an aggregate was republished"))
+        } else {
+            Ok(())
         }
     }
 }

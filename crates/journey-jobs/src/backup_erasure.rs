@@ -11,7 +11,7 @@ use tokio_util::sync::CancellationToken;
 use crate::backups::Backups;
 use crate::limits::{BACKUP_ERASURE_INTERVAL, BACKUP_ERASURE_STANDBY_INTERVAL};
 
-/// Applies recent erasures to the stored backups at a fixed interval, and compacts their keys.
+/// Removes erased customers from backups and compacts their keys, on one node for each destination.
 ///
 /// A round reads every partition, so only one node runs it for each destination that has backups.
 #[derive(Debug, Clone)]

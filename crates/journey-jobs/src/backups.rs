@@ -12,6 +12,7 @@
 
 mod base;
 mod erasure;
+pub(crate) mod health;
 mod incomplete;
 mod last_success;
 mod marking;
@@ -48,7 +49,7 @@ use journey_partition::{Clock, ErasedCustomer, PartitionHandle};
 use journey_proto::internal::WriteBackupRequest;
 use journey_proto::v1 as wire;
 use journey_transport::Dialer;
-use journey_types::{ClusterKey, PartitionId, StoredFormat, Timestamp, with_sources};
+use journey_types::{ClusterKey, PartitionId, SlotRange, StoredFormat, Timestamp, with_sources};
 use journey_wire::timestamp_to_wire;
 use tokio::sync::{mpsc, watch};
 use tonic::Streaming;
@@ -61,6 +62,8 @@ use self::options::BackupOptions;
 use self::place::BackupPlace;
 use self::progress::Progress;
 use self::restore_log::Logged;
+pub(crate) use self::restore_log::replay::RecoveryReplay;
+pub use self::restore_log::replay::replay;
 use self::share::Share;
 use self::writing::{WriteFault, Writing};
 
@@ -84,6 +87,8 @@ pub struct Backups {
     taking: Arc<tokio::sync::Mutex<()>>,
     /// What this node last wrote to the restore log of each partition.
     logged: parking_lot::Mutex<BTreeMap<PartitionId, Logged>>,
+    /// When the restore log last had every change of this node's partitions.
+    logged_at: parking_lot::Mutex<std::time::Instant>,
 }
 
 impl fmt::Debug for Backups {
@@ -114,11 +119,19 @@ impl Backups {
             last_failure: parking_lot::Mutex::default(),
             taking: Arc::default(),
             logged: parking_lot::Mutex::default(),
+            logged_at: journey_node::clock::monotonic_now().into(),
         }
     }
 
     const fn has_restore_log(&self) -> bool {
         self.config.to.is_some() && self.config.key_file.is_some()
+    }
+
+    /// The slots of local replicas that have lost customers.
+    fn damaged_slots(&self) -> Vec<SlotRange> {
+        let locals = self.partitions.upgrade().map(|it| it.all());
+        let locals = locals.iter().flat_map(|it| it.values());
+        locals.flat_map(|it| it.handle.moves().damaged).collect()
     }
 
     /// Returns the backup metrics.
@@ -201,6 +214,8 @@ impl Backups {
         let mut progress =
             Progress::start(self.status.clone(), progress, Layout::of(&known)?.slots);
         let base = match known.identity().filter(|_| is_incremental) {
+            // The base would add its copies of the lost customers, which the state hash lacks.
+            Some(_) if !self.damaged_slots().is_empty() => Err(NoBase::Damaged),
             Some(cluster) => Base::find(place, cluster, began_at)
                 .await
                 .map_err(|error| {

@@ -25,7 +25,7 @@ use crate::limits::CANARY_CHECK_INTERVAL;
 /// Who has asked, where the cluster acts by itself.
 const GUARD: &str = "canary guard";
 
-/// Evaluates every canary.
+/// Widens or rolls back canaries.
 #[derive(Clone)]
 pub(crate) struct CanaryGuard {
     node: Arc<Node>,
@@ -141,6 +141,7 @@ async fn act(
             caller: GUARD.to_owned(),
             call: "GuardCanary".to_owned(),
             subject: format!("{journey}: {deed}; {reason}"),
+            call_id: 0,
         })
         .await?;
     }

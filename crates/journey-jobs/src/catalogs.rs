@@ -10,7 +10,7 @@ use journey_types::CatalogRevision;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
-/// Keeps this node's catalog at the latest published revision.
+/// Compiles the latest published documents and offers them to the partitions.
 #[derive(Clone)]
 pub(crate) struct CatalogUpdates {
     node: Arc<Node>,

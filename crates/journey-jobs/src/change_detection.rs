@@ -34,7 +34,7 @@ use self::alert_file::AlertFile;
 use self::following::Following;
 use crate::parts::JobParts;
 
-/// Periodically collects evidence from all leaders and updates the alerts.
+/// Runs anomaly detection. Periodically collects evidence from all leaders and updates the alerts.
 #[derive(Clone)]
 pub(crate) struct ChangeDetection {
     node: Arc<Node>,

@@ -81,7 +81,7 @@ impl CheckpointingActivity {
     }
 }
 
-/// Writes checkpoints of all partitions and purges their logs, in rounds.
+/// Writes changed customers to disk and purges the logs, in rounds.
 #[derive(Clone)]
 pub(crate) struct Checkpoints {
     partitions: Arc<LocalPartitions>,
@@ -159,9 +159,10 @@ impl Checkpoints {
             }
             is_empty = false;
         }
-        match is_empty {
-            true => Backlog::Empty,
-            false => Backlog::of(n_turns / self.n_cores, n_dirty / self.n_cores),
+        if is_empty {
+            Backlog::Empty
+        } else {
+            Backlog::of(n_turns / self.n_cores, n_dirty / self.n_cores)
         }
     }
 

@@ -11,7 +11,8 @@ use journey_node::work_budget::{WorkBudget, WorkKind};
 use journey_storage::EncryptionPass;
 use tokio_util::sync::CancellationToken;
 
-/// Runs an [`EncryptionPass`] until no unencrypted row is left.
+/// Encrypts the data that was stored unencrypted before an upgrade. Runs an [`EncryptionPass`]
+/// until no unencrypted row is left.
 #[derive(Debug, Clone)]
 pub struct Encryption {
     /// The remaining work.

@@ -21,7 +21,8 @@ use crate::parts::JobParts;
 /// Interval at which unchanged models are offered again, for a partition that has restarted.
 const REPEAT_INTERVAL: Duration = Duration::from_secs(30);
 
-/// Aggregates the models. While a partition is unreachable, the previous models stay in effect.
+/// Distributes the models for decisions, predictions and risk signals to the partitions. While a
+/// partition is unreachable, the previous models stay in effect.
 #[derive(Clone)]
 pub(crate) struct LearnedModels {
     node: Arc<Node>,

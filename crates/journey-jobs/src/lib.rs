@@ -19,6 +19,7 @@ pub mod checkpointing;
 pub mod connectors;
 mod customer_pass;
 pub mod encryption;
+mod filter_erasure;
 mod learned;
 mod limits;
 mod moved_erasures;
@@ -39,7 +40,9 @@ pub mod storage_migration;
 mod stream_lag;
 mod stream_webhook;
 mod timer_index;
+mod unserved;
 mod usage;
+mod warm_up;
 mod workspace_deletion;
 
 use std::sync::Arc;
@@ -50,7 +53,7 @@ use backups::Backups;
 use backups::restore_log::RestoreLogWriter;
 use backups::schedule::BackupSchedule;
 use checkpointing::{CheckpointingActivity, Checkpoints};
-use connectors::{Connector, ConnectorJob};
+use connectors::ConnectorJob;
 use parts::JobParts;
 use replica_comparison::{Comparisons, ReplicaComparison};
 
@@ -59,8 +62,6 @@ use replica_comparison::{Comparisons, ReplicaComparison};
 pub struct Shared {
     /// Takes backups.
     pub backups: Arc<Backups>,
-    /// The configured connectors.
-    pub connectors: Vec<Arc<Connector>>,
     /// The progress of checkpoints.
     pub checkpointing: Arc<CheckpointingActivity>,
     /// The results of replica comparisons.
@@ -83,10 +84,13 @@ pub fn spawn_all(jobs: &Supervisor, parts: &JobParts, shared: &Shared) {
     jobs.spawn(catalogs::CatalogUpdates::new(node()));
     jobs.spawn(change_detection::ChangeDetection::new(parts));
     jobs.spawn(Checkpoints::new(parts, Arc::clone(&shared.checkpointing)));
+    jobs.spawn(connectors::abandoned::AbandonedClaims(node()));
     jobs.spawn(connectors::inbox::InboxJob(node()));
+    jobs.spawn(connectors::stored::StoredConnectors(node()));
     jobs.spawn(learned::LearnedModels::new(parts));
     jobs.spawn(moved_erasures::MovedErasure::new(parts));
     jobs.spawn(quotas::QuotaCheck::new(parts));
+    jobs.spawn(filter_erasure::FilterErasure(node()));
     jobs.spawn(received_events::RejectedEventErasure::new(parts));
     jobs.spawn(received_events::RejectedEventWriter(node()));
     jobs.spawn(relay::Relay(node()));
@@ -102,16 +106,20 @@ pub fn spawn_all(jobs: &Supervisor, parts: &JobParts, shared: &Shared) {
     jobs.spawn(shredding::Shredder::new(Arc::clone(&parts.partitions)));
     jobs.spawn(stream_lag::StreamLag::new(parts));
     jobs.spawn(timer_index::TimerIndex(Arc::clone(&parts.partitions)));
+    jobs.spawn(unserved::UnservedEffects::new(parts));
     jobs.spawn(usage::UsageCount::new(parts));
+    jobs.spawn(warm_up::WarmUps::new(node()));
     jobs.spawn(workspace_deletion::WorkspaceDeleter::new(node()));
+    jobs.spawn(backups::RecoveryReplay::new(node(), &shared.backups));
+    jobs.spawn(backups::health::BackupHealth::new(parts, &shared.backups));
     if let Some(schedule) = BackupSchedule::of(&shared.backups) {
         jobs.spawn(schedule);
     }
     if let Some(writer) = RestoreLogWriter::of(node(), &shared.backups) {
         jobs.spawn(writer);
     }
-    for connector in &shared.connectors {
-        jobs.spawn(ConnectorJob::new(node(), connector));
+    for (name, connector) in parts.node.configured_connectors() {
+        jobs.spawn(ConnectorJob::new(node(), name, connector));
     }
     for sender in stream_webhook::StreamSender::all(&parts.node) {
         jobs.spawn(sender);

@@ -78,3 +78,7 @@ pub(crate) const RETENTION_PASS_INTERVAL: Duration = Duration::from_secs(24 * 3_
 /// Interval between evaluations of the safety brake. A campaign can send thousands of emails per
 /// second, and an evaluation reads only counts in memory while the rates are healthy.
 pub(crate) const SAFETY_BRAKE_INTERVAL: Duration = Duration::from_secs(1);
+
+/// Consecutive times that a throttled effect is offered again at once. One request in ten is
+/// throttled at the allowed rate, so few effects need more. The next time counts as a failed attempt.
+pub(crate) const THROTTLED_RETURNS_MAX: u32 = 3;

@@ -28,7 +28,7 @@ use crate::parts::JobParts;
 /// Interval between checks for new erasures, as for those of a replica's own customers.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Applies the erasures of moved customers to this node's replicas.
+/// After a resize, removes erased customers from the files of their former partitions.
 #[derive(Clone)]
 pub(crate) struct MovedErasure {
     node: Arc<Node>,

@@ -21,7 +21,8 @@ use tonic::Status;
 use crate::limits::QUOTA_CHECK_INTERVAL;
 use crate::parts::JobParts;
 
-/// Passes the workspaces that have reached a quota to this node's partitions.
+/// Enforces quotas on the usage of the whole cluster. Passes the workspaces that have reached a
+/// quota to this node's partitions.
 #[derive(Clone)]
 pub(crate) struct QuotaCheck {
     node: Arc<Node>,

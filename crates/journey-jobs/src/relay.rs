@@ -26,7 +26,7 @@ use tokio_util::sync::CancellationToken;
 
 use self::limits::RECOVERY_PAUSE;
 
-/// Runs all relay lanes. Its only step runs until the node stops.
+/// Delivers cross-partition messages, such as merges. Its only step runs until the node stops.
 #[derive(Clone)]
 pub(crate) struct Relay(pub(crate) Arc<Node>);
 
@@ -73,9 +73,10 @@ async fn run_pass(node: &Node, mut recovery: LookupRecovery, worker: &Mutex<()>)
     // Only unrelated timers are paced here. The relay's progress paces the lookups.
     let mut is_paced = true;
     while recovery.wants_page().await {
-        let turn = match is_paced {
-            true => Some(worker.lock().await),
-            false => None,
+        let turn = if is_paced {
+            Some(worker.lock().await)
+        } else {
+            None
         };
         let work = is_paced.then(|| node.work_budget().begin(WorkKind::Maintenance));
         let read = spawn_blocking(move || (recovery.read_page(), recovery));

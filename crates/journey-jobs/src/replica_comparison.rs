@@ -69,7 +69,8 @@ impl Comparisons {
     }
 }
 
-/// Compares the replicas of the partitions that this node leads, one partition at a time.
+/// Checks that the replicas of each partition that this node leads have the same state, one
+/// partition at a time.
 #[derive(Clone)]
 pub(crate) struct ReplicaComparison {
     every: Duration,

@@ -37,7 +37,7 @@ const FAILURES_PER_WARNING: u32 = 15;
 /// How long a shutdown waits for the current move, so that it leaves no customers frozen.
 const STOP_GRACE: Duration = Duration::from_secs(2);
 
-/// Carries out the moves whose source this node leads.
+/// During a resize, moves slots from the partitions that this node leads to new partitions.
 #[derive(Clone)]
 pub(crate) struct Resizer {
     node: Arc<Node>,

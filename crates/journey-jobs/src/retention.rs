@@ -34,7 +34,8 @@ type Inputs = [Arc<dyn Send + Sync>; 4];
 /// The number of expired customers, by rule.
 type Totals = BTreeMap<String, u64>;
 
-/// Applies the retention rules after each change of a policy, after a resize, and at a fixed interval.
+/// Expires inactive customers. Applies the retention rules after each change of a policy, after a
+/// resize, and at a fixed interval.
 #[derive(Clone)]
 pub(crate) struct Retention {
     node: Arc<Node>,

@@ -13,7 +13,8 @@ use tokio_util::sync::CancellationToken;
 /// Interval between checks for the compiled catalog, which usually takes milliseconds.
 const CATALOG_POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// Scans the partitions that this node leads after each change of the catalog or the placement.
+/// Finds the journey versions that no instance uses. Scans the partitions that this node leads
+/// after each change of the catalog or the placement.
 #[derive(Clone)]
 pub(crate) struct VersionRetirement {
     node: Arc<Node>,

@@ -9,7 +9,9 @@ use std::time::Duration;
 
 use journey_consensus::AuditNote;
 use journey_customer::Feedback;
-use journey_model::{BrakeTrip, Catalog, Directive, SafetyBrake, Verb};
+use journey_model::{
+    BrakeTrip, Catalog, Directive, SAFE_DEFAULTS_ADVICE, SAFE_DEFAULTS_WARNING, SafetyBrake, Verb,
+};
 use journey_node::control::write;
 use journey_node::coordinator::SharedValue;
 use journey_node::error::ServerError;
@@ -30,12 +32,13 @@ use crate::parts::JobParts;
 /// The caller in the list of operations and in the audit log.
 const CALLER: &str = "safety brake";
 
-/// Evaluates the safety brake of every running journey.
+/// Pauses journeys with too many bounces or complaints.
 #[derive(Clone)]
 pub(crate) struct SafetyBrakeJob {
     node: Arc<Node>,
     evaluated: SharedValue,
     catalogs: watch::Receiver<()>,
+    has_warned: bool,
 }
 
 impl Job for SafetyBrakeJob {
@@ -50,6 +53,10 @@ impl Job for SafetyBrakeJob {
         let node = &*self.node;
         self.catalogs.mark_unchanged();
         let catalog = node.catalog();
+        if catalog.policies.safe_defaults.is_none() && !self.has_warned {
+            self.has_warned = true;
+            tracing::warn!(fix = SAFE_DEFAULTS_ADVICE, "{SAFE_DEFAULTS_WARNING}");
+        }
         let mut journeys = catalog.journeys.keys();
         if journeys.all(|it| brake_of(&catalog, it).is_none()) {
             return Next::OnChange;
@@ -96,6 +103,7 @@ impl SafetyBrakeJob {
             node: Arc::clone(&parts.node),
             evaluated: coordinator.value(Topic::SafetyBrakes, SAFETY_BRAKE_INTERVAL),
             catalogs: parts.node.hosted().watch_catalog(),
+            has_warned: false,
         }
     }
 }
@@ -134,8 +142,7 @@ async fn evaluate(node: &Node, catalog: &Catalog, journey: &JourneyId) -> Result
         return Ok(());
     };
     let sum = feedback::sum(node, journey, since(node, catalog, journey, brake)).await?;
-    let trip = brake.exceeded(sum.n_sent, sum.n_bounced, sum.n_complained);
-    if let Some(trip) = trip.filter(|it| it.n_sent >= brake.min_messages) {
+    if let Some(trip) = brake.trip(sum.n_sent, sum.n_bounced, sum.n_complained) {
         pause(node, catalog, journey, trip).await?;
     }
     Ok(())
@@ -175,6 +182,7 @@ async fn pause(
             caller: CALLER.to_owned(),
             call: "PauseJourney".to_owned(),
             subject: format!("{journey}: {reason}"),
+            call_id: 0,
         })
         .await?;
     }

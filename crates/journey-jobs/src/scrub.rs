@@ -16,7 +16,8 @@ use crate::parts::JobParts;
 /// The longest delay of the first scrub, so that a node that restarts daily is scrubbed too.
 const FIRST_AFTER_MAX: Duration = Duration::from_secs(3_600);
 
-/// Scrubs one replica at a time. The membership controller replaces a damaged one.
+/// Reads all stored rows to find damage, one replica at a time. The membership controller replaces
+/// a damaged one.
 #[derive(Clone)]
 pub(crate) struct Scrubber {
     every: Duration,

@@ -20,7 +20,7 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// How long a check waits for a busy replica. The next check tries again.
 const LOCK_WAIT_MAX: Duration = Duration::from_millis(10);
 
-/// Removes erased customers from the files of this node's replicas.
+/// Removes erased customers from this node's state, log and archive.
 #[derive(Clone)]
 pub(crate) struct Shredder {
     partitions: Arc<LocalPartitions>,

@@ -21,7 +21,8 @@ use crate::parts::JobParts;
 /// The latest assignment, or `None` before the first.
 pub(crate) type Readers = watch::Receiver<Option<SourceReaders>>;
 
-/// Runs on every node, because the coordinator may have no source itself.
+/// Selects the node that reads each event source. Runs on every node, because the coordinator may
+/// have no source itself.
 #[derive(Clone)]
 pub(crate) struct SourceAssignment {
     node: Arc<Node>,

@@ -22,7 +22,7 @@ use crate::source_assignment::{Readers, is_left_to_others};
 /// again and deduplicated.
 const STOP_GRACE: Duration = Duration::from_secs(10);
 
-/// The job of one source.
+/// Reads one event source.
 #[derive(Clone)]
 pub(crate) struct SourceReader {
     node: Arc<Node>,

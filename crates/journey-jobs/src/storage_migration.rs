@@ -28,7 +28,8 @@ const RETRY: Backoff = Backoff::new(Duration::from_secs(10), Duration::from_secs
 /// the size of its rows, and the customer database compresses them.
 const FREE_SPACE_DIVISOR: u64 = 2;
 
-/// Runs a [`StorageMigration`] and reports its progress in the job list.
+/// Moves customers to the customer database after an upgrade. Runs a [`StorageMigration`] and
+/// reports its progress in the job list.
 #[derive(Debug, Clone)]
 pub struct MigrationJob {
     migration: StorageMigration,

@@ -18,7 +18,8 @@ use crate::parts::JobParts;
 /// Interval between measurements. Each reads a page of every partition in which a consumer lags.
 const MEASURE_INTERVAL: Duration = Duration::from_secs(10);
 
-/// Runs on every node, because any node can be asked for the cluster's status.
+/// Measures the lag of the outbound stream's consumers. Runs on every node, because any node can be
+/// asked for the cluster's status.
 #[derive(Clone)]
 pub(crate) struct StreamLag {
     node: Arc<Node>,

@@ -21,7 +21,7 @@ use tonic::{Code, Status};
 /// crash, the records of this interval are sent again.
 const COMMIT_INTERVAL: Duration = Duration::from_secs(1);
 
-/// The job of one connector that receives the stream.
+/// Posts the outbound stream to one webhook connector.
 #[derive(Clone)]
 pub(crate) struct StreamSender {
     node: Arc<Node>,
@@ -74,25 +74,27 @@ impl Job for StreamSender {
 impl StreamSender {
     /// Returns a job for each connector that receives the stream.
     pub(crate) fn all(node: &Arc<Node>) -> impl Iterator<Item = Self> {
-        node.connectors().iter().filter_map(|(name, connector)| {
-            let stream = connector.stream.as_ref()?;
-            Some(Self {
-                node: Arc::clone(node),
-                connector: name.clone(),
-                endpoint: Arc::clone(&connector.endpoint),
-                key: ConsumerKey::of_webhook(&connector.workspace, name),
-                query: Query {
-                    workspace: connector.workspace.clone(),
-                    types: stream.types.clone(),
-                    limit: stream.batch_size,
-                    allow_partial: true,
-                },
-                backoff: stream.backoff,
-                progress: None,
-                n_failures: 0,
-                last_error: None,
+        node.configured_connectors()
+            .iter()
+            .filter_map(|(name, connector)| {
+                let stream = connector.stream.as_ref()?;
+                Some(Self {
+                    node: Arc::clone(node),
+                    connector: name.clone(),
+                    endpoint: Arc::clone(&connector.endpoint),
+                    key: ConsumerKey::of_webhook(&connector.workspace, name),
+                    query: Query {
+                        workspace: connector.workspace.clone(),
+                        types: stream.types.clone(),
+                        limit: stream.batch_size,
+                        allow_partial: true,
+                    },
+                    backoff: stream.backoff,
+                    progress: None,
+                    n_failures: 0,
+                    last_error: None,
+                })
             })
-        })
     }
 
     /// Sends one batch, and returns the delay before the next. A retry reads the records again, so

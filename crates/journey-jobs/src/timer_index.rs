@@ -13,7 +13,7 @@ use tokio_util::sync::CancellationToken;
 /// The index reaches days ahead, so a check is never urgent.
 const POLL_INTERVAL: Duration = Duration::from_secs(60);
 
-/// Keeps the timer index of every replica ahead of the timers that a leader loads.
+/// Adds distant timers to the timer index of each replica, at least a week before they are due.
 #[derive(Clone)]
 pub(crate) struct TimerIndex(pub(crate) Arc<LocalPartitions>);
 

@@ -20,7 +20,8 @@ use tokio_util::sync::CancellationToken;
 use crate::limits::{CUSTOMERS_COUNTED_AT_ONCE, QUOTA_COUNT_INTERVAL, UNBOUNDED_COUNT_INTERVAL};
 use crate::parts::JobParts;
 
-/// Keeps the usage of the led partitions current. It calls no other node.
+/// Measures the usage of workspaces in the partitions that this node leads, for quotas. It calls no
+/// other node.
 #[derive(Clone)]
 pub(crate) struct UsageCount {
     node: Arc<Node>,

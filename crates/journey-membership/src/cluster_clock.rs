@@ -160,7 +160,7 @@ impl ClusterClock {
     }
 }
 
-/// Polls the clocks of the other nodes and updates the median.
+/// Polls the clocks of the other nodes, and keeps cluster time close to their median.
 #[derive(Debug, Clone)]
 pub struct Clocks {
     dialer: Dialer,

@@ -28,7 +28,7 @@ use crate::local_member::LocalMember;
 /// that returns later contacts the others itself.
 const ROUND_BACKOFF: Backoff = Backoff::new(Duration::from_millis(100), Duration::from_secs(2));
 
-/// The job that finds the other members.
+/// Finds the other nodes.
 #[derive(Clone)]
 pub(crate) struct Discovery {
     directory: Arc<NodeDirectory>,

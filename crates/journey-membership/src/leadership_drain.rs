@@ -28,7 +28,8 @@ const FAULT_POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// Retry delay after an incomplete transfer, when no other node may be available.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
-/// Transfers leaderships away while this node or one of its replicas should not lead.
+/// Transfers leadership away from this node on an operator's request, or because its disk or a
+/// replica has failed.
 #[derive(Clone)]
 pub(crate) struct LeadershipDrain {
     own: Arc<LocalMember>,

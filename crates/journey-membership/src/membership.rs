@@ -220,6 +220,14 @@ impl ClusterJoin<'_> {
 
     /// Creates the cluster. On a busy machine, retries may be needed until the only voter leads.
     async fn found(&self, metadata: &MetadataHandle) -> Result<(), NodeError> {
+        let (n_nodes, n_max) = (self.seeds.len(), self.local_member.health.replicas_max());
+        let n_replicas = self.n_partitions as usize * n_nodes.min(3) / n_nodes.max(1);
+        let excess = journey_node::cores::too_many_replicas(n_replicas, n_max);
+        if let Some(reason) =
+            excess.filter(|_| n_nodes > 1 && metadata.current().identity().is_none())
+        {
+            return Err(NodeError::TooManyPartitions(reason));
+        }
         let began = monotonic_now();
         loop {
             let identity = new_identity(self.cluster_id, self.n_partitions);
@@ -227,7 +235,7 @@ impl ClusterJoin<'_> {
             let founded = match founded.await {
                 Ok(_) => {
                     let newest = self.local_member.newest_format;
-                    metadata.finalize_format(newest).await
+                    metadata.initialize_gates(newest).await
                 }
                 Err(error) => Err(error),
             };

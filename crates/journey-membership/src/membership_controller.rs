@@ -48,7 +48,8 @@ const SILENCE_MAX: Duration = Duration::from_secs(5);
 /// correct the imbalance between them.
 const MANUAL_MOVE_PAUSE: Duration = Duration::from_secs(2);
 
-/// Tracks node states and plans placement. It is active on the leader of the metadata group.
+/// Tracks node states and plans replica placement. It is active on the leader of the metadata
+/// group.
 #[derive(Clone)]
 pub(crate) struct MembershipController {
     changes: watch::Receiver<Arc<MetadataState>>,

@@ -69,7 +69,8 @@ async fn follow_leadership(
     }
 }
 
-/// Follows every partition of this node, including those that are opened later.
+/// Notifies each partition when its Raft leader changes. Follows every partition of this node,
+/// including those that are opened later.
 #[derive(Debug, Clone)]
 pub struct PartitionLeadership {
     /// The partitions to follow.

@@ -44,8 +44,11 @@ const SETTLED_ROUND_INTERVAL: Duration = Duration::from_secs(10);
 const FAILED_PAUSE: Duration = Duration::from_secs(2);
 /// Cooldown after a leadership transfer, whether or not it succeeded.
 const TRANSFER_PAUSE: Duration = Duration::from_secs(10);
+/// Timeout for confirming the table before a transfer. Without a metadata quorum, the local table
+/// decides.
+const CONFIRM_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// Makes the replicas and leaderships of this node match the partition table.
+/// Opens, moves and removes replicas, and transfers leadership, to match the partition table.
 #[derive(Clone)]
 pub(crate) struct Reconciler {
     changes: watch::Receiver<Arc<MetadataState>>,
@@ -240,8 +243,7 @@ impl Reconciler {
                 continue;
             };
             is_settled = false;
-            if matches!(step, Step::Transfer(_)) && !self.transfer_pauses.may_begin(*partition, now)
-            {
+            if matches!(step, Step::Transfer(_)) && !self.may_transfer(*partition, metadata).await {
                 continue;
             }
             tracing::debug!(
@@ -256,6 +258,21 @@ impl Reconciler {
             }
         }
         is_settled
+    }
+
+    /// Whether a transfer can begin. Leadership can arrive before the table that prefers this node,
+    /// and the outdated table would send it straight back.
+    async fn may_transfer(&mut self, partition: PartitionId, known: &MetadataState) -> bool {
+        if !self.transfer_pauses.may_begin(partition, monotonic_now()) {
+            return false;
+        }
+        let latest = tokio::time::timeout(CONFIRM_TIMEOUT, self.metadata.latest()).await;
+        let is_outdated =
+            matches!(latest, Ok(Ok(it)) if it.placement(partition) != known.placement(partition));
+        if is_outdated {
+            self.transfer_pauses.settled.remove(&partition);
+        }
+        !is_outdated
     }
 
     async fn take(

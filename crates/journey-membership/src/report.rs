@@ -36,6 +36,8 @@ pub(crate) fn report(own: &LocalMember, with_replicas: bool) -> wire::NodeReport
         .iter()
         .flat_map(|partitions| partitions.damaged());
     let damaged_replicas = damaged.map(damaged_to_wire).collect();
+    let oldest_attempt =
+        (partitions.as_ref()).and_then(|it| it.hosted().subscribers().oldest_attempt());
     let locals = partitions.map(|partitions| partitions.all());
     let locals = locals.iter().flat_map(|all| all.values());
     let ready = locals
@@ -71,6 +73,10 @@ pub(crate) fn report(own: &LocalMember, with_replicas: bool) -> wire::NodeReport
         drains_leaders: *own.drains_leaders.borrow(),
         disk_fault: own.health.disk_fault().unwrap_or_default().into(),
         damaged_replicas,
+        connectors_idle_before_ms: Some(oldest_attempt.map_or(i64::MAX, |it| it.unix_ms())),
+        findings: own.health.findings(),
+        replicas_max: own.health.replicas_max(),
+        unserved: own.health.unserved(),
         backup: own.backup.get().and_then(|it| it.borrow().clone()),
         jobs: if with_replicas {
             own.health.jobs().to_wire(node)

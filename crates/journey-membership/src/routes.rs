@@ -17,7 +17,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::parts::MembershipParts;
 
-/// Updates the route table when a leader or the partition table changes.
+/// Tracks the leader of each partition for request routing.
 #[derive(Clone)]
 pub(crate) struct RouteUpdates {
     own: NodeId,

@@ -2,9 +2,12 @@
 
 mod archived;
 mod build;
-mod decisions;
+pub(crate) mod canary;
+pub(crate) mod control;
+pub(crate) mod deletion;
 mod earlier_contents;
 mod index;
+pub(crate) mod operation;
 mod references;
 mod schedule_edits;
 mod standing;
@@ -14,31 +17,30 @@ mod transactional;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use journey_content::{Brand, Composition, Content, Rendered, TemplateLibrary};
+use journey_expression::{Expression, nearest};
 use journey_types::{
-    AggregateId, CatalogRevision, ConnectorId, ContentId, DefinitionVersion, Destination,
+    AggregateId, CatalogRevision, Channel, ConnectorId, ContentId, DefinitionVersion, Destination,
     EventName, IdentityId, InboundWebhookId, JourneyId, MapId, PolicyId, SchemaId, SegmentId,
     StoredFormat, TemplateId, TimeSpan, Timestamp, TouchpointMapId, Verb, WorkspaceId,
 };
 
-use crate::brand::Brand;
-use crate::canary::Canary;
-use crate::content::{Composition, Content, Rendered, TemplateLibrary};
-use crate::context::Context;
-use crate::control::JourneyControl;
-use crate::deletion::WorkspaceDeletion;
-use crate::document_kind::DocumentKind;
-use crate::expression::Expression;
-use crate::identity::IdentityRules;
-use crate::inbound_webhook::InboundWebhook;
-use crate::map_document::MapDocument;
-use crate::operation::Operations;
-use crate::owners::Owners;
+use self::canary::Canary;
+use self::control::JourneyControl;
+use self::deletion::WorkspaceDeletion;
+use self::operation::Operations;
+use crate::document::context::Context;
+use crate::document::identity::IdentityRules;
+use crate::document::inbound_webhook::InboundWebhook;
+use crate::document::kind::DocumentKind;
+use crate::document::learning::DecisionPoint;
+use crate::document::map::MapDocument;
+use crate::document::owners::Owners;
+use crate::document::policy::{Policies, PolicyDocument};
+use crate::document::schema::Schemas;
+use crate::document::segment::Segment;
+use crate::document::touchpoint_map::TouchpointMap;
 use crate::plan::{Plan, StepKind};
-use crate::policy::{Policies, PolicyDocument};
-use crate::schema::Schemas;
-use crate::segment::Segment;
-use crate::suggest::nearest;
-use crate::touchpoint_map::TouchpointMap;
 
 use archived::RemovedDocuments;
 pub use build::{CatalogError, PublishedDocument};
@@ -124,6 +126,8 @@ pub struct Catalog {
     pub removed: Arc<RemovedDocuments>,
     /// The cluster's active stored format, which limits the facts that may be written.
     pub stored_format: StoredFormat,
+    /// Whether the safe defaults apply where no policy sets `safe_defaults`.
+    pub is_created_with_safe_defaults: bool,
     /// The catalog of each workspace that has its own documents.
     pub by_workspace: BTreeMap<WorkspaceId, Arc<Self>>,
 }
@@ -174,11 +178,31 @@ impl Catalog {
         workspace.map_or(self, |workspace| self.within(workspace))
     }
 
+    /// The catalog of a cluster that was created with or without safe defaults. A policy's own
+    /// `safe_defaults` takes precedence.
+    #[must_use]
+    pub fn with_safe_defaults(mut self, is_created_with: bool) -> Self {
+        self.is_created_with_safe_defaults = is_created_with;
+        self.policies.apply_safe_defaults(is_created_with);
+        for own in self.by_workspace.values_mut().map(Arc::make_mut) {
+            own.is_created_with_safe_defaults = is_created_with;
+            own.policies.apply_safe_defaults(is_created_with);
+        }
+        self
+    }
+
     /// Returns the message to send. The result depends only on the argument and on the current
     /// layout and brand, so call it on the catalog [`within`](Self::within) the customer's workspace.
     #[must_use]
     pub fn compose(&self, message: Composition<'_>) -> Rendered {
-        self.templates.compose(message, &self.brand)
+        let is_email = self.policies.is_email(message.channel);
+        self.templates.compose(message, &self.brand, is_email)
+    }
+
+    /// The channels that policies and contents name, some of them more than once.
+    pub fn channels(&self) -> impl Iterator<Item = &Channel> + Clone {
+        let of_contents = self.contents.values().flat_map(|it| it.variants.keys());
+        self.policies.channels.keys().chain(of_contents)
     }
 
     /// The deletion of a workspace, until it has finished.
@@ -218,7 +242,7 @@ impl Catalog {
     /// may see.
     #[must_use]
     pub fn of_workspaces(&self, workspaces: &BTreeSet<WorkspaceId>) -> Self {
-        self.with_those(|kind, id| {
+        self.filter_documents(|kind, id| {
             let own = self.owners.of(kind, id);
             own.is_some_and(|own| workspaces.contains(own))
         })
@@ -227,10 +251,10 @@ impl Catalog {
     /// The catalog with only the journeys and segments that apply to a workspace.
     #[must_use]
     pub fn serving(&self, workspace: &WorkspaceId) -> Self {
-        self.with_those(|kind, id| self.owners.serves(kind, id, Some(workspace)))
+        self.filter_documents(|kind, id| self.owners.serves(kind, id, Some(workspace)))
     }
 
-    fn with_those(&self, stays: impl Fn(DocumentKind, &str) -> bool) -> Self {
+    fn filter_documents(&self, stays: impl Fn(DocumentKind, &str) -> bool) -> Self {
         let mut catalog = self.clone();
         let journeys = Arc::make_mut(&mut catalog.journeys);
         journeys.retain(|id, _| stays(DocumentKind::Journey, id.as_str()));
@@ -325,7 +349,7 @@ impl Catalog {
         let of_operations = newest.map_or(0, |(_, newest)| u64::from(newest.n_sweeps));
         let of_deleted: u64 = self.deletions.values().map(|it| it.n_sweeps).sum();
         let of_removed = of_deleted + self.removed.n_sweeps;
-        of_controls + of_segments + of_operations + of_removed + self.context.n_sayings()
+        of_controls + of_segments + of_operations + of_removed + self.context.n_updates()
     }
 
     /// The key that orders catalogs: a newer one has a higher revision or stored format.
@@ -374,5 +398,31 @@ impl Catalog {
     pub fn newest_plan(&self, journey: &JourneyId) -> Option<&Arc<Plan>> {
         let versions = self.journeys.get(journey)?;
         versions.versions.get(&versions.newest)
+    }
+}
+
+impl Catalog {
+    /// All decision points: first of policies, then of journeys, newer versions first.
+    pub fn decision_points(&self) -> impl Iterator<Item = &DecisionPoint> {
+        let plans = self
+            .journeys
+            .values()
+            .flat_map(|it| it.versions.values().rev());
+        self.policies
+            .learning
+            .placements
+            .values()
+            .map(|it| &it.point)
+            .chain(plans.flat_map(|plan| plan.decision_points()))
+    }
+
+    /// Whether anything decides or predicts, in any workspace.
+    #[must_use]
+    pub fn learns(&self) -> bool {
+        let mut plans = self.journeys.values().flat_map(|it| it.versions.values());
+        self.policy_documents.values().any(|it| {
+            it.rules.learning.purchases.is_some() || !it.rules.learning.placements.is_empty()
+        }) || (self.policy_documents.values()).any(|it| !it.rules.care.bad_outcomes.is_empty())
+            || plans.any(|it| it.prediction.is_some() || it.decision_points().next().is_some())
     }
 }

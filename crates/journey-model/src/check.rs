@@ -3,15 +3,19 @@
 mod cap_edges;
 mod conditions;
 mod context;
+pub(crate) mod cycles;
 mod event_loops;
 mod inboxes;
+mod kinds;
 mod names;
+mod open;
 mod outlook;
 mod participants;
 mod policies;
 mod published;
 mod purchases;
 mod purposes;
+mod risks;
 mod schedules;
 mod templates;
 mod together;
@@ -20,27 +24,26 @@ mod touchpoint_maps;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::str::FromStr;
+use std::sync::Arc;
 
-use journey_types::{AggregateId, ConnectorId, ContentId, JourneyId, StoredFormat, WorkspaceId};
+use journey_content::Content;
+use journey_expression::{AggregateNeed, Budget, with_parser_stack};
+use journey_types::{
+    AggregateId, Channel, ChannelKind, ConnectorId, ContentId, JourneyId, StoredFormat, WorkspaceId,
+};
 
-use self::names::published_names;
-use self::outlook::Outlook;
+use self::names::names_by_workspace;
+use self::outlook::MergedView;
 pub use self::schedules::CheckedSchedule;
 use crate::catalog::{Catalog, ConditionOwner, PublishedDocument, aggregates_of};
-use crate::content::Content;
-use crate::context::CONTEXT_ID;
-use crate::diagnostic::{Diagnostic, Severity};
-use crate::document::{Document, header, read_document};
-use crate::document_kind::DocumentKind;
-use crate::expression::AggregateNeed;
-use crate::graph::JourneyGraph;
-use crate::known::Known;
-use crate::limits::SOURCE_SIZE_BYTES_MAX;
-use crate::owners::workspace_of;
-use crate::problems::Problems;
-use crate::reading::Reader;
-use crate::source::Source;
-use crate::yaml::{Node, documents};
+use crate::diagnostic::problems::Problems;
+use crate::diagnostic::{Diagnostic, Severity, Source};
+use crate::document::kind::DocumentKind;
+use crate::document::policy::PublishRisk;
+use crate::document::{Document, read_document};
+use crate::plan::graph::JourneyGraph;
+use crate::reader::{Known, Reader};
+use crate::yaml::Node;
 
 /// The result of `check`.
 #[derive(Debug, Clone, Default)]
@@ -63,6 +66,8 @@ pub struct CheckReport {
     pub new_aggregate_ids: Vec<AggregateId>,
     /// The published aggregates that are now read over a longer window, each with its description.
     pub extended_windows: BTreeMap<AggregateId, String>,
+    /// The safeguards that a publish of the documents removes or loosens.
+    pub risks: Vec<PublishRisk>,
 }
 
 /// Whether an edit changes when the customers who still qualify enter again.
@@ -137,6 +142,8 @@ pub struct Surroundings {
     pub connectors: Option<BTreeSet<ConnectorId>>,
     /// The connectors among them that `call: { http: … }` names instead.
     pub http_connectors: BTreeSet<ConnectorId>,
+    /// The kind of message that the connector of each channel sends, if it sends only one.
+    pub connector_kinds: BTreeMap<Channel, ChannelKind>,
 }
 
 /// Checks files together, without a runtime environment. They may refer to each other and to the
@@ -153,17 +160,20 @@ pub fn check_within(
     published: &Catalog,
     surroundings: &Surroundings,
 ) -> CheckReport {
-    let mut files: Vec<File<'_>> = sources.iter().map(File::open).collect();
-    // The names that documents may refer to, by workspace.
-    let parts = files.iter().flat_map(|file| &file.parts);
-    let workspaces: BTreeSet<_> = parts.map(|part| part.workspace.clone()).collect();
-    let known = workspaces.into_iter().map(|workspace| {
-        let known = published_names(published, workspace.as_ref(), surroundings);
-        (workspace, known)
-    });
-    let mut known: KnownByWorkspace = known.collect();
-    refuse_same_ids(&mut files);
-    refuse_other_owners(&mut files, published);
+    with_parser_stack(|| check_sources(sources, published, surroundings))
+}
+
+fn check_sources(
+    sources: &[Source],
+    published: &Catalog,
+    surroundings: &Surroundings,
+) -> CheckReport {
+    let size_bytes = sources.iter().map(|it| it.text.len()).sum();
+    let budget = Arc::new(Budget::for_sources(size_bytes));
+    let mut files: Vec<File<'_>> = sources.iter().map(|it| File::open(it, &budget)).collect();
+    let mut known = names_by_workspace(&mut files, published, surroundings);
+    reject_duplicate_ids(&mut files);
+    reject_other_owners(&mut files, published);
     for (workspace, known) in &mut known {
         let ids = files
             .iter()
@@ -174,7 +184,7 @@ pub fn check_within(
             .flat_map(|file| file.ids(DocumentKind::Segment, workspace));
         known.segments.get_or_insert_default().extend(ids);
     }
-    templates::learn_partials(&files, &mut known);
+    templates::register_partials(&files, &mut known);
     // Read dependencies first: all documents may refer to schemas and global variables, and
     // journeys refer to contents.
     for kind in [
@@ -204,35 +214,40 @@ pub fn check_within(
             file.read(kind, &known);
         }
     }
+    kinds::check(&mut files, published, surroundings);
     check_references(files, published)
 }
 
 /// Checks the documents that were read against each other and against the published ones.
 fn check_references(mut files: Vec<File<'_>>, published: &Catalog) -> CheckReport {
-    refuse_same_events(&mut files);
+    reject_duplicate_events(&mut files);
     touchpoint_maps::check_links(&mut files, published);
     templates::reject_second_brands(&mut files, published);
-    policies::refuse_same_names(&mut files, published);
-    policies::refuse_lost_caps(&mut files, published);
-    policies::refuse_own_rates(&mut files);
+    policies::reject_duplicate_names(&mut files, published);
+    policies::reject_removed_caps(&mut files, published);
+    policies::reject_workspace_rates(&mut files);
     policies::check_contagion(&mut files, published);
-    policies::warn_of_idle_caps(&mut files);
+    policies::warn_of_redundant_caps(&mut files);
     purchases::warn_of_missing_policy(&mut files, published);
     policies::warn_of_new_holdout_groups(&mut files, published);
     inboxes::warn_of_empty_messages(&mut files, published);
-    context::refuse_lost_facts(&mut files, published);
-    published::refuse_lost_channels(&mut files, published);
-    published::refuse_new_needs(&mut files, published);
-    conditions::refuse_too_many(&mut files, published);
+    context::reject_removed_variables(&mut files, published);
+    published::reject_removed_channels(&mut files, published);
+    published::reject_new_needs(&mut files, published);
+    conditions::reject_too_many(&mut files, published);
     together::check(&mut files, published);
     event_loops::warn(&mut files, published);
-    let after_publish = Outlook::of(&files, published);
+    let after_publish = MergedView::of(&files, published);
     let mut warnings = purposes::warnings(&after_publish, published);
     warnings.extend(cap_edges::warnings(&after_publish));
     warnings.extend(participants::warnings(&after_publish));
     warnings.extend(policies::removed_rules(&after_publish, published));
+    let risks = risks::of_publish(&after_publish, published);
     outlook::report(&mut files, warnings);
-    report(files, published)
+    CheckReport {
+        risks,
+        ..report(files, published)
+    }
 }
 
 /// One file while it is checked.
@@ -258,64 +273,16 @@ struct Part {
     newer_syntax: Option<&'static str>,
 }
 
-impl<'s> File<'s> {
-    fn open(source: &'s Source) -> Self {
-        let mut problems = Problems::new(source);
-        if source.text.len() > SOURCE_SIZE_BYTES_MAX {
-            let message = format!(
-                "the file has {} bytes, at most {SOURCE_SIZE_BYTES_MAX} are allowed",
-                source.text.len()
-            );
-            problems.error(0..1, message, "split it into several files");
-            return Self {
-                source,
-                problems,
-                parts: Vec::new(),
-                dependents: Vec::new(),
-            };
-        }
-        let mut parts = Vec::new();
-        let found = documents(&source.text, &mut problems);
-        if found.is_empty() && problems.n_errors() == 0 {
-            let advice = "begin with `journey: my_journey`";
-            problems.error(0..1, "this file contains no document", advice);
-        }
-        for document in found {
-            let Some((kind, id_node)) = header(&document.root, &mut problems) else {
-                continue;
-            };
-            let id = match &id_node.value {
-                crate::yaml::NodeValue::Text(id) => Some(id.clone()),
-                _ if kind == DocumentKind::Context => Some(CONTEXT_ID.to_owned()),
-                _ => None,
-            };
-            parts.push(Part {
-                kind,
-                id,
-                workspace: workspace_of(&document.root),
-                id_span: id_node.span.clone(),
-                root: document.root,
-                range: document.range,
-                document: None,
-                newer_syntax: None,
-            });
-        }
-        Self {
-            source,
-            problems,
-            parts,
-            dependents: Vec::new(),
-        }
-    }
-
+impl File<'_> {
     fn read(&mut self, kind: DocumentKind, known: &KnownByWorkspace) {
         for part in self.parts.iter_mut().filter(|part| part.kind == kind) {
+            self.problems.budget.start_document();
             let known = &known[&part.workspace];
             let mut reader = Reader::new(&mut self.problems, known);
             part.document = read_document(&mut reader, kind, &part.root);
             part.newer_syntax = reader.newer_syntax;
             if part.document.is_some() {
-                reader.tell_doubts();
+                reader.report_lints();
             }
         }
     }
@@ -406,7 +373,7 @@ fn learn_from<'f>(parts: impl Iterator<Item = &'f Part>, known: &mut Known) {
 }
 
 /// Two documents of one kind and id in one publish contradict each other.
-fn refuse_same_ids(files: &mut [File<'_>]) {
+fn reject_duplicate_ids(files: &mut [File<'_>]) {
     let mut first_by_id: BTreeMap<(DocumentKind, String), String> = BTreeMap::new();
     for file in files {
         for part in &file.parts {
@@ -431,7 +398,7 @@ fn refuse_same_ids(files: &mut [File<'_>]) {
 
 /// A workspace cannot take over a shared document or one of another workspace, because other
 /// workspaces use it or have used it.
-fn refuse_other_owners(files: &mut [File<'_>], published: &Catalog) {
+fn reject_other_owners(files: &mut [File<'_>], published: &Catalog) {
     for file in files {
         for part in file.parts.iter().filter(|part| part.workspace.is_some()) {
             let Some(id) = &part.id else { continue };
@@ -449,7 +416,7 @@ fn refuse_other_owners(files: &mut [File<'_>], published: &Catalog) {
 }
 
 /// Two schemas of one publish that declare the same event contradict each other.
-fn refuse_same_events(files: &mut [File<'_>]) {
+fn reject_duplicate_events(files: &mut [File<'_>]) {
     let mut first_by_event = BTreeMap::new();
     for file in files {
         for part in &file.parts {
@@ -514,7 +481,7 @@ fn report(files: Vec<File<'_>>, published: &Catalog) -> CheckReport {
                 continue;
             };
             let published = published.around(part.workspace.as_ref());
-            if let Some((owner, condition)) = conditions::asked_by(&document)
+            if let Some((owner, condition)) = conditions::condition_of(&document)
                 && (published.conditions.get(owner.ask(condition)).is_none()
                     || changes_reentries(&document, published))
             {
@@ -552,10 +519,10 @@ fn report(files: Vec<File<'_>>, published: &Catalog) -> CheckReport {
                 hash,
                 canonical_json,
                 source_name: file.source.name.clone(),
-                source: file.source.text[part.range].to_owned(),
+                source: file.source.text[part.range.clone()].to_owned(),
                 graph: graph_of(&document),
                 required_format: document
-                    .required_format()
+                    .required_format(part.range.len())
                     .or(part.newer_syntax.map(|it| (it, StoredFormat::DATES)))
                     .or_else(|| schedules::required_format(&document)),
             });

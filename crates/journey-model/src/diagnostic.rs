@@ -1,9 +1,13 @@
 //! The diagnostics of `check`: location, problem and suggested fix.
 
+pub(crate) mod problems;
+
 use std::fmt::{self, Write as _};
 use std::ops::Range;
 
-use crate::source::Source;
+use journey_expression::MAY_BE_ABSENT;
+
+use crate::limits::DIAGNOSTIC_TEXT_SIZE_BYTES_MAX;
 
 /// The severity of a diagnostic.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -40,8 +44,10 @@ pub struct Diagnostic {
     pub message: String,
     /// The suggested fix.
     pub suggestion: Option<String>,
-    /// The text of the line.
+    /// The text of the line; of a long line, only the part around the column.
     pub line_text: String,
+    /// The characters of `line_text` before the column.
+    pub(crate) n_chars_before: usize,
 }
 
 impl Diagnostic {
@@ -75,15 +81,18 @@ impl Diagnostic {
         let line_text = text[line_start..line_end].trim_end_matches('\r');
         let end = floor_char_boundary(text, range.end).min(line_start + line_text.len());
         let marked = text.get(start..end).unwrap_or("").trim_end();
+        let column = text[line_start..start].chars().count();
+        let (line_text, n_chars_before) = shown_part(line_text, column);
         Self {
             severity,
-            source_name: source.name.clone(),
+            source_name: truncated(&source.name),
             line: count(text[..line_start].matches('\n').count() + 1),
-            column: count(text[line_start..start].chars().count() + 1),
+            column: count(column + 1),
             length: count(marked.chars().count().max(1)),
             message,
             suggestion: None,
-            line_text: line_text.to_owned(),
+            line_text,
+            n_chars_before,
         }
     }
 
@@ -101,8 +110,7 @@ impl Diagnostic {
     pub fn render(&self) -> String {
         let number = self.line.to_string();
         let margin = " ".repeat(number.len());
-        let column = usize::try_from(self.column.saturating_sub(1)).unwrap_or(usize::MAX);
-        let (line, before) = shown_part(&self.line_text, column);
+        let (line, before) = (&self.line_text, self.n_chars_before);
         // Keep tabs, so that the carets align with the text in any terminal.
         let indent: String = line
             .chars()
@@ -138,14 +146,6 @@ impl fmt::Display for Diagnostic {
     }
 }
 
-/// The text that follows a possibly absent path in a message.
-const MAY_BE_ABSENT: &str = "` may be absent: ";
-
-/// The message for a possibly absent path and its consequence.
-pub(crate) fn may_be_absent(path: &str, consequence: &str) -> String {
-    format!("`{path}{MAY_BE_ABSENT}{consequence}")
-}
-
 /// Maximum number of characters shown of a line, in total and before the offending text. This keeps
 /// the output readable for a minified file.
 const SHOWN_CHARS_MAX: usize = 160;
@@ -167,6 +167,14 @@ fn shown_part(line: &str, column: usize) -> (String, usize) {
     (format!("…{part}"), column - cut + 1)
 }
 
+/// A copy of the text that fits the limit for a diagnostic.
+pub(crate) fn truncated(text: &str) -> String {
+    match text.split_at(floor_char_boundary(text, DIAGNOSTIC_TEXT_SIZE_BYTES_MAX)) {
+        (whole, "") => whole.to_owned(),
+        (start, _) => format!("{start}…"),
+    }
+}
+
 fn count(number: usize) -> u32 {
     u32::try_from(number).unwrap_or(u32::MAX)
 }
@@ -177,6 +185,26 @@ fn floor_char_boundary(text: &str, at: usize) -> usize {
         at -= 1;
     }
     at
+}
+
+/// One file or other text input.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Source {
+    /// The name in diagnostics, such as a path or `<stdin>`.
+    pub name: String,
+    /// Its text: one or more YAML documents.
+    pub text: String,
+}
+
+impl Source {
+    /// A source of that name and text.
+    #[must_use]
+    pub fn new(name: impl Into<String>, text: impl Into<String>) -> Self {
+        Self {
+            name: name.into(),
+            text: text.into(),
+        }
+    }
 }
 
 #[cfg(test)]

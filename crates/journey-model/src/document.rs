@@ -1,30 +1,53 @@
 //! Detects the kind of each document in a file and parses it.
 
+pub(crate) mod canonical;
+pub(crate) mod care;
+mod content;
+pub(crate) mod context;
+mod event_match;
+pub(crate) mod identity;
+pub(crate) mod inbound_webhook;
+pub(crate) mod journey;
+pub(crate) mod json_schema;
+pub(crate) mod kind;
+pub(crate) mod learning;
+pub mod map;
+pub(crate) mod owners;
+pub(crate) mod policy;
+pub(crate) mod public_reason;
+mod purpose;
+mod request_template;
+pub(crate) mod schema;
+pub(crate) mod segment;
+pub(crate) mod share;
+pub(crate) mod step;
+pub(crate) mod templates;
+pub(crate) mod touchpoint_map;
+
+use journey_content::Content;
+use journey_expression::{nearest, one_of};
 use journey_types::{StoredFormat, Value, WorkspaceId};
 
-use crate::canonical::{canonical_json, hash_of};
-use crate::content::Content;
-use crate::content_document::{self, read_content};
-use crate::context::{self, CONTEXT_ID, ContextDocument, read_context};
-use crate::document_kind::DocumentKind;
-use crate::identity::{self, IdentityDocument, read_identity};
-use crate::inbound_webhook::read::read_inbound_webhook;
-use crate::inbound_webhook::{self, InboundWebhook};
-use crate::journey::{self, read_journey};
-use crate::map_document::{self, MapDocument, read_map};
-use crate::owners;
+use self::canonical::{canonical_json, hash_of};
+use self::content::read_content;
+use self::context::{CONTEXT_ID, ContextDocument, read_context};
+use self::identity::{IdentityDocument, read_identity};
+use self::inbound_webhook::InboundWebhook;
+use self::inbound_webhook::read::read_inbound_webhook;
+use self::journey::read_journey;
+use self::kind::DocumentKind;
+use self::map::{MapDocument, read_map};
+use self::policy::PolicyDocument;
+use self::policy::read::read_policy;
+use self::schema::Schema;
+use self::schema::read::read_schema;
+use self::segment::{Segment, read_segment};
+use self::templates::TemplateDocument;
+use self::touchpoint_map::TouchpointMap;
+use self::touchpoint_map::read::read_touchpoint_map;
+use crate::diagnostic::problems::Problems;
 use crate::plan::Plan;
-use crate::policy::read::read_policy;
-use crate::policy::{self, PolicyDocument};
-use crate::problems::Problems;
-use crate::reading::Reader;
-use crate::schema::read::read_schema;
-use crate::schema::{self, Schema};
-use crate::segment::{self, Segment, read_segment};
-use crate::suggest::{nearest, one_of};
-use crate::template_document::TemplateDocument;
-use crate::touchpoint_map::TouchpointMap;
-use crate::touchpoint_map::read::read_touchpoint_map;
+use crate::reader::Reader;
 use crate::yaml::{Node, NodeValue};
 
 /// A document that has been read without an error.
@@ -49,7 +72,7 @@ pub(crate) fn header<'n>(
     problems: &mut Problems<'_>,
 ) -> Option<(DocumentKind, &'n Node)> {
     let NodeValue::Map(entries) = &root.value else {
-        if !root.is_refused() {
+        if !root.is_rejected() {
             let message = format!(
                 "a document is a map that begins with its kind and id, found {}",
                 root.description()
@@ -160,8 +183,44 @@ impl Document {
         }
     }
 
+    /// A key of the document that requires stored format 5.
+    fn safeguards_key(&self) -> Option<&'static str> {
+        if let Self::Policy(policy) = self {
+            let has_kind = policy.rules.channels.values().any(|it| it.kind.is_some());
+            let kind = has_kind.then_some("kind");
+            let warms_up = policy
+                .rules
+                .channels
+                .values()
+                .any(|it| it.warm_up.is_some());
+            kind.or(warms_up.then_some("warm_up"))
+                .or_else(|| policy.rules.safe_defaults_key())
+        } else if let Self::Content(content) = self {
+            content
+                .format_on_second_channel()
+                .or(content.safeguards_syntax())
+        } else if let Self::Template(document) = self {
+            document.safeguards_syntax()
+        } else if let Self::Segment(segment) = self {
+            segment.title.as_ref().map(|_| "title")
+        } else if let Self::Journey(plan) = self {
+            let omits_inputs = plan.tests.iter().any(|it| it.given.is_empty());
+            let syntax = || plan.requests().find_map(|it| it.safeguards_syntax());
+            omits_inputs.then_some("given: []").or_else(syntax)
+        } else {
+            None
+        }
+    }
+
     /// A key of the document that earlier releases cannot read, with the stored format it requires.
-    pub(crate) fn required_format(&self) -> Option<(&'static str, StoredFormat)> {
+    pub(crate) fn required_format(
+        &self,
+        size_bytes: usize,
+    ) -> Option<(&'static str, StoredFormat)> {
+        let size = (size_bytes > 256 * 1024).then_some("more than 256 KiB");
+        if let Some(key) = self.safeguards_key().or(size) {
+            return Some((key, StoredFormat::SAFEGUARDS));
+        }
         let key = match self {
             Self::Segment(segment) if segment.condition.dependencies().time => {
                 return Some(("now", StoredFormat::PENDING_ENTRIES));
@@ -236,9 +295,9 @@ impl Document {
     ) -> (String, String) {
         let mut value: Value = match self {
             Self::Journey(plan) => journey::canonical(plan),
-            Self::Content(content) => content_document::canonical(content),
+            Self::Content(content) => content::canonical(content),
             Self::Schema(schema) => schema::canonical(schema),
-            Self::Map(map) => map_document::canonical(map),
+            Self::Map(map) => map::canonical(map),
             Self::Policy(policy) => policy::canonical(policy),
             Self::Segment(segment) => segment::canonical(segment),
             Self::Context(document) => context::canonical(document),

@@ -2,6 +2,7 @@
 
 use journey_types::TimeSpan;
 
+pub use journey_expression::SOURCE_SIZE_BYTES_MAX;
 pub use journey_types::limits::PRIORITY_MAX;
 
 /// Number of operations that are kept for inspection and revert. Each is a metadata document that
@@ -60,12 +61,12 @@ pub(crate) const YAML_NODES_MAX: usize = 250_000;
 /// Maximum nesting depth of YAML. The deepest document in the language has 8 levels. A deeper file
 /// fails validation.
 pub(crate) const YAML_DEPTH_MAX: usize = 64;
-/// Maximum size of one source file: far above any real journey, and far below a size that would
-/// slow a publish. A larger file fails validation.
-pub const SOURCE_SIZE_BYTES_MAX: usize = 4 * 1024 * 1024;
-/// Maximum number of diagnostics for one source file: more than an author reads. Further
-/// diagnostics are omitted.
-pub(crate) const DIAGNOSTICS_PER_SOURCE_MAX: usize = 500;
+/// Maximum size of one document's source text, which the metadata group stores. The largest
+/// email template fits with its indentation. A larger document fails validation.
+pub const DOCUMENT_TEXT_SIZE_BYTES_MAX: usize = 512 * 1024;
+/// Maximum size of each text in a diagnostic, which can quote a name of any length. A longer text is
+/// truncated.
+pub(crate) const DIAGNOSTIC_TEXT_SIZE_BYTES_MAX: usize = 4 * 1024;
 /// Maximum size of a title, an owner, an exit reason or an outcome. Each is displayed as one line
 /// or table cell. A longer text fails validation.
 pub(crate) const LINE_SIZE_BYTES_MAX: usize = 256;

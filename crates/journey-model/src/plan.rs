@@ -6,19 +6,22 @@
 pub(crate) mod canonical;
 mod cooperation;
 mod customer_view;
+pub(crate) mod diff;
 mod embedded_test;
 mod event_reads;
 mod experiment;
 mod expressions;
 mod goal_values;
-mod holdout;
+pub(crate) mod graph;
 mod listeners;
 mod migration;
 mod reachability;
+pub(crate) mod schedule;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use journey_expression::{DailyTime, Expression, TriggerKinds, WeekdaySet, Window, ZoneChoice};
 use journey_types::{
     CapId, Channel, ContentId, DefinitionVersion, Destination, EventName, JourneyId, QueueId,
     StepId, TimeSpan, Timestamp, Value,
@@ -28,16 +31,13 @@ pub use self::cooperation::{Ask, ParallelStep, Recipient, StartStep};
 pub use self::customer_view::{CustomerView, Eta, MILESTONES, Milestone};
 pub use self::embedded_test::{EmbeddedTest, Expectation, ExpectedRequest, Given, GivenKind};
 pub use self::event_reads::EventReads;
-pub use self::experiment::{Experiment, ExperimentArm};
-pub use self::holdout::HOLDOUT_WHOLE;
+pub use self::experiment::{Experiment, ExperimentArm, HOLDOUT_WHOLE};
 pub use self::listeners::{EventListeners, Listeners};
 pub use self::migration::{Migration, MigrationChoice, TimerRule};
-use crate::calendar::{DailyTime, WeekdaySet, Window, ZoneChoice};
-use crate::care::Restraint;
-use crate::expression::{Entrances, Expression};
-use crate::learning::{DecideStep, PredictionRule};
-use crate::policy::QuietHours;
-use crate::schedule::Schedule;
+use self::schedule::Schedule;
+use crate::document::care::Restraint;
+use crate::document::learning::{DecideStep, PredictionRule};
+use crate::document::policy::QuietHours;
 
 /// One published version of a journey.
 #[derive(Debug, Clone)]
@@ -64,7 +64,7 @@ pub struct Plan {
     pub entry: Vec<EntryRule>,
     /// Several instances per customer, one per key.
     pub key: Option<Expression>,
-    /// What happens on a second entry.
+    /// The behavior on a second entry.
     pub reentry: Reentry,
     /// The conversion goals, in listed order.
     pub goals: Vec<Goal>,
@@ -102,10 +102,10 @@ impl Plan {
     }
 
     /// The kinds of trigger that supply data: an event or an input.
-    pub(crate) fn entrances(&self) -> Entrances {
+    pub(crate) fn trigger_kinds(&self) -> TriggerKinds {
         let mut triggers = self.entry.iter().map(|rule| &rule.trigger);
         let is_event = |trigger: &EntryTrigger| matches!(trigger, EntryTrigger::Event { .. });
-        Entrances {
+        TriggerKinds {
             event: triggers.clone().any(is_event),
             api: triggers.any(|trigger| *trigger == EntryTrigger::Api),
         }
@@ -121,7 +121,7 @@ impl Plan {
 
     /// The time of the first scheduled run after `after`.
     #[must_use]
-    pub fn next_wave_after(&self, after: Timestamp) -> Option<Timestamp> {
+    pub fn next_run_after(&self, after: Timestamp) -> Option<Timestamp> {
         let schedules = self.entry.iter().filter_map(|rule| match &rule.trigger {
             EntryTrigger::Schedule(schedule) => Some(schedule),
             EntryTrigger::Event { .. }
@@ -259,7 +259,7 @@ pub struct Reentry {
     pub concurrent: u32,
     /// Entries of one key are at least this far apart.
     pub min_gap: TimeSpan,
-    /// What to do when `concurrent` instances run.
+    /// The behavior when `concurrent` instances are already running.
     pub on_conflict: OnConflict,
 }
 
@@ -328,8 +328,8 @@ pub struct Step {
     pub title: Option<String>,
     /// The title on the customer's privacy page. Without one, the page omits the step.
     pub public_title: Option<String>,
-    /// Tells the customer why the step's message was sent.
-    pub public_reason: Option<crate::public_reason::PublicReason>,
+    /// Explains to the customer why the step's message was sent.
+    pub public_reason: Option<crate::document::public_reason::PublicReason>,
     /// The step's action.
     pub kind: StepKind,
     /// The target after the step completes.
@@ -371,7 +371,7 @@ pub struct StepTimeout {
     pub next: Target,
 }
 
-/// What a step does. Each kind has its own file in `step/` on the authoring side and in the
+/// The action of a step. Each kind has its own file in `step/` on the authoring side and in the
 /// interpreter.
 #[derive(Debug, Clone)]
 pub enum StepKind {
@@ -427,7 +427,7 @@ pub struct CallStep {
     /// The destination: a worker queue or a connector of the node.
     pub to: Destination,
     /// The request for an `http` connector, which takes the place of `input`.
-    pub request: Option<crate::content::CallRequest>,
+    pub request: Option<journey_content::CallRequest>,
     /// The call's input, in listed order.
     pub input: Vec<(String, ValueSource)>,
 }

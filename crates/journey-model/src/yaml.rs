@@ -12,15 +12,18 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use granit_parser::{Event, Parser, ScalarStyle, Span, StrInput};
+use journey_expression::DIAGNOSTICS_PER_SOURCE_MAX;
 
-use crate::diagnostic::Diagnostic;
+use crate::diagnostic::problems::Problems;
+use crate::diagnostic::{Diagnostic, Source};
 use crate::limits::{YAML_DEPTH_MAX, YAML_NODES_MAX};
-use crate::problems::Problems;
-use crate::source::Source;
 
-pub(crate) use node::shortened;
+pub(crate) use node::field;
 pub use node::{Entry, Key, Node, NodeValue, Notation};
-pub(crate) use quoting::{meant_value, quoted};
+pub(crate) use quoting::{intended_value, quoted};
+
+/// The copies that a check makes of a text: the tree, the document and two canonical forms.
+const TEXT_COPIES: usize = 4;
 
 /// One document of a file.
 #[derive(Debug)]
@@ -59,6 +62,7 @@ pub(crate) fn documents(text: &str, problems: &mut Problems<'_>) -> Vec<YamlDocu
         problems,
         anchors: BTreeMap::new(),
         n_nodes: 0,
+        is_over_limit: false,
         is_at_key: false,
     };
     let mut found = Vec::new();
@@ -67,6 +71,7 @@ pub(crate) fn documents(text: &str, problems: &mut Problems<'_>) -> Vec<YamlDocu
         match builder.document(&mut starts) {
             Ok(Some(root)) => found.push((root, starts.len() - 1)),
             Ok(None) => break,
+            Err(Stopped) if builder.is_over_limit => break,
             Err(Stopped) => match builder.parser.proceed_next_document() {
                 Ok(true) => {}
                 Ok(false) | Err(_) => break,
@@ -92,6 +97,8 @@ struct TreeBuilder<'s, 'p, 'd> {
     problems: &'p mut Problems<'d>,
     anchors: BTreeMap<usize, Node>,
     n_nodes: usize,
+    /// Whether a limit for the whole file was reached, so that no further document is read.
+    is_over_limit: bool,
     /// Whether the current node is a map key.
     is_at_key: bool,
 }
@@ -136,6 +143,11 @@ impl<'s> TreeBuilder<'s, '_, '_> {
         &mut self,
         event: Result<(Event<'s>, Span), granit_parser::ScanError>,
     ) -> Result<(Event<'s>, Span), Stopped> {
+        // Further errors would not be reported, and each costs a pass over the file.
+        self.is_over_limit |= self.problems.n_errors() >= DIAGNOSTICS_PER_SOURCE_MAX;
+        if self.is_over_limit {
+            return Err(Stopped);
+        }
         event.map_err(|error| {
             let at = error.marker().byte_offset().unwrap_or(0);
             let message = format!("invalid YAML: {}", error.info());
@@ -152,8 +164,10 @@ impl<'s> TreeBuilder<'s, '_, '_> {
 
     fn node(&mut self, event: Event<'s>, span: &Span, is_in_flow: bool) -> Result<Node, Stopped> {
         self.count(1, span)?;
+        self.spend(size_of::<Node>(), span)?;
         let (value, notation, anchor, end) = match event {
             Event::Scalar(text, style, anchor, _) => {
+                self.spend(TEXT_COPIES * text.len(), span)?;
                 let is_plain = style == ScalarStyle::Plain;
                 // The parser reports an omitted value as `~` with an empty span.
                 let is_left_out = is_plain && span.is_empty();
@@ -192,8 +206,10 @@ impl<'s> TreeBuilder<'s, '_, '_> {
             is_anchored: anchor != 0,
             alias: None,
         };
-        self.refuse_tag(&mut node, span);
+        self.reject_tag(&mut node, span);
         if anchor != 0 {
+            let size = Size::of(&node);
+            self.spend(size.n_nodes * size_of::<Node>() + size.n_text_bytes, span)?;
             self.anchors.insert(anchor, node.clone());
         }
         Ok(node)
@@ -204,6 +220,7 @@ impl<'s> TreeBuilder<'s, '_, '_> {
         loop {
             let (event, span) = self.next()?;
             if matches!(event, Event::SequenceEnd) {
+                items.shrink_to_fit();
                 return Ok((items, end_of(&span)));
             }
             items.push(self.node(event, &span, is_in_flow)?);
@@ -217,6 +234,7 @@ impl<'s> TreeBuilder<'s, '_, '_> {
         loop {
             let (event, span) = self.next()?;
             if matches!(event, Event::MappingEnd) {
+                entries.shrink_to_fit();
                 return Ok((entries, end_of(&span)));
             }
             self.is_at_key = true;
@@ -267,12 +285,21 @@ impl<'s> TreeBuilder<'s, '_, '_> {
 
     /// Resolves an alias to a copy of the anchored node.
     fn alias(&mut self, anchor: usize, span: &Span) -> Result<Node, Stopped> {
-        let Some(mut node) = self.anchors.get(&anchor).cloned() else {
+        let Some(size) = self.anchors.get(&anchor).map(Size::of) else {
             let message = "a YAML alias cannot refer to a value that contains it".to_owned();
             self.problems.error_only(range_of(span), message);
             return Err(Stopped);
         };
-        self.count(n_nodes_of(&node), span)?;
+        if size.depth > YAML_DEPTH_MAX && self.problems.budget.is_limited() {
+            let message = format!("this alias nests values deeper than {YAML_DEPTH_MAX} levels");
+            self.problems.error_only(range_of(span), message);
+            return Err(Stopped);
+        }
+        self.count(size.n_nodes, span)?;
+        // The document that is read from the tree has another copy of each node.
+        let nodes_size_bytes = 2 * size.n_nodes * size_of::<Node>();
+        self.spend(nodes_size_bytes + TEXT_COPIES * size.n_text_bytes, span)?;
+        let mut node = self.anchors[&anchor].clone();
         // Errors in the value are reported at the anchor. The alias's span is kept separately.
         if !matches!(node.value, NodeValue::List(_) | NodeValue::Map(_)) {
             node.is_anchored = false;
@@ -290,10 +317,17 @@ impl<'s> TreeBuilder<'s, '_, '_> {
             format!("this file has more than {YAML_NODES_MAX} values after expanding aliases");
         self.problems
             .error(range_of(span), message, "split it into several files");
+        self.is_over_limit = true;
         Err(Stopped)
     }
 
-    fn refuse_tag(&mut self, node: &mut Node, span: &Span) {
+    fn spend(&mut self, size_bytes: usize, span: &Span) -> Result<(), Stopped> {
+        let spent = self.problems.spend(range_of(span), size_bytes);
+        self.is_over_limit |= spent.is_none();
+        spent.ok_or(Stopped)
+    }
+
+    fn reject_tag(&mut self, node: &mut Node, span: &Span) {
         let Some(tag) = span.tag_span().and_then(|tag| tag.byte_range()) else {
             return;
         };
@@ -309,7 +343,10 @@ impl<'s> TreeBuilder<'s, '_, '_> {
     }
 
     fn quote_advice(&self, start: usize, is_in_flow: bool) -> String {
-        let value = meant_value(self.text, start, is_in_flow);
+        // A diagnostic shows no more than this, and a long line can have a thousand errors.
+        let shown = start + crate::limits::DIAGNOSTIC_TEXT_SIZE_BYTES_MAX;
+        let text = &self.text[..self.text.floor_char_boundary(shown)];
+        let value = intended_value(text, start, is_in_flow);
         let line_start = self.text[..start]
             .rfind('\n')
             .map_or(0, |newline| newline + 1);
@@ -326,19 +363,33 @@ impl<'s> TreeBuilder<'s, '_, '_> {
     }
 }
 
-fn n_nodes_of(node: &Node) -> usize {
-    1 + match &node.value {
-        NodeValue::List(items) => items.iter().map(n_nodes_of).sum(),
-        NodeValue::Map(entries) => entries
-            .iter()
-            .map(|entry| 1 + n_nodes_of(&entry.value))
-            .sum(),
-        NodeValue::Null
-        | NodeValue::Bool(_)
-        | NodeValue::Int(_)
-        | NodeValue::Double(_)
-        | NodeValue::Text(_)
-        | NodeValue::Refused => 0_usize,
+/// The size of a value with all its parts.
+struct Size {
+    n_nodes: usize,
+    n_text_bytes: usize,
+    depth: usize,
+}
+
+impl Size {
+    fn of(node: &Node) -> Self {
+        let (items, text) = match &node.value {
+            NodeValue::List(items) => (items.as_slice(), ""),
+            NodeValue::Text(text) => (&[][..], text.as_str()),
+            _ => (&[][..], ""),
+        };
+        let entries = node.entries();
+        let keys = entries.iter().map(|it| it.key.text.len());
+        let own = Self {
+            n_nodes: 1 + entries.len(),
+            n_text_bytes: text.len() + keys.sum::<usize>(),
+            depth: 1,
+        };
+        let parts = items.iter().chain(entries.iter().map(|it| &it.value));
+        parts.map(Self::of).fold(own, |all, part| Self {
+            n_nodes: all.n_nodes + part.n_nodes,
+            n_text_bytes: all.n_text_bytes + part.n_text_bytes,
+            depth: all.depth.max(part.depth + 1),
+        })
     }
 }
 

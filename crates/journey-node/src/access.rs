@@ -10,6 +10,8 @@ pub mod secret;
 mod signatures;
 pub mod token;
 mod tokens;
+pub mod user;
+pub mod user_info;
 pub mod write_key;
 mod write_keys;
 
@@ -23,8 +25,8 @@ use journey_types::Timestamp;
 use self::grant::Grant;
 use self::identity_provider::IdentityProvider;
 use self::secret::AdminTokens;
-use self::token::split;
-use self::tokens::Tokens;
+use self::token::{Purpose, split};
+pub use self::tokens::Tokens;
 use self::write_keys::WriteKeys;
 use crate::error::ServerError;
 
@@ -72,6 +74,12 @@ pub struct Access {
 }
 
 impl Access {
+    /// Whether every call needs a token.
+    #[must_use]
+    pub fn requires_token(&self) -> bool {
+        self.rules.mode == AccessMode::Require
+    }
+
     pub(crate) fn new(rules: AccessRules, metadata: MetadataHandle) -> Self {
         Self {
             rules,
@@ -80,9 +88,10 @@ impl Access {
         }
     }
 
-    /// Whether authentication is disabled.
-    pub const fn is_open(&self) -> bool {
-        matches!(self.rules.mode, AccessMode::Open)
+    /// Whether a call has full access without a check. An open node ignores tokens until a user
+    /// exists.
+    pub fn is_open(&self, has_token: bool) -> bool {
+        self.rules.mode == AccessMode::Open && !(has_token && self.tokens.has_users())
     }
 
     /// Whether a publish requires a second person's approval.
@@ -117,7 +126,7 @@ impl Access {
                 ),
             };
         };
-        if self.is_open() {
+        if self.is_open(true) {
             return Ok(Grant::of_anybody());
         }
         if self.rules.admin.knows(shown) {
@@ -125,11 +134,20 @@ impl Access {
         }
         let Some((id, secret)) = split(shown) else {
             return match &self.rules.provider {
-                Some(provider) => provider.grant(shown, now),
+                Some(provider) => {
+                    let (token, user_info) = user_info::detach(&self.rules.admin, shown);
+                    provider.grant_with(token, &user_info, now)
+                }
                 None => refused("the credential is not a token: tokens begin with `jd_`"),
             };
         };
         match self.tokens.find(id) {
+            Some(token) if token.login.is_some() => {
+                match self.tokens.user_of(shown, Purpose::Session, now) {
+                    Some(user) => Ok(Arc::new(user.grant())),
+                    None => refused("the session has ended: sign in again"),
+                }
+            }
             Some(token) if !token.has_secret(secret) => {
                 refused("the token is invalid: part of it is missing or mistyped")
             }

@@ -8,8 +8,11 @@ use parking_lot::Mutex;
 use tonic::Code;
 
 use crate::metric_names::{
-    MICROSECONDS, MetricSink, REQUEST_DURATION, REQUESTS, SHED, TRACKING_EVENTS,
+    MICROSECONDS, MetricSink, REQUEST_DURATION, REQUESTS, SENDER_REJECTIONS, SHED, TRACKING_EVENTS,
 };
+
+/// The causes of a bounce that are about the sender or its account.
+pub(crate) const SENDER_CAUSES: [&str; 3] = ["account_trouble", "sender_account", "sender_blocked"];
 
 /// The operation of each batch on an ingest stream.
 pub const INGEST_STREAM_BATCH: &str = "IngestStreamBatch";
@@ -44,6 +47,7 @@ struct RequestCounts {
     n_tracked_duplicates: u64,
     /// By reason code. The codes are a fixed set.
     tracked_rejected: BTreeMap<String, u64>,
+    n_sender_rejections: [u64; SENDER_CAUSES.len()],
 }
 
 impl ApiMetrics {
@@ -77,6 +81,11 @@ impl ApiMetrics {
         }
     }
 
+    /// Counts a bounce with the cause at this index of `SENDER_CAUSES`.
+    pub(crate) fn sender_rejected(&self, cause_idx: usize) {
+        self.counted.lock().n_sender_rejections[cause_idx] += 1;
+    }
+
     /// Exports all metrics to `sink`.
     pub fn export(&self, sink: &mut dyn MetricSink) {
         let counted = self.counted.lock();
@@ -91,6 +100,9 @@ impl ApiMetrics {
             let n = counted.shed.get(cause).copied().unwrap_or(0);
             sink.value(&SHED, &[("cause", cause)], as_f64(n));
         }
+        for (cause, n) in SENDER_CAUSES.into_iter().zip(counted.n_sender_rejections) {
+            sink.value(&SENDER_REJECTIONS, &[("cause", cause)], as_f64(n));
+        }
         let mut tracked = |result, reason: &str, n| {
             let labels = [("result", result), ("reason", reason)];
             sink.value(&TRACKING_EVENTS, &labels, as_f64(n));
@@ -104,7 +116,8 @@ impl ApiMetrics {
 }
 
 /// The name of a gRPC code as the specification writes it.
-const fn code_name(code: Code) -> &'static str {
+#[must_use]
+pub const fn code_name(code: Code) -> &'static str {
     match code {
         Code::Ok => "OK",
         Code::Cancelled => "CANCELLED",

@@ -77,7 +77,7 @@ fn build(metadata: &MetadataState, more: Vec<PublishedDocument>) -> Result<Catal
     })?;
     Ok(Catalog {
         stored_format: metadata.stored_format(),
-        ..catalog
+        ..catalog.with_safe_defaults(metadata.has_safe_defaults())
     })
 }
 
@@ -188,7 +188,7 @@ async fn adopted_in(node: &Node, scope: &RequestScope, partition: PartitionId, r
                 };
                 node.forward(partition, leader, call).await.is_ok()
             }
-            (None, Ok(Target::Here(_) | Target::Nowhere) | Err(_)) => false,
+            (None, Ok(Target::Here(_)) | Err(_)) => false,
         };
         if is_adopted {
             return;

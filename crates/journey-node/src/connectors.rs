@@ -1,19 +1,34 @@
 //! The connectors of this node, and messages that they send outside any journey.
 
 mod calls;
+mod registry;
+mod running;
+mod settings;
 pub mod status;
+pub mod stored;
+mod test_rate;
 
+use std::any::Any;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-pub use journey_delivery::{CheckOutcome, Delivery, StageResult};
-use journey_delivery::{ConnectorEndpoint, Provider};
-use journey_types::{Backoff, Channel, TimeSpan, Timestamp, WorkspaceId};
+pub use journey_delivery::{
+    Attachment, CheckOutcome, Delivery, EmailExtras, Provider, StageResult, check_email_address,
+};
+use journey_delivery::{ConnectorEndpoint, FlowOptions};
+use journey_types::{Backoff, Channel, ResolvedChannel, TimeSpan, Timestamp, WorkspaceId};
 
+pub use self::registry::{ConnectorOpener, ConnectorRegistry, StoredConnector};
+pub use self::settings::ConnectorSettings;
 use self::status::SharedStatus;
+pub use self::test_rate::TestRate;
+use crate::warning_gate::WarningGate;
+
+/// The name of the development inbox's connector. It yields to workers that take its channels.
+pub const DEV_INBOX: &str = "dev_inbox";
 
 /// The connectors of a node, by name.
-pub type Connectors = BTreeMap<String, ConfiguredConnector>;
+pub type Connectors = BTreeMap<String, Arc<ConfiguredConnector>>;
 
 /// The settings of a webhook connector that receives the stream.
 #[derive(Debug, Clone)]
@@ -28,21 +43,33 @@ pub struct StreamWebhook {
     pub backoff: Backoff,
 }
 
-/// A connector of the node's configuration.
+/// A connector that is ready to deliver.
 #[derive(Debug)]
 pub struct ConfiguredConnector {
     /// The name of its kind, such as `smtp`.
     pub kind: &'static str,
+    /// Whether it is stored in the cluster, and not in the node's configuration.
+    pub is_stored: bool,
     /// The server that it sends to.
     pub endpoint: Arc<ConnectorEndpoint>,
     /// The workspace whose effects it delivers.
     pub workspace: WorkspaceId,
     /// The channels that it serves.
     pub channels: BTreeSet<Channel>,
+    /// The settings of a connector that sends email.
+    pub mail: Option<journey_delivery::MailOptions>,
     /// The email provider, if it is a known one.
     pub provider: Option<Provider>,
     /// The name of the inbound webhook that receives the provider's receipts.
     pub receipt_webhook: Option<String>,
+    /// The endpoint of that webhook, if it is part of a stored connector. `journey-http` has its type.
+    pub receipt_endpoint: Option<Box<dyn Any + Send + Sync>>,
+    /// Its concurrency, rate limit and circuit breaker.
+    pub flow: FlowOptions,
+    /// How long a claim lasts.
+    pub claim_span: TimeSpan,
+    /// Limits the warnings about rejected callbacks.
+    pub callback_warnings: WarningGate,
     /// Set if the connector receives the outbound stream.
     pub stream: Option<StreamWebhook>,
     /// Its metrics.
@@ -54,8 +81,8 @@ pub struct ConfiguredConnector {
 pub enum TestSendError {
     /// No connector serves the channel.
     #[error(
-        "this node has no connector for the channel `{channel}` in this workspace; add one under \
-         [connectors] in its configuration"
+        "this node has no connector for the channel `{channel}` in this workspace; add one in the \
+         console under Settings > Providers, or under [connectors] in the node's configuration"
     )]
     NoConnector {
         /// The channel.
@@ -78,7 +105,7 @@ pub enum TestSendError {
 #[must_use]
 pub fn test_delivery(
     workspace: &WorkspaceId,
-    channel: &Channel,
+    channel: ResolvedChannel<'_>,
     address: &str,
     now: Timestamp,
 ) -> Delivery {
@@ -88,7 +115,8 @@ pub fn test_delivery(
         unsubscribe_url: None,
         attempt: 1,
         kind: "message",
-        channel: Some(channel.to_string()),
+        channel: Some(channel.name.to_string()),
+        channel_kind: channel.kind,
         workspace: workspace.to_string(),
         customer_id: "test".to_owned(),
         journey: "test".to_owned(),
@@ -105,8 +133,10 @@ pub fn test_delivery(
         purpose: "service".to_owned(),
         created_at: now,
         send_by: None,
+        first_attempt_at: None,
         quiet_hours_at: None,
         devices: Vec::new(),
+        extras: EmailExtras::default(),
         is_result_read: false,
     }
 }

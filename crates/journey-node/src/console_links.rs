@@ -10,4 +10,14 @@ pub trait ConsoleLinks: fmt::Debug + Send + Sync {
     /// # Errors
     /// The reason, in words.
     fn open(&self, caller: Option<String>) -> Result<String, String>;
+
+    /// The scheme and host of the console.
+    fn origin(&self) -> String;
+
+    /// The URL of a one-time page that creates the first administrator.
+    fn setup_url(&self) -> String;
+
+    /// Drops the console's cached customer data, unless the last call had the same `progress`: a
+    /// number that changes with each erasure.
+    fn clear_caches(&self, progress: u64);
 }

@@ -3,6 +3,8 @@
 use std::fmt;
 use std::time::Duration;
 
+use journey_proto::v1::NodeSettings;
+
 /// Provides a node's diagnostics, which must not contain customer data. The code that assembles the
 /// node implements it.
 pub trait Diagnostics: fmt::Debug + Send + Sync {
@@ -14,6 +16,8 @@ pub trait Diagnostics: fmt::Debug + Send + Sync {
     fn health(&self) -> String;
     /// The active configuration, without secrets.
     fn configuration(&self) -> String;
+    /// The settings that `journeyctl doctor` checks.
+    fn settings(&self) -> NodeSettings;
     /// The latest lines of the log.
     fn log(&self) -> String;
     /// Sets the log level for `span`, or indefinitely. An empty `level` restores the configured

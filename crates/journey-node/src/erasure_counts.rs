@@ -29,7 +29,7 @@ pub async fn poll(node: &Node, partitions: &BTreeSet<String>) -> ErasureCounts {
     let mut local = Vec::new();
     for number in partitions.iter().filter_map(|it| it.parse().ok()) {
         let partition = PartitionId::new(number);
-        if let Target::There(leader) = node.target(partition) {
+        if let Some(Target::There(leader)) = node.target(partition) {
             remote.entry(leader).or_default().insert(partition);
         } else {
             local.push(partition);
@@ -58,7 +58,7 @@ pub async fn read_local(node: &Node, partitions: Vec<PartitionId>) -> ErasureCou
     let confirmed = partitions.into_iter().map(|partition| async move {
         match timeout(PARTITION_TIMEOUT, node.reader_of(scope, partition)).await {
             Ok(Ok(Target::Here(handle))) => Some(handle),
-            Ok(Ok(Target::There(_) | Target::Nowhere) | Err(_)) | Err(_) => None,
+            Ok(Ok(Target::There(_)) | Err(_)) | Err(_) => None,
         }
     });
     let handles = join_all(confirmed).await;

@@ -224,6 +224,9 @@ impl From<PartitionError> for ServerError {
     fn from(error: PartitionError) -> Self {
         if matches!(error, PartitionError::SlotMoving { .. }) {
             return Self::SlotMoving;
+        } else if matches!(error, PartitionError::CustomerLost) {
+            let reason = error.to_string();
+            return Self::Precondition { reason };
         }
         internal(error)
     }

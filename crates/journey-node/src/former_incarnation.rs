@@ -43,7 +43,7 @@ pub(crate) fn check_effect(node: &Node, id: &EffectId) -> Result<(), String> {
         read => read.map_err(|error| error.to_string())?,
     };
     if state.as_ref().is_some_and(|it| {
-        it.effect_went_to(&id.customer.customer, id.sequence)
+        it.effect_moved_to(&id.customer.customer, id.sequence)
             .is_some()
     }) {
         return Ok(());

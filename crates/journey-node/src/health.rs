@@ -1,14 +1,15 @@
 //! The liveness and readiness of the node, with the reasons why it cannot serve.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU8, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU8, AtomicU32, Ordering};
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
 use journey_partition::ClockHeld;
 use journey_proto::internal::DiskFault;
+use journey_proto::v1::Finding;
 use journey_types::{NodeId, PartitionId};
 use parking_lot::Mutex;
 use tokio::sync::watch;
@@ -80,6 +81,14 @@ pub struct Health {
     clock_skew_ms: AtomicI64,
     /// A clock jump that holds timers until an operator accepts the new time.
     clock_held: Mutex<Option<ClockHeld>>,
+    /// Describes each destination whose effects no worker or connector can take.
+    unserved: Mutex<Vec<String>>,
+    /// The findings of jobs, by topic.
+    findings: Mutex<BTreeMap<&'static str, Vec<Finding>>>,
+    /// The wait of the oldest overdue message, by channel and priority.
+    message_waits: Mutex<BTreeMap<(String, &'static str), Duration>>,
+    /// The number of replicas whose heartbeats this node's cores can serve.
+    replicas_max: AtomicU32,
     failure: watch::Receiver<Option<Arc<NodeError>>>,
     serving: watch::Sender<bool>,
     jobs: JobStatuses,
@@ -103,10 +112,40 @@ impl Health {
             unheard: Mutex::default(),
             clock_skew_ms: AtomicI64::new(0),
             clock_held: Mutex::default(),
+            unserved: Mutex::default(),
+            findings: Mutex::default(),
+            message_waits: Mutex::default(),
+            replicas_max: AtomicU32::new(0),
             failure,
             serving: watch::channel(false).0,
             jobs: JobStatuses::default(),
         }
+    }
+
+    /// Replaces the findings about a topic.
+    pub fn set_findings(&self, topic: &'static str, findings: Vec<Finding>) {
+        self.findings.lock().insert(topic, findings);
+    }
+
+    /// The findings of all jobs.
+    pub fn findings(&self) -> Vec<Finding> {
+        self.findings.lock().values().flatten().cloned().collect()
+    }
+
+    /// The wait of the oldest overdue message, by channel and priority.
+    pub const fn message_waits(&self) -> &Mutex<BTreeMap<(String, &'static str), Duration>> {
+        &self.message_waits
+    }
+
+    /// Records the number of replicas whose heartbeats this node's cores can serve.
+    pub fn set_replicas_max(&self, n_replicas: usize) {
+        let n_replicas = u32::try_from(n_replicas).unwrap_or(u32::MAX);
+        self.replicas_max.store(n_replicas, Ordering::Relaxed);
+    }
+
+    /// That number, or 0 if it is unknown.
+    pub fn replicas_max(&self) -> u32 {
+        self.replicas_max.load(Ordering::Relaxed)
     }
 
     /// The status of the background jobs.
@@ -221,6 +260,16 @@ impl Health {
     /// Whether timers are held until an operator accepts the clock.
     pub fn holds_timers(&self) -> bool {
         self.clock_held.lock().is_some()
+    }
+
+    /// Records the unserved destinations. They do not affect readiness.
+    pub fn set_unserved(&self, descriptions: Vec<String>) {
+        *self.unserved.lock() = descriptions;
+    }
+
+    /// Describes each destination whose effects no worker or connector can take.
+    pub fn unserved(&self) -> Vec<String> {
+        self.unserved.lock().clone()
     }
 
     /// Records the nodes that did not respond to the latest poll of all nodes.
@@ -357,6 +406,9 @@ impl Health {
         }
         if let Some(held) = *self.clock_held.lock() {
             line(format_args!("{}\n", held_text(held)));
+        }
+        for description in self.unserved() {
+            line(format_args!("effects are waiting: {description}\n"));
         }
         for (name, job) in self.jobs.all().iter().filter(|(_, job)| !job.is_healthy()) {
             let n_restarts = job.n_restarts;

@@ -16,6 +16,7 @@ use tokio::sync::watch;
 
 use crate::layout::Layout;
 use crate::leadership_transfers::LeadershipTransfers;
+use crate::unserved::Subscribers;
 
 /// The partitions of this node at one moment, by id.
 pub type Handles = Arc<BTreeMap<PartitionId, PartitionHandle>>;
@@ -35,6 +36,7 @@ struct Shared {
     /// The number of partitions that own slots, once it is known. Held while a partition is added.
     n_partitions: Mutex<Option<u32>>,
     leadership_transfers: LeadershipTransfers,
+    subscribers: Subscribers,
 }
 
 impl fmt::Debug for HostedPartitions {
@@ -56,8 +58,15 @@ impl HostedPartitions {
                 catalog_changes: watch::Sender::new(()),
                 n_partitions: Mutex::default(),
                 leadership_transfers: LeadershipTransfers::default(),
+                subscribers: Subscribers::default(),
             }),
         }
+    }
+
+    /// The workers and connectors that subscribe to these partitions.
+    #[must_use]
+    pub fn subscribers(&self) -> &Subscribers {
+        &self.shared.subscribers
     }
 
     /// Adds a partition and offers it the newest catalog.

@@ -3,14 +3,11 @@
 //! Nodes of version 0.2.0 serve these calls only as part of the public services. The client uses
 //! those paths until the upgrade is finalized.
 
+use journey_proto::rpc::{Client, Decode, Encode, Requests};
 use journey_proto::v1 as wire;
 use journey_transport::CallChannel;
 use journey_types::StoredFormat;
-use prost::Message;
-use tonic::client::Grpc;
-use tonic::codegen::http::uri::PathAndQuery;
 use tonic::{Request, Response, Status};
-use tonic_prost::ProstCodec;
 
 use crate::limits::{
     EVIDENCE_SIZE_BYTES_MAX, FORWARD_ANSWER_SIZE_BYTES_MAX, LEARNED_SIZE_BYTES_MAX,
@@ -86,7 +83,7 @@ impl InternalClient {
         .await
     }
 
-    async fn call<M: Message + 'static, R: Message + Default + 'static>(
+    async fn call<M: Encode, R: Decode>(
         self,
         public_path: &'static str,
         internal_path: &'static str,
@@ -98,10 +95,8 @@ impl InternalClient {
         } else {
             public_path
         };
-        let mut client = Grpc::new(self.channel).max_decoding_message_size(response_size_bytes_max);
-        let ready = client.ready().await;
-        ready.map_err(|error| Status::from_error(Box::new(error)))?;
-        let path = PathAndQuery::from_static(path);
-        client.unary(request, path, ProstCodec::default()).await
+        let client = Client::<(), _>::new(self.channel);
+        let mut client = client.max_decoding_message_size(response_size_bytes_max);
+        client.call(path, request.map(Requests::one)).await
     }
 }

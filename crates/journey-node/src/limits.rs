@@ -171,7 +171,11 @@ pub(crate) const fn reserved_settings(kind: SettingKind) -> usize {
         SettingKind::Approval | SettingKind::Backfill | SettingKind::WriteKey => 32,
         SettingKind::FeatureGate | SettingKind::Secret => 8,
         // A reservation would lower the number of tokens that a cluster can have.
-        SettingKind::StreamConsumer | SettingKind::Layout => 0,
+        SettingKind::Connector
+        | SettingKind::StreamConsumer
+        | SettingKind::Layout
+        | SettingKind::User
+        | SettingKind::WarmUp => 0,
         // Drafts have limits of their own.
         SettingKind::Draft => 0,
     }
@@ -246,3 +250,28 @@ pub const EVIDENCE_SIZE_BYTES_MAX: usize = 128 * 1024 * 1024;
 /// How long requests wait for the move of their customer's slot: a move and an election in the
 /// middle of it. Once a move has been stuck for longer, they are rejected immediately.
 pub const SLOT_MOVE_PATIENCE: Duration = Duration::from_secs(5);
+
+/// Maximum number of test messages of one workspace through one node in an hour: one for each variant
+/// of a large content. Further ones are rejected with `TEST_MESSAGE_RATE`.
+pub(crate) const TEST_MESSAGES_PER_HOUR_MAX: usize = 60;
+
+/// Maximum number of test messages of one workspace through one node in 24 hours. Each writes to the
+/// audit log, and must not displace its other entries.
+pub(crate) const TEST_MESSAGES_PER_DAY_MAX: usize = 200;
+
+const _: () = assert!(
+    journey_model::limits::DOCUMENT_TEXT_SIZE_BYTES_MAX
+        == journey_consensus::limits::DOCUMENT_SOURCE_SIZE_BYTES_MAX,
+    "a check accepts exactly the documents that a publish can store"
+);
+
+/// Maximum number of users. With their sessions and links, they fit in the cluster's settings. A
+/// larger team uses single sign-on.
+pub const USERS_MAX: usize = 80;
+
+/// Maximum number of sessions of one user, one for each browser. Another one ends the oldest.
+pub(crate) const SESSIONS_PER_USER_MAX: usize = 5;
+
+/// Maximum number of password links of one user. Another one replaces the one that expires first,
+/// so reset requests by strangers do not replace an invitation.
+pub(crate) const LINKS_PER_USER_MAX: usize = 2;

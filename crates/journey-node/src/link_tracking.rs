@@ -23,20 +23,19 @@ pub(crate) fn apply(
     rendered: &mut Rendered,
 ) {
     let (catalog, row) = (node.catalog(), &dispatch.row);
-    let policy = &catalog
-        .within(&dispatch.customer.workspace)
-        .policies
-        .tracking;
-    let (Some(policy), Some(public_url), Some(message)) =
-        (policy.as_deref(), node.public_url(), row.message())
-    else {
+    let policies = &catalog.within(&dispatch.customer.workspace).policies;
+    let (Some(policy), Some(public_url), Some(message)) = (
+        policies.tracking.as_deref(),
+        node.public_url(),
+        row.message(),
+    ) else {
         return;
     };
-    if is_email(row) && policy.scope.covers(&row.purpose, &row.journey) {
+    if is_email(row, policies) && policy.scope.covers(&row.purpose, &row.journey) {
         let tracker = Tracker {
             policy,
             may_track: dispatch.may_track,
-            public_url,
+            public_url: &public_url,
             key: node.cluster_key(),
             message_token,
             placeholders: [
@@ -65,9 +64,10 @@ impl Tracker<'_> {
     fn apply(&self, rendered: &mut Rendered) {
         // If the author wrote `body` as HTML, the generated text part is in `text`.
         let is_body_html = rendered.contains_key("text") && !rendered.contains_key("html");
-        let (html_field, text_field) = match is_body_html {
-            true => ("body", "text"),
-            false => ("html", "body"),
+        let (html_field, text_field) = if is_body_html {
+            ("body", "text")
+        } else {
+            ("html", "body")
         };
         // A link that is exempt in the HTML part is exempt in the text part too.
         let mut exempt = BTreeSet::new();
@@ -142,9 +142,10 @@ impl Tracker<'_> {
 fn ascii_url(url: &str) -> String {
     let mut ascii = String::with_capacity(url.len());
     for character in url.chars() {
-        match character.is_ascii_graphic() {
-            true => ascii.push(character),
-            false => ascii.push_str(&percent_encode(character.encode_utf8(&mut [0; 4]))),
+        if character.is_ascii_graphic() {
+            ascii.push(character)
+        } else {
+            ascii.push_str(&percent_encode(character.encode_utf8(&mut [0; 4])))
         }
     }
     ascii

@@ -165,8 +165,8 @@ pub struct LocalPartitionOptions {
     pub delivery: DeliverySettings,
     /// The budget for background work.
     pub work_budget: WorkBudget,
-    /// Whether the cluster is held after a restore.
-    pub is_restore_held: Arc<dyn Fn() -> bool + Send + Sync>,
+    /// Returns the state of the last restore or recovery.
+    pub restore: Arc<dyn Fn() -> journey_customer::RestoreState + Send + Sync>,
     /// Returns the cluster's former incarnations. A joining node learns them after it has started.
     pub former_incarnations: Arc<dyn Fn() -> Arc<[FormerIncarnation]> + Send + Sync>,
 }
@@ -465,7 +465,7 @@ impl Opening {
             requests_max: self.options.requests_max,
             opener_seed,
             clock_step_max: Some(CLOCK_STEP_MAX),
-            is_restore_held: Arc::clone(&self.options.is_restore_held),
+            restore: Arc::clone(&self.options.restore),
             former_incarnations: (self.options.former_incarnations)(),
             delivery: self.options.delivery.clone(),
             n_partitions: self.options.n_partitions,

@@ -84,6 +84,11 @@ pub const TRACKING_EVENTS: MetricName = MetricName::counter(
     "journey_tracking_events_total",
     "Events that the tracking API accepted, detected as duplicates or rejected permanently, by result and reason.",
 );
+/// Label `cause` (`sender_blocked`, `sender_account` or `account_trouble`).
+pub const SENDER_REJECTIONS: MetricName = MetricName::counter(
+    "journey_sender_rejections_total",
+    "Receipts and bounces that blame the sender or its account for a message that the provider had accepted, by cause.",
+);
 /// Label `sender` (`server_key`, `browser_key`, `webhook`, `link` or `unauthenticated`).
 pub const HTTP_REJECTED_EVENTS: MetricName = MetricName::counter(
     "journey_http_rejected_events_total",

@@ -10,7 +10,7 @@ use std::time::Duration;
 use journey_archive::Archives;
 use journey_consensus::MetadataHandle;
 use journey_customer::Command;
-use journey_model::{Catalog, Surroundings};
+use journey_model::Catalog;
 use journey_partition::{
     Answer, Clock, Intake, PartitionHandle, Refusal, SubmissionOrder, SubmitError, WorkerId,
 };
@@ -29,7 +29,7 @@ use crate::api_metrics::ApiMetrics;
 use crate::archive::paced_reader::PacedReader;
 use crate::backup_source::BackupSource;
 use crate::changes::Watching;
-use crate::connectors::Connectors;
+use crate::connectors::{ConnectorRegistry, TestRate};
 use crate::console_links::ConsoleLinks;
 use crate::diagnostics::Diagnostics;
 use crate::error::ServerError;
@@ -47,6 +47,8 @@ use crate::router::outages::Outages;
 use crate::routes::Routes;
 use crate::sources::hosted::HostedSources;
 use crate::status_source::StatusSource;
+use crate::unserved::Unserved;
+use crate::warning_gate::WarningGate;
 use crate::work_budget::WorkBudget;
 use crate::workers::connected::ConnectedWorkers;
 
@@ -71,12 +73,12 @@ pub struct NodeParts {
     pub election_timeout: Duration,
     /// Opens connections to other nodes' APIs.
     pub dialer: Dialer,
-    /// The resources of this node that journeys can reference.
-    pub surroundings: Surroundings,
     /// The connectors of this node.
-    pub connectors: Connectors,
+    pub connectors: ConnectorRegistry,
     /// The base URL of the links in messages, without a trailing slash.
     pub public_url: Option<String>,
+    /// Whether a listener of this node serves that URL.
+    pub serves_public_url: bool,
     /// The rate limit of each workspace.
     pub rates: WorkspaceRates,
     /// The limits for concurrent `Ingest` calls.
@@ -122,6 +124,10 @@ pub struct Node {
     channels: ForwardChannels,
     pub(crate) liveness: Liveness,
     pub(crate) outages: Outages,
+    pub(crate) serves_public_url: bool,
+    pub(crate) link_warnings: WarningGate,
+    /// For each cause of a bounce that blames the sender.
+    pub(crate) sender_warnings: [WarningGate; 3],
     /// For each partition, its erasure count and the newest rejected event at the last check.
     pub(crate) erasure_checks: tokio::sync::Mutex<BTreeMap<PartitionId, (u64, String)>>,
     access: Access,
@@ -130,6 +136,10 @@ pub struct Node {
     pub archive_reader: PacedReader,
     /// The workers that are connected to this node.
     pub connected_workers: ConnectedWorkers,
+    /// The destinations for which effects wait in the partitions that this node leads.
+    pub unserved: parking_lot::Mutex<std::collections::BTreeSet<Unserved>>,
+    /// The rate limit of test messages.
+    pub test_rate: TestRate,
     /// The latest results of change detection.
     pub watching: parking_lot::Mutex<Watching>,
     /// The consumers of the outbound stream, as of the last measurement of their lag.
@@ -163,11 +173,16 @@ impl Node {
             channels: ForwardChannels::new(parts.dialer.clone()).in_cluster(cluster_id),
             liveness: Liveness::new(parts.dialer.clone()),
             outages: Outages::new(parts.election_timeout),
+            serves_public_url: parts.serves_public_url,
+            link_warnings: WarningGate::default(),
+            sender_warnings: Default::default(),
             erasure_checks: tokio::sync::Mutex::default(),
             access,
             parts,
             stopping: CancellationToken::new(),
+            test_rate: TestRate::default(),
             connected_workers: ConnectedWorkers::default(),
+            unserved: parking_lot::Mutex::default(),
             watching: parking_lot::Mutex::default(),
             stream_consumers: parking_lot::Mutex::default(),
             publishing: tokio::sync::Mutex::new(()),
@@ -251,21 +266,16 @@ impl Node {
         self.parts.backup_source.as_ref()
     }
 
-    /// The resources of this node that journeys can reference.
-    pub const fn surroundings(&self) -> &Surroundings {
-        &self.parts.surroundings
-    }
-
-    /// The connectors of this node.
-    #[must_use]
-    pub const fn connectors(&self) -> &Connectors {
+    pub(crate) const fn connector_registry(&self) -> &ConnectorRegistry {
         &self.parts.connectors
     }
 
-    /// The base URL of the links in messages, without a trailing slash.
+    /// The base URL of the links in messages, without a trailing slash: the node's own, or else
+    /// that of the shared brand.
     #[must_use]
-    pub fn public_url(&self) -> Option<&str> {
-        self.parts.public_url.as_deref()
+    pub fn public_url(&self) -> Option<String> {
+        let own = self.parts.public_url.clone();
+        own.or_else(|| self.catalog().brand.public_url.clone())
     }
 
     /// The connectors that this node lacks, each with the published journeys that call it. Calls to
@@ -273,7 +283,7 @@ impl Node {
     #[must_use]
     pub fn missing_connectors(&self) -> BTreeMap<ConnectorId, Vec<String>> {
         let mut missing: BTreeMap<ConnectorId, Vec<String>> = BTreeMap::new();
-        let Some(configured) = &self.parts.surroundings.connectors else {
+        let Some(configured) = self.surroundings().connectors else {
             return missing;
         };
         for (journey, connector) in self.catalog().called_connectors() {

@@ -169,6 +169,9 @@ pub enum NodeError {
         "a recovery of this data directory was interrupted: run `journeyd recover` with the same nodes again, then start the node"
     )]
     HalfRecovered,
+    /// The nodes of a new cluster could not serve its partitions.
+    #[error("the cluster was not created: {0}")]
+    TooManyPartitions(String),
     /// This node was removed from the cluster.
     #[error(
         "node {node} was removed from cluster {cluster_id:016x}; start it with an empty data directory to join as a new node"

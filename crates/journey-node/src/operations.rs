@@ -1,5 +1,7 @@
 //! Drafts an operation and builds the documents that store it.
 
+pub mod erasure;
+
 use journey_consensus::{MetadataState, NewDocument};
 use journey_model::{Catalog, Directive, DocumentKind, Instruction, Operation, OperationDraft};
 use journey_types::StoredFormat;

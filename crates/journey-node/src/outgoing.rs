@@ -3,6 +3,8 @@
 //! Worker streams and connectors both call [`Node::outgoing`]. The result is not stored. A retry
 //! computes the same bytes, unless a layout or a policy has changed in between.
 
+mod attachments;
+mod browser_view;
 mod inbox;
 
 use std::borrow::Cow;
@@ -16,6 +18,7 @@ use journey_model::{
 use journey_partition::Dispatch;
 use journey_types::{Channel, Link, LinkKind};
 
+pub use self::attachments::ATTACHMENTS_LOAD_MAX;
 pub use self::inbox::InboxReader;
 use crate::link_tracking;
 use crate::node::Node;
@@ -23,6 +26,9 @@ use crate::node::Node;
 /// Maximum size of the purposes in a link, so that `List-Unsubscribe` fits in a mail's line of 998
 /// bytes. The link of a digest with more purposes covers all purposes.
 const PURPOSES_SIZE_BYTES_MAX: usize = 400;
+
+/// Starts the payload of a link whose recipient is not the customer. No channel has an empty name.
+pub const OTHER_RECIPIENT_MARK: &str = "\n";
 
 /// A message as it leaves the node. All fields are empty for a call or a task.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -35,15 +41,18 @@ pub struct OutgoingMessage {
     pub unsubscribe_url: Option<String>,
 }
 
-/// The message contains a placeholder that this node cannot fill.
+/// The message lacks a part that this node cannot supply.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum ComposeError {
     /// A link needs the public URL.
     #[error(
-        "the content uses `unsubscribe_url`, `preferences_url` or `confirm_url`, but the node has \
+        "the content uses a link such as `unsubscribe_url`, but the node has \
          no public URL; set --public-url on every node"
     )]
     MissingPublicUrl,
+    /// A chunk of the attachments cannot be read.
+    #[error("the attachments cannot be read; check that every partition has a leader")]
+    MissingAttachments,
     /// An HTTP request needs the address.
     #[error(transparent)]
     MissingRecipient(#[from] MissingRecipient),
@@ -78,9 +87,10 @@ impl LinkScope {
     /// One line for the channel and one for each purpose. Their names contain no line break.
     fn payload(&self) -> String {
         let lines: String = self.purposes.iter().flat_map(|it| ["\n", it]).collect();
-        match lines.len() <= PURPOSES_SIZE_BYTES_MAX {
-            true => format!("{}{lines}", self.channel),
-            false => self.channel.to_string(),
+        if lines.len() <= PURPOSES_SIZE_BYTES_MAX {
+            format!("{}{lines}", self.channel)
+        } else {
+            self.channel.to_string()
         }
     }
 }
@@ -101,15 +111,20 @@ impl Node {
         let message_token = self.message_token(dispatch);
         let links = message_token.as_deref().and_then(|token| {
             let confirmed = LinkScope::new(channel, [confirmed_purpose(row, catalog)]);
-            self.message_links(token, &scope, &confirmed)
+            let head = browser_view::payload_head(row, &confirmed);
+            self.message_links(token, (&scope, &confirmed), &head, row.is_for_other())
         });
         if links.is_none() && has_link_placeholders(&message.rendered) {
             return Err(ComposeError::MissingPublicUrl);
         }
         let mut stored = Cow::Borrowed(&message.rendered);
         if has_request(&stored) {
-            let address = message_address(channel, message.address.as_deref(), &message.traits);
+            let kind = catalog.policies.kind_of(channel.as_str());
+            let address = message_address(kind, message.address.as_deref(), &message.traits);
             fill_recipient(stored.to_mut(), address, message_token.as_deref())?;
+        }
+        if !scope.purposes.is_empty() && catalog.policies.is_email(channel) {
+            self.warn_of_missing_link(row, &message.rendered);
         }
         let needs_unsubscribe = links.is_some() && !scope.purposes.is_empty();
         let mut rendered = catalog.compose(Composition {
@@ -128,28 +143,52 @@ impl Node {
         })
     }
 
+    /// Every marketing email passes here, whatever has caused it.
+    fn warn_of_missing_link(&self, row: &OutboxRow, stored: &Rendered) {
+        let is_request_without_link = has_request(stored) && !has_link_placeholders(stored);
+        if let Some(cause) = self.missing_link(is_request_without_link)
+            && self.link_warnings.opens(self.now())
+        {
+            let (journey, fix) = (&row.journey, cause.advice());
+            tracing::warn!(%journey, %cause, fix, "marketing email has no working unsubscribe link");
+        }
+    }
+
     fn message_links(
         &self,
         token: &str,
-        scope: &LinkScope,
-        confirmed: &LinkScope,
+        (scope, confirmed): (&LinkScope, &LinkScope),
+        browser_head: &str,
+        is_for_other: bool,
     ) -> Option<MessageLinks> {
         let base = self.public_url()?;
+        let mark = if is_for_other {
+            OTHER_RECIPIENT_MARK
+        } else {
+            ""
+        };
         let url = |kind, scope: &LinkScope| {
+            let head = if kind == LinkKind::Browser {
+                browser_head
+            } else {
+                ""
+            };
             let link = Link {
                 kind,
                 message_token: token.to_owned(),
-                payload: scope.payload(),
+                payload: format!("{head}{mark}{}", scope.payload()),
             };
             format!("{base}{}", link.path(self.cluster_key()))
         };
         Some(MessageLinks {
             unsubscribe: url(LinkKind::Unsubscribe, scope),
             preferences: url(LinkKind::Preferences, scope),
+            browser: url(LinkKind::Browser, scope),
             // Without a purpose to confirm, the customer chooses in the preference center.
-            confirm: match confirmed.purposes.is_empty() {
-                true => url(LinkKind::Preferences, scope),
-                false => url(LinkKind::Confirm, confirmed),
+            confirm: if confirmed.purposes.is_empty() {
+                url(LinkKind::Preferences, scope)
+            } else {
+                url(LinkKind::Confirm, confirmed)
             },
         })
     }

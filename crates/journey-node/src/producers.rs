@@ -90,9 +90,10 @@ async fn try_advance(
     for answer in here {
         if let Err(refusal) = answer.unwrap_or(Err(Refusal::OutcomeUnknown)) {
             let reason = refusal.to_string();
-            return Err(match refusal.is_retryable() {
-                true => ServerError::Unavailable { reason }.into(),
-                false => ServerError::Precondition { reason }.into(),
+            return Err(if refusal.is_retryable() {
+                ServerError::Unavailable { reason }.into()
+            } else {
+                ServerError::Precondition { reason }.into()
             });
         }
     }

@@ -1,21 +1,28 @@
 //! The restore hold, which keeps a restored cluster from acting until an operator releases it.
 //!
-//! `journeyd restore` writes the hold into the metadata, and the release removes it. A node with a
+//! A restore or a recovery writes the hold into the metadata, and the release removes it. A node with a
 //! stale copy of the metadata therefore stays held for longer, and never acts too early.
 
-use journey_consensus::{MetadataHandle, MetadataState, SettingKind};
+use journey_consensus::{MetadataError, MetadataHandle, MetadataState, SettingKind};
+use journey_customer::RestoreState;
+use journey_types::{NodeId, StoredFormat, Timestamp};
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use crate::error::ServerError;
 
 /// The name of the setting.
 const SETTING: &str = "restore-hold";
+/// The setting with the time span whose messages are skipped. It outlasts the hold.
+const SKIPPED_SETTING: &str = "restore-skipped";
+/// The setting with the nodes that recoveries have declared lost.
+const LOST_SETTING: &str = "lost-nodes";
 
 /// While the hold lasts, the cluster fires no timers, dispatches no effects, reads no sources, and
 /// neither writes nor changes backups.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RestoreHold {
-    /// The name of the restored backup.
+    /// The name of the restored backup. Empty after a recovery.
     pub backup: String,
     /// The timestamp of the last turn in the backup, in Unix milliseconds.
     pub backup_at_ms: i64,
@@ -25,9 +32,18 @@ pub struct RestoreHold {
     pub is_drill: bool,
     /// Whether sources were released ahead of the rest.
     pub reads_sources: bool,
+    /// After a recovery, the partitions that have not yet applied the restore log.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unapplied: Vec<u32>,
+    /// Whether the hold ends once the restore log is applied.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub ends_itself: bool,
 }
 
 impl RestoreHold {
+    /// Stands for the metadata group in `unapplied`.
+    pub const METADATA: u32 = u32::MAX;
+
     /// Returns the hold that is in effect. A value that cannot be parsed still holds the cluster.
     #[must_use]
     pub fn of(metadata: &MetadataState) -> Option<Self> {
@@ -40,6 +56,84 @@ impl RestoreHold {
     pub fn is_active(metadata: &MetadataState) -> bool {
         let setting = metadata.setting(SettingKind::FeatureGate, SETTING);
         setting.is_some()
+    }
+
+    /// The hold and the skipped time span, as turns need them.
+    #[must_use]
+    pub fn state(metadata: &MetadataState) -> RestoreState {
+        let skipped: Option<(i64, i64)> = read(metadata, SKIPPED_SETTING);
+        let hold = Self::of(metadata);
+        let backup_at_ms = hold.as_ref().map(|it| it.backup_at_ms);
+        let backup_at_ms = backup_at_ms.or(skipped.map(|it| it.0));
+        RestoreState {
+            is_held: hold.is_some(),
+            backup_at: Timestamp::from_unix_ms(backup_at_ms.unwrap_or(0)),
+            skips_before: skipped.map(|it| Timestamp::from_unix_ms(it.1)),
+        }
+    }
+
+    /// Records that messages due before `stopped_at` are also skipped after the release.
+    ///
+    /// # Errors
+    /// When the metadata group does not confirm the change.
+    pub async fn skip_before(
+        &self,
+        metadata: &MetadataHandle,
+        stopped_at: Timestamp,
+    ) -> Result<(), MetadataError> {
+        // Producers often send whole seconds, so a new event can seem to precede the restore.
+        let span = (self.backup_at_ms, stopped_at.unix_ms() / 1_000 * 1_000);
+        update(metadata, SKIPPED_SETTING, |_| span).await
+    }
+
+    /// Holds a cluster that has recovered from the loss of these nodes.
+    ///
+    /// # Errors
+    /// When the metadata group does not confirm the change.
+    pub async fn begin(
+        mut self,
+        metadata: &MetadataHandle,
+        lost: &[NodeId],
+    ) -> Result<(), MetadataError> {
+        let add_lost = |known: Option<Vec<u64>>| {
+            let new = lost.iter().map(|it| it.get());
+            known.into_iter().flatten().chain(new).collect()
+        };
+        update(metadata, LOST_SETTING, add_lost).await?;
+        // Each survivor reports its own recovery.
+        let merge = |known: Option<Self>| {
+            if let Some(known) = known {
+                self.backup_at_ms = self.backup_at_ms.min(known.backup_at_ms);
+                self.unapplied.extend(known.unapplied);
+            }
+            self
+        };
+        update(metadata, SETTING, merge).await
+    }
+
+    /// The nodes that recoveries have declared lost.
+    #[must_use]
+    pub fn lost_nodes(metadata: &MetadataState) -> Vec<u64> {
+        read(metadata, LOST_SETTING).unwrap_or_default()
+    }
+
+    /// Records that partitions have applied the restore log.
+    ///
+    /// # Errors
+    /// When the hold has changed since `known`, or the metadata group does not confirm the change.
+    pub async fn note_applied(
+        mut self,
+        (metadata, known): (&MetadataHandle, &MetadataState),
+        applied: &[u32],
+    ) -> Result<(), MetadataError> {
+        self.unapplied.retain(|it| !applied.contains(it));
+        let (kind, name, value) = self.to_setting();
+        let version = known.setting(kind, &name).map_or(0, |it| it.version);
+        let value = (!self.ends_itself || !self.unapplied.is_empty()).then_some(value);
+        metadata
+            .set_setting(kind, &name, version, value)
+            .await
+            .map(drop)
     }
 
     /// Returns the kind, the name and the value of the setting that stores the hold.
@@ -90,4 +184,27 @@ impl RestoreHold {
             .await?;
         Ok(true)
     }
+}
+
+fn read<T: DeserializeOwned>(metadata: &MetadataState, name: &str) -> Option<T> {
+    serde_json::from_str(&metadata.setting(SettingKind::FeatureGate, name)?.value).ok()
+}
+
+/// Changes a setting. Before stored format 5, only the hold itself is stored.
+async fn update<T: Serialize + DeserializeOwned>(
+    metadata: &MetadataHandle,
+    name: &str,
+    change: impl FnOnce(Option<T>) -> T,
+) -> Result<(), MetadataError> {
+    let (kind, latest) = (SettingKind::FeatureGate, metadata.latest().await?);
+    let setting = latest.setting(kind, name);
+    let value = serde_json::json!(change(read(&latest, name))).to_string();
+    let is_stored = name == SETTING || latest.stored_format() >= StoredFormat::SAFEGUARDS;
+    if is_stored && setting.is_none_or(|it| it.value != value) {
+        let version = setting.map_or(0, |it| it.version);
+        metadata
+            .set_setting(kind, name, version, Some(value))
+            .await?;
+    }
+    Ok(())
 }

@@ -5,8 +5,8 @@
 //! node then resends the request to the hinted leader.
 //!
 //! ```text
-//!   Routes (watched: partition ─► leader) ─► Target::{Here, There, Nowhere}
-//!                                                         └─ ForwardChannels ─► that node's public API
+//!   Routes (watched: partition ─► leader) ─► Target::{Here, There}
+//!                                                            └─ ForwardChannels ─► that node's public API
 //! ```
 
 pub(crate) mod channels;
@@ -17,6 +17,7 @@ pub(crate) mod outages;
 mod partial;
 mod pass;
 mod read;
+pub mod route;
 pub mod scatter;
 pub mod scope;
 pub mod slot_moves;

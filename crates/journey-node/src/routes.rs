@@ -179,8 +179,6 @@ pub enum Target {
     Here(PartitionHandle),
     /// To another node.
     There(Leader),
-    /// There is no local replica and no known leader.
-    Nowhere,
 }
 
 #[cfg(test)]

@@ -106,7 +106,6 @@ impl<T> Shares<T> {
                     under_way.sent_on(share.positions, answers.boxed());
                     continue;
                 }
-                Ok(Target::Nowhere) => node.not_leader(partition),
                 Err(refusal) => refusal,
             };
             under_way.sent_on(share.positions, ready(Err(refusal.into())).boxed());

@@ -2,15 +2,15 @@
 
 use journey_codec::{MoveRecord, encode_move};
 use journey_partition::Intake;
-use journey_proto::internal::slot_moves_client::SlotMovesClient;
+use journey_proto::internal::slot_moves_client::{CHECK_TARGET, JOURNAL_MOVE};
 use journey_proto::internal::{CheckTargetRequest, CheckTargetResponse, JournalMoveRequest};
 use journey_types::PartitionId;
 use tonic::Status;
 
 use crate::error::ServerError;
 use crate::node::Node;
-use crate::router::scope::{RequestScope, peer_request};
-use crate::routes::Target;
+use crate::router::route::Routed;
+use crate::router::scope::RequestScope;
 
 /// Journals a step of a move in a partition, and returns when it has taken effect.
 ///
@@ -22,23 +22,16 @@ pub async fn journal(
     partition: PartitionId,
     record: MoveRecord,
 ) -> Result<(), Status> {
-    match node.reader_of(scope, partition).await? {
-        Target::Here(handle) => {
+    let message = || JournalMoveRequest {
+        partition: partition.get(),
+        record: encode_move(&record),
+    };
+    match node.route(scope, partition, JOURNAL_MOVE, message).await? {
+        Routed::Local(handle) => {
             let journaled = handle.journal_move(record).await;
             journaled.map_err(|refusal| ServerError::refused(&refusal).into())
         }
-        Target::There(leader) => {
-            let request = JournalMoveRequest {
-                partition: partition.get(),
-                record: encode_move(&record),
-            };
-            let call = |channel| async {
-                let request = peer_request(request.clone(), &[]);
-                SlotMovesClient::new(channel).journal_move(request).await
-            };
-            node.forward(partition, leader, call).await.map(drop)
-        }
-        Target::Nowhere => Err(node.not_leader(partition).into()),
+        Routed::Forwarded(_) => Ok(()),
     }
 }
 
@@ -51,22 +44,15 @@ pub async fn check(
     scope: &RequestScope,
     partition: PartitionId,
 ) -> Result<CheckTargetResponse, Status> {
-    match node.reader_of(scope, partition).await? {
-        Target::Here(handle) => Ok(CheckTargetResponse {
+    let message = || CheckTargetRequest {
+        partition: partition.get(),
+    };
+    match node.route(scope, partition, CHECK_TARGET, message).await? {
+        Routed::Local(handle) => Ok(CheckTargetResponse {
             is_sweeping: handle.is_sweeping(),
             is_disk_low: handle.intake() != Intake::Open,
             last_move: handle.moves().last,
         }),
-        Target::There(leader) => {
-            let request = CheckTargetRequest {
-                partition: partition.get(),
-            };
-            let call = |channel| async move {
-                let request = peer_request(request, &[]);
-                SlotMovesClient::new(channel).check_target(request).await
-            };
-            node.forward(partition, leader, call).await
-        }
-        Target::Nowhere => Err(node.not_leader(partition).into()),
+        Routed::Forwarded(response) => Ok(response),
     }
 }

@@ -43,13 +43,6 @@ impl Body {
         }
     }
 
-    pub(crate) const fn as_packed(&self) -> Option<&PackedCustomer> {
-        match self {
-            Self::Live { .. } => None,
-            Self::Packed(packed) => Some(packed),
-        }
-    }
-
     /// Returns the unpacked state of the customer `key`, without changing the body.
     pub(crate) fn state(&self, key: &CustomerKey) -> Result<Arc<CustomerState>, PartitionError> {
         match self {

@@ -23,7 +23,6 @@ mod counters;
 mod credit;
 mod customers;
 mod dispatch;
-mod lent_head;
 pub mod limits;
 mod lone_records;
 mod lookahead;
@@ -53,7 +52,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use journey_customer::{
-    Command, DecideContext, Decision, DeliverySettings, Rejection, StateSource,
+    Command, CustomerState, DecideContext, Decision, DeliverySettings, Rejection,
 };
 use journey_model::Catalog;
 use journey_types::{
@@ -67,6 +66,7 @@ pub use api::{
     Answer, ConfirmationId, Destinations, Dispatch, FullWorkspaces, Input, Output, ProposalId,
     QuarantineEntry, Refusal, Subscription, TicketId, WorkerId,
 };
+pub use channel_paces::{Allowance, Allowances};
 pub use clock::ClockHeld;
 pub use context::OperationPreview;
 pub use counters::{
@@ -96,7 +96,7 @@ use workers::Workers;
 use crate::reader::CommittedReader;
 
 /// The signature of `decide`. Tests substitute their own function.
-pub type Decide = fn(&dyn StateSource, &Command, &DecideContext<'_>) -> Result<Decision, Rejection>;
+pub type Decide = fn(&CustomerState, &Command, &DecideContext<'_>) -> Result<Decision, Rejection>;
 
 /// Configuration of a partition leader.
 #[derive(Debug, Clone)]
@@ -273,6 +273,7 @@ impl PartitionCore {
             Input::CatalogOffered(catalog) => self.offer_catalog(catalog),
             Input::Learned(learned) => self.inputs.learned = learned,
             Input::WorkspacesFull(full) => self.full_workspaces = full,
+            Input::Allowances(allowances) => self.offers.paces.allowances = allowances,
             Input::Submit {
                 ticket,
                 commands,
@@ -293,8 +294,9 @@ impl PartitionCore {
             Input::Subscribe(subscription) => self.subscribe(subscription),
             Input::Unsubscribe(worker) => self.unsubscribe(worker),
             Input::Unsent(unsent) => self.give_back(&unsent.customer, &unsent.row),
+            Input::ReleaseClaims(before) => self.release_claims(before),
             Input::AcceptClock => self.clock.accept(),
-            Input::RestoreHeld(is_held) => self.inputs.is_restore_held = is_held,
+            Input::Restore(restore) => self.inputs.restore = restore,
             Input::CreditAdded(_) | Input::Wake => {}
         }
         self.run(now);
@@ -311,7 +313,7 @@ impl PartitionCore {
     /// Whether the restore hold is in effect.
     #[must_use]
     pub const fn is_restore_held(&self) -> bool {
-        self.inputs.is_restore_held
+        self.inputs.restore.is_held
     }
 
     /// Whether timers may fire.

@@ -146,6 +146,9 @@ pub enum PartitionError {
         /// The partition.
         partition: PartitionId,
     },
+    /// The customer is not stored, and its slot has lost customers. The replica keeps running.
+    #[error("disk damage may have destroyed this customer's data; run `journeyd repair`")]
+    CustomerLost,
     /// The partition's actor did not start.
     #[error("partition {partition} did not start: {reason}")]
     NotStarted {

@@ -44,11 +44,11 @@ pub use crate::applier::{Applier, Committed, EntryForm};
 pub use crate::archive_sink::{ArchiveSink, JournalPosition};
 pub use crate::clock::Clock;
 pub use crate::core::{
-    Answer, ClockHeld, ConfirmationId, CoreOptions, Decide, Destinations, Dispatch, FactMetrics,
-    FullWorkspaces, Input, LATENESS_BOUNDS_MS, Lifecycle, MAILBOX_DEPTH_BOUNDS, MemoryBounds,
-    NodeTraffic, OperationPreview, Output, PartitionCore, PartitionCounters, PartitionStatus,
-    ProposalId, QuarantineEntry, QuarantinedCommand, Refusal, Role, StoppedQueue, SubmissionOrder,
-    Subscription, TicketId, WorkerCredit, WorkerId,
+    Allowance, Allowances, Answer, ClockHeld, ConfirmationId, CoreOptions, Decide, Destinations,
+    Dispatch, FactMetrics, FullWorkspaces, Input, LATENESS_BOUNDS_MS, Lifecycle,
+    MAILBOX_DEPTH_BOUNDS, MemoryBounds, NodeTraffic, OperationPreview, Output, PartitionCore,
+    PartitionCounters, PartitionStatus, ProposalId, QuarantineEntry, QuarantinedCommand, Refusal,
+    Role, StoppedQueue, SubmissionOrder, Subscription, TicketId, WorkerCredit, WorkerId,
 };
 pub use decided::DecidedEntry;
 pub use error::PartitionError;
@@ -58,10 +58,11 @@ pub use reader::{CommittedControl, CommittedReader, CustomerPages, Loaded};
 pub use replica::{
     ApplyVerdict, CheckpointProgress, Checkpointer, ConsentChanges, CustomerScan, Damage,
     ErasableEvent, ErasedCustomer, ErasedEvents, ErasedFacts, Erasures, MemoryPressure, Remembered,
-    Replica, ReplicaOptions, ReplicaStats, ScannedCustomer, Scrub, SharedReplica, Shredding,
-    SlotExport, SnapshotAssembler, SnapshotCheck, SnapshotChunk, SnapshotEnd, SnapshotPlace,
-    SnapshotReceiver, SnapshotRecord, SnapshotRecords, SnapshotSender, SnapshotStart, TimerPage,
-    Usage, Usages, index_approaching_timers, partition_tree, remove_partition,
+    Repair, Replica, ReplicaOptions, ReplicaStats, ScannedCustomer, Scrub, SharedReplica,
+    Shredding, SlotExport, SnapshotAssembler, SnapshotCheck, SnapshotChunk, SnapshotEnd,
+    SnapshotPlace, SnapshotReceiver, SnapshotRecord, SnapshotRecords, SnapshotSender,
+    SnapshotStart, TimerPage, Usage, Usages, index_approaching_timers, partition_tree,
+    remove_partition, salvage,
 };
 pub use report::ReportError;
 pub use solo::{

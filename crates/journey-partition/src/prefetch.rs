@@ -114,7 +114,7 @@ fn fetch_counts_of_parts(state: &CustomerState) {
     fetch_counts(&*state.history);
     fetch_counts(&*state.contact);
     fetch_counts(&*state.addresses);
-    fetch_counts(&*state.standing);
+    fetch_counts(&*state.conditions);
 }
 
 /// Prefetches the events of commands, and then their IDs, which are usually too long to be inline.

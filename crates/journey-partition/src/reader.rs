@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_codec::{Held, Moves, PackedCustomer};
+use journey_codec::{Held, Moves};
 use journey_customer::{CanaryPlaces, CustomerState, ExpectedValues, IdPlace};
 use journey_model::Catalog;
 use journey_storage::IndexPlace;
@@ -49,8 +49,6 @@ pub struct CommittedControl {
 pub struct Loaded {
     /// The state, or `None` if the customer is unknown.
     pub state: Option<Arc<CustomerState>>,
-    /// The packed form, if `state` was just unpacked from it and is not shared.
-    pub packed: Option<PackedCustomer>,
     /// Whether the load had to read storage.
     pub was_read: bool,
 }
@@ -93,7 +91,6 @@ pub trait CommittedReader: Send {
     fn load(&self, key: &CustomerKey) -> Result<Loaded, PartitionError> {
         Ok(Loaded {
             state: self.customer(key)?,
-            packed: None,
             was_read: true,
         })
     }

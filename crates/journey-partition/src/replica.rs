@@ -32,6 +32,7 @@ mod reads;
 mod relay_messages;
 mod remembered;
 mod rows;
+mod salvage;
 mod scan;
 mod seed;
 mod series;
@@ -71,6 +72,7 @@ pub use self::moves::SlotExport;
 use self::place::Place;
 pub use self::remembered::Remembered;
 use self::rows::{CheckpointPosition, Passed, Reach, Rows};
+pub use self::salvage::{Repair, salvage};
 pub use self::scan::{CustomerScan, ScannedCustomer};
 pub(crate) use self::seed::Seed;
 use self::series::LoadedSeries;
@@ -349,45 +351,34 @@ impl Replica {
         let (found, was_read) = match self.cache.find(&place) {
             Some(idx) => {
                 self.cache.touch(idx);
-                let body = self.cache.body(idx);
-                (
-                    Some((body.as_packed().cloned(), body.state(customer)?)),
-                    false,
-                )
+                (Some(self.cache.body(idx).state(customer)?), false)
             }
             None => {
                 let read = self.rows.read_customer(&place)?;
                 let found = read.map(|read| {
                     self.cache.keep(&place, read.body(), Some(read.written));
-                    (read.packed, read.state)
+                    read.state
                 });
                 (found, true)
             }
         };
         self.cache.shrink();
-        let (packed, state) = match found.filter(|(_, state)| reads::was_created(state)) {
-            Some((packed, state)) => (packed, Some(state)),
-            None if self.control.n_erasures > 0 => (None, self.tombstone_of(customer)?),
-            None => (None, None),
+        let state = match found.filter(|state| reads::was_created(state)) {
+            None if self.control.n_erasures > 0 => self.tombstone_of(customer)?,
+            state => state,
         };
-        Ok(Loaded {
-            state,
-            packed,
-            was_read,
-        })
+        if state.is_none() && self.control.moves.is_damaged(place.slot) {
+            return Err(PartitionError::CustomerLost);
+        }
+        Ok(Loaded { state, was_read })
     }
 
-    /// Returns the likely cache hits, and starts to read the other customers from disk.
+    /// Prefetches and returns the likely cache hits.
     pub(crate) fn prefetch_customers(
         &self,
         customers: &Upcoming<'_>,
     ) -> [Option<&Body>; CUSTOMERS_FETCHED_AT_ONCE] {
-        let bodies = self.cache.prefetch(customers.map(|it| Some(it?.0)));
-        let cold = customers.iter().zip(bodies).filter(|it| it.1.is_none());
-        let cold = cold.filter_map(|(customer, _)| *customer);
-        let mut keys = cold.map(|(_, customer)| Place::of(&self.cluster_key, customer).head_key());
-        self.rows.tree().prefetch(&mut keys);
-        bodies
+        self.cache.prefetch(customers.map(|it| Some(it?.0)))
     }
 
     /// Whether transient activations should be packed after their turns.

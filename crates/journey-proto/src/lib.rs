@@ -1,6 +1,6 @@
 //! Code generated from `proto/`: the public API, the stored format and the internal protocols.
 //!
-//! This crate never contains logic.
+//! The only hand-written code is [`rpc`], the call path of the generated clients and servers.
 //!
 //! ```text
 //!   proto/journey/v1/*.proto          ──► v1       (gRPC services, messages, JSON mapping)
@@ -9,6 +9,8 @@
 //! ```
 //!
 //! Entry points: [`v1`], [`durable`] and [`internal`]. Server reflection uses [`DESCRIPTORS`].
+
+pub mod rpc;
 
 /// The encoded file descriptor set of the public API and its imports.
 pub const DESCRIPTORS: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/descriptors.bin"));

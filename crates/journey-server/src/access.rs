@@ -5,14 +5,21 @@
 //!                                                           └ no: UNAUTHENTICATED, PERMISSION_DENIED
 //! ```
 //!
-//! [`calls()`] is the only list of the roles that each call requires. If a grant is limited to some
+//! Each RPC declares its roles in `proto/`, and [`calls()`] lists them. If a grant is limited to some
 //! workspaces, the services receive them as [`journey_node::access::grant::Workspaces`].
 
 mod api;
+mod attempts;
 mod calls;
 mod layer;
+mod password_links;
+mod passwords;
 mod revocable;
+mod sign_in;
+mod team;
+mod users;
 
 pub(crate) use self::api::AccessApi;
 pub use self::calls::{Call, Reach, calls};
 pub(crate) use self::layer::{Authorize, caller_of, shown_token};
+pub(crate) use self::users::UserApi;

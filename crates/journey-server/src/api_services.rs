@@ -24,7 +24,7 @@ use crate::access::Authorize;
 use crate::ingest_admission::IngestAdmission;
 use crate::messages::Inbox;
 use crate::observe::Observe;
-use crate::serve::services;
+use crate::routes::routes;
 
 /// Size of the prefix of a gRPC message: a compression flag and the length.
 const PREFIX_SIZE_BYTES: usize = 5;
@@ -47,7 +47,7 @@ impl ApiServices {
                 Authorize::new(Arc::clone(node)),
                 IngestAdmission::new(Arc::clone(node)),
             ),
-            routes: services(node, inbox),
+            routes: routes(node, inbox),
         }
     }
 

@@ -51,7 +51,11 @@ pub(crate) async fn give(
     }
     let name = digest_of(report);
     let approval = Approval {
-        by: caller.id.clone(),
+        by: caller.person().to_owned(),
+        name: node
+            .must_store(StoredFormat::SAFEGUARDS)
+            .is_ok()
+            .then(|| caller.name.clone()),
         at_ms: node.now().unix_ms(),
         canary,
     };
@@ -68,7 +72,7 @@ pub(crate) async fn give(
 
 /// Whether another user approved these documents after their last publish.
 pub(crate) fn is_unused(node: &Node, caller: &Grant, report: &CheckReport) -> bool {
-    find(node, report).is_some_and(|it| it.by != caller.id && !is_used(node, report, &it))
+    find(node, report).is_some_and(|it| !it.is_by(caller) && !is_used(node, report, &it))
 }
 
 /// Rejects a publish that no other user has approved, if the cluster requires approvals.
@@ -94,9 +98,9 @@ pub(crate) fn require_by(
         return Ok(());
     }
     let reason = match find(node, report) {
-        Some(given) if given.by != caller.id => canary_problem(node, report, &given, canary),
+        Some(given) if !given.is_by(caller) => canary_problem(node, report, &given, canary),
         Some(_) => Some(
-            "you approved these documents yourself: another person must approve them".to_owned(),
+            "you approved these documents yourself, with this token, one of the same name or one of your account: another person must approve them".to_owned(),
         ),
         None => Some(format!(
             "this cluster requires a second person to approve a publish: ask them to run {command}"

@@ -1,14 +1,13 @@
 //! The service of the event archive.
 
-mod analysis;
 mod backfill_requests;
 mod history;
-mod owners;
-mod page;
-mod reading;
 
 use std::sync::Arc;
 
+use journey_analysis::archive::analysis;
+use journey_analysis::archive::reading::{describe, read};
+use journey_analysis::requests::admitted_workspace;
 use journey_node::node::Node;
 use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
@@ -16,8 +15,6 @@ use journey_proto::v1::archive_service_server::ArchiveService;
 use tonic::{Request, Response, Status};
 
 pub(crate) use self::backfill_requests::{backfill_notes, request_backfills};
-pub(crate) use self::reading::read;
-use self::reading::{admitted, describe};
 
 /// Implements `ArchiveService` and the internal `PartitionHistory`.
 #[derive(Debug, Clone)]
@@ -33,7 +30,7 @@ impl ArchiveService for ArchiveApi {
         request: Request<wire::AnalyzeArchiveRequest>,
     ) -> Result<Response<analysis::Chunks>, Status> {
         let scope = RequestScope::of(request.metadata())?;
-        admitted(&scope, &request.get_ref().workspace)?;
+        admitted_workspace(&scope, &request.get_ref().workspace)?;
         let chunks = analysis::coordinate(&self.0, request.into_inner());
         Ok(Response::new(chunks))
     }
@@ -52,6 +49,7 @@ impl ArchiveService for ArchiveApi {
         request: Request<wire::ReadArchiveRequest>,
     ) -> Result<Response<wire::ReadArchiveResponse>, Status> {
         let scope = RequestScope::of(request.metadata())?;
+        crate::audit::audit(&self.0, &request).await?;
         let attempt = || read(&self.0, &scope, request.get_ref());
         self.0.read(&scope, attempt).await.map(Response::new)
     }

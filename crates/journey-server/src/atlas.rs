@@ -1,32 +1,16 @@
-//! The atlas: all journeys side by side, ranked for what to pause or restart, what to accelerate and
-//! what to launch.
-//!
-//! ```text
-//!   catalog, counts of all partitions, a sample of customers ─► Estate ─► a line for each journey
-//!                                                                     └─► rankings
-//! ```
-
-mod emotion;
-mod estate;
-mod limits;
-mod rankings;
-mod relations;
-mod touchpoint_maps;
+//! `AtlasService`: the atlas and the touchpoint maps.
 
 use std::sync::Arc;
 
-use journey_model::Plan;
+use journey_analysis::atlas::overview::page;
+use journey_analysis::atlas::touchpoint_maps;
 use journey_node::node::Node;
-use journey_node::paging::{Page, page_size, token_parts, token_text};
 use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
 use journey_proto::v1::atlas_service_server::AtlasService;
 use tonic::{Request, Response, Status};
 
-use self::estate::Estate;
-use self::relations::Relations;
 use crate::audiences::may_see_personal_data;
-use crate::redaction::redact_counts;
 
 /// Implements `AtlasService`.
 #[derive(Debug, Clone)]
@@ -70,87 +54,3 @@ impl AtlasService for AtlasApi {
         Ok(Response::new(response))
     }
 }
-
-async fn page(
-    node: &Node,
-    scope: &RequestScope,
-    request: &wire::GetAtlasRequest,
-    redacts: bool,
-) -> Result<wire::Atlas, Status> {
-    let mut atlas = wire::Atlas::default();
-    if scope.is_forwarded {
-        atlas.counts = estate::counts(node, scope).await?;
-        // A client can also mark its request as forwarded.
-        if redacts {
-            atlas.counts.values_mut().for_each(redact_counts);
-        }
-        return Ok(atlas);
-    }
-    let mut page = Page::new(page_size(request.page_size)?);
-    let (_, after) = token_parts(&request.page_token)?.unwrap_or_default();
-    let mut estate = Estate::of(node, scope).await?;
-    // The recommendations quote skip reasons.
-    if redacts {
-        estate.counts.values_mut().for_each(redact_counts);
-    }
-    let relations = Relations::of(&estate);
-    let journeys = estate.journeys();
-    let mut later = journeys.filter(|(plan, _)| plan.journey.as_str() > after.as_str());
-    let is_whole = later.all(|(plan, counts)| page.push(line(&estate, &relations, plan, counts)));
-    if let Some(last) = page.last().filter(|_| !is_whole) {
-        atlas.next_page_token = token_text(0, &last.id);
-    }
-    atlas.journeys = page.into_items();
-    if after.is_empty() {
-        atlas.pause_or_restart = rankings::pause_or_restart(&estate);
-        atlas.accelerate = rankings::accelerate(&estate);
-        atlas.launch = rankings::launch(&estate);
-        atlas.touchpoint_maps = touchpoint_maps::summaries(&estate.catalog);
-    }
-    Ok(atlas)
-}
-
-fn line(
-    estate: &Estate,
-    relations: &Relations<'_>,
-    plan: &Plan,
-    counts: &wire::JourneyCounts,
-) -> wire::AtlasJourney {
-    let goal = plan.goals.first().map(|goal| goal.id.clone());
-    let goal = goal.unwrap_or_default();
-    let steps = counts.steps.iter().filter(|(_, step)| step.now > 0);
-    let fullest = steps.max_by_key(|(_, step)| step.now);
-    let running = match estate.halted_in_part_by(plan).is_empty() {
-        true => "running",
-        false => "running in part",
-    };
-    let state = estate.halt(plan).map_or(running, |(word, _)| word);
-    wire::AtlasJourney {
-        id: plan.journey.to_string(),
-        title: plan.title.clone().unwrap_or_default(),
-        owner: plan.owner.clone().unwrap_or_default(),
-        state: state.to_owned(),
-        entered: counts.entered,
-        people: counts.people,
-        parked: counts.parked,
-        goal_reached: counts.goals.get(&goal).copied().unwrap_or(0),
-        goal,
-        fullest_step: fullest.map(|(id, _)| id.clone()).unwrap_or_default(),
-        at_fullest_step: fullest.map_or(0, |(_, step)| step.now),
-        overlaps: relations.overlaps(plan),
-        dependencies: relations.dependencies(plan),
-        participants: participants(plan).to_owned(),
-        emotional_curve: emotion::curve(plan, counts),
-    }
-}
-
-/// The value of a journey's `participants` field.
-const fn participants(plan: &Plan) -> &'static str {
-    match plan.is_for_employees {
-        true => "employees",
-        false => "customers",
-    }
-}
-
-#[cfg(test)]
-mod tests;

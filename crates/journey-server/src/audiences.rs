@@ -1,20 +1,15 @@
 //! `AudienceService`: counts audiences, and lists the fields that conditions can use.
 
-mod archived_events;
-mod count;
-mod fields;
-mod history;
-mod limits;
-
 use std::sync::Arc;
 
+use journey_analysis::audiences::archived_events::ArchivedEvents;
+use journey_analysis::audiences::{count, fields};
 use journey_node::node::Node;
 use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
 use journey_proto::v1::audience_service_server::AudienceService;
 use tonic::{Request, Response, Status};
 
-use self::archived_events::ArchivedEvents;
 use crate::access::caller_of;
 
 /// Implements `AudienceService`.

@@ -1,52 +1,99 @@
 //! The audit log: records who requests each change before it is made, and lists the entries.
 
+pub(crate) mod consent;
+pub(crate) mod outcome;
 pub(crate) mod subjects;
 
-use journey_consensus::AuditNote;
-use journey_node::access::grant::Grant;
-use journey_node::router::scope::RequestScope;
-use journey_types::StoredFormat;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use futures::future::BoxFuture;
 use journey_consensus::AuditEntry;
+use journey_node::access::grant::Grant;
 use journey_node::error::ServerError;
 use journey_node::node::Node;
+use journey_node::router::scope::FROM_PEER;
+use journey_proto::rpc::{AuditRule, Auditor, Handle, Method, Responses};
 use journey_proto::v1 as wire;
 use journey_proto::v1::audit_service_server::AuditService;
 use journey_types::Timestamp;
 use journey_wire::timestamp_to_wire;
-use tonic::{Request, Response, Status};
+use tonic::codegen::Bytes;
+use tonic::metadata::MetadataMap;
+use tonic::{Extensions, Request, Response, Status};
 
 use crate::limits::AUDIT_ENTRIES_PER_PAGE;
 
-use self::subjects::Audited;
+use self::outcome::{AuditedCall, failure_of};
+use self::subjects::{Audited, subject_of};
 
-/// Records a requested change in the audit log. The caller must not make the change if this fails.
-/// A forwarded request is skipped, because the first node has recorded it.
-pub(crate) async fn audit<M: Audited>(
-    node: &Node,
-    call: &str,
+type Recording<'a> = BoxFuture<'a, Result<(), ServerError>>;
+
+/// Records a call whose audit rule is `IN_HANDLER`. The handler must not make the change if this
+/// fails.
+pub(crate) fn audit<'a, M: Audited>(node: &'a Node, request: &Request<M>) -> Recording<'a> {
+    audit_with(node, request, request.get_ref().subject())
+}
+
+/// As [`audit`], for a subject that also depends on the caller.
+pub(crate) fn audit_with<'a, M>(
+    node: &'a Node,
     request: &Request<M>,
-) -> Result<(), ServerError> {
-    let grant = request.extensions().get::<Arc<Grant>>();
-    let is_of_node = grant.is_none_or(|grant| grant.is_of_node());
-    let Some(subject) = request.get_ref().subject() else {
-        return Ok(());
-    };
-    if is_of_node && RequestScope::of(request.metadata())?.is_forwarded {
-        return Ok(());
+    subject: Option<String>,
+) -> Recording<'a> {
+    record(node, request.metadata(), request.extensions(), subject)
+}
+
+/// Returns the hook around the handlers of all audited RPCs.
+pub(crate) fn auditor(node: Arc<Node>) -> Auditor {
+    Arc::new(move |request, handle| Box::pin(run_audited(Arc::clone(&node), request, handle)))
+}
+
+async fn run_audited(
+    node: Arc<Node>,
+    mut request: Request<Bytes>,
+    handle: Handle<Bytes>,
+) -> Result<Response<Responses>, Status> {
+    let method = request.extensions().get::<&'static Method>().copied();
+    let method = method.ok_or_else(no_audit_rule)?;
+    let call = Arc::new(AuditedCall::new(Arc::clone(&node), method.name));
+    request.extensions_mut().insert(Arc::clone(&call));
+    if method.audit == Some(AuditRule::BeforeHandler) {
+        let subject = subject_of(method.path, request.get_ref().clone())?;
+        audit_with(&node, &request, subject).await?;
     }
-    // Nodes of an earlier release cannot read audit entries.
-    if node.metadata().current().stored_format() < StoredFormat::CALLERS {
-        return Ok(());
+    let result = handle(request).await;
+    call.finish_rpc(result).await
+}
+
+fn no_audit_rule() -> ServerError {
+    ServerError::Internal {
+        reason: "the RPC has no audit rule; add `option (audit)` to its definition".to_owned(),
     }
-    let note = AuditNote {
-        at_ms: node.now().unix_ms(),
-        caller: grant.map_or_else(String::new, |grant| grant.name.clone()),
-        call: call.to_owned(),
-        subject,
+}
+
+/// A forwarded request is not recorded, because the first node has recorded it.
+fn record<'a>(
+    node: &'a Node,
+    metadata: &MetadataMap,
+    extensions: &Extensions,
+    subject: Option<String>,
+) -> Recording<'a> {
+    let Some(subject) = subject else {
+        return Box::pin(async { Ok(()) });
     };
-    node.record(note).await
+    let call = extensions.get::<Arc<AuditedCall>>().cloned();
+    let grant = extensions.get::<Arc<Grant>>().cloned();
+    // A client that routes events by itself also sends the header of a forwarded request.
+    let is_from_peer = metadata.contains_key(FROM_PEER);
+    Box::pin(async move {
+        let call = call.ok_or_else(no_audit_rule)?;
+        if grant.as_ref().is_none_or(Grant::is_of_node) && is_from_peer {
+            return Ok(());
+        }
+        let caller = grant.as_ref().map_or("", |grant| grant.name.as_str());
+        call.begin(node, caller, subject).await
+    })
 }
 
 /// Implements `AuditService`.
@@ -73,14 +120,25 @@ impl AuditService for AuditApi {
         let latest = latest.map_err(ServerError::from)?;
         let mut behind = latest.audit().entries().filter(|it| it.number > after);
         let entries = behind.by_ref().take(AUDIT_ENTRIES_PER_PAGE);
-        let entries = entries.map(|entry| to_wire(entry)).collect();
+        let failures = latest
+            .audit()
+            .entries()
+            .filter_map(|it| failure_of(&it.note));
+        let failures: BTreeMap<u64, &str> = failures.collect();
+        let entries = entries.map(|entry| to_wire(entry, &failures)).collect();
         let more = behind.next().is_some();
         Ok(Response::new(wire::ListAuditResponse { entries, more }))
     }
 }
 
-fn to_wire(entry: &AuditEntry) -> wire::AuditEntry {
+fn to_wire(entry: &AuditEntry, failures: &BTreeMap<u64, &str>) -> wire::AuditEntry {
+    let outcome = match failures.get(&entry.number) {
+        Some(failure) => *failure,
+        None if entry.note.call_id == 0 => "",
+        None => "OK",
+    };
     wire::AuditEntry {
+        outcome: outcome.to_owned(),
         number: entry.number,
         at: Some(timestamp_to_wire(Timestamp::from_unix_ms(entry.note.at_ms))),
         caller: entry.note.caller.clone(),

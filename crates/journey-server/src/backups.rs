@@ -13,7 +13,6 @@ use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status};
 
-use crate::audit::audit;
 use crate::limits::BACKUP_PROGRESS_MAX;
 
 /// Implements `BackupService`.
@@ -37,7 +36,6 @@ impl BackupService for BackupApi {
         &self,
         request: Request<wire::CreateBackupRequest>,
     ) -> Result<Response<Self::CreateBackupStream>, Status> {
-        audit(&self.node, "CreateBackup", &request).await?;
         let (progress, mut told) = mpsc::channel(BACKUP_PROGRESS_MAX);
         let (answers, answered) = mpsc::channel(BACKUP_PROGRESS_MAX);
         let taken = self
@@ -96,7 +94,6 @@ impl BackupService for BackupApi {
         &self,
         request: Request<wire::ReviewRestoreRequest>,
     ) -> Result<Response<wire::ReviewRestoreResponse>, Status> {
-        audit(&self.node, "ReviewRestore", &request).await?;
         let scope = RequestScope::of(request.metadata())?;
         let page = || review::page(&self.node, &scope, request.get_ref());
         self.node.read(&scope, page).await.map(Response::new)
@@ -106,8 +103,12 @@ impl BackupService for BackupApi {
         &self,
         request: Request<wire::ReleaseRestoreRequest>,
     ) -> Result<Response<wire::ReleaseRestoreResponse>, Status> {
-        audit(&self.node, "ReleaseRestore", &request).await?;
         let is_sources_only = request.get_ref().sources_only;
+        let latest = self.node.metadata().latest().await;
+        let latest = latest.map_err(journey_node::error::ServerError::from)?;
+        if let Some(hold) = RestoreHold::of(&latest) {
+            review::check_log_applied(&hold)?;
+        }
         let was_held = RestoreHold::release(self.node.metadata(), is_sources_only).await?;
         Ok(Response::new(wire::ReleaseRestoreResponse { was_held }))
     }

@@ -5,11 +5,11 @@ mod queues;
 mod result_fields;
 mod task_commands;
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_customer::{CustomerState, Emotion};
-use journey_model::{Catalog, EMOTIONS};
+use journey_analysis::counts::emotion_to_wire;
+use journey_customer::CustomerState;
+use journey_model::Catalog;
 use journey_node::convert::requested_customer;
 use journey_node::node::Node;
 use journey_node::router::scope::RequestScope;
@@ -84,14 +84,6 @@ impl CareService for CareApi {
     }
 }
 
-pub(crate) fn emotion_to_wire(emotion: Emotion) -> BTreeMap<String, f64> {
-    EMOTIONS
-        .into_iter()
-        .zip(emotion.levels())
-        .map(|(name, level)| (name.to_owned(), level.get()))
-        .collect()
-}
-
 pub(crate) fn care_to_wire(
     state: &CustomerState,
     catalog: &Catalog,
@@ -132,7 +124,7 @@ pub(crate) fn care_to_wire(
     });
     wire::CustomerEmotion {
         emotion: emotion_to_wire(care.emotion(now)),
-        feels: care.feels(now),
+        feels: care.emotion_text(now),
         unscored_texts: u32::try_from(care.n_unscored_texts(now)).unwrap_or(u32::MAX),
         curve: curve.collect(),
         struggle_score: care.struggles.score(None, now).get(),

@@ -1,9 +1,25 @@
 //! Converts the diagnostics of a check into API responses.
 
-use journey_model::{CheckReport, Diagnostic, Severity};
+use journey_model::{CheckReport, Diagnostic, PublishRisk, Severity};
 use journey_node::error::{ServerError, Violation};
 use journey_node::paging::Page;
 use journey_proto::v1 as wire;
+
+/// Journeys that a risk names. A shared rule can affect all of them.
+const JOURNEYS_PER_RISK_MAX: usize = 100;
+
+pub(crate) fn risks_to_wire(risks: &[PublishRisk]) -> Vec<wire::PublishRisk> {
+    let risks = risks.iter().map(|risk| {
+        let named = risk.journeys.iter().take(JOURNEYS_PER_RISK_MAX);
+        wire::PublishRisk {
+            description: risk.description.clone(),
+            journeys: named.map(ToString::to_string).collect(),
+            journey_count: u32::try_from(risk.journeys.len()).unwrap_or(u32::MAX),
+            stops_messages: risk.stops_messages,
+        }
+    });
+    risks.collect()
+}
 
 /// Rejects a publish with errors, and reports the location of each.
 pub(crate) fn refuse_errors(report: &CheckReport) -> Result<(), ServerError> {

@@ -8,6 +8,7 @@ mod answers;
 mod findings;
 mod leadership_drain;
 mod node_state;
+pub(crate) mod notifications;
 mod replica_change;
 mod resize;
 mod resize_status;
@@ -30,7 +31,6 @@ use self::answers::JudgedPoll;
 use self::node_state::NodeChange;
 use self::status_poll::{StatusPoll, StatusPolls};
 use crate::access::shown_token;
-use crate::audit::audit;
 
 /// Implements `ClusterService`.
 #[derive(Debug, Clone)]
@@ -58,7 +58,6 @@ impl ClusterApi {
         request: Request<wire::ChangeNodeRequest>,
         change: NodeChange,
     ) -> Result<Response<wire::ChangeNodeResponse>, Status> {
-        audit(&self.node, change.call(), &request).await?;
         let id = NodeId::new(request.into_inner().node);
         let poll = self.status_poll().await;
         let changed = node_state::change(&self.node, &poll, id, change).await?;
@@ -146,7 +145,6 @@ impl ClusterService for ClusterApi {
         &self,
         request: Request<wire::TransferLeaderRequest>,
     ) -> Result<Response<wire::TransferLeaderResponse>, Status> {
-        audit(&self.node, "TransferLeader", &request).await?;
         let scope = RequestScope::of(request.metadata())?;
         let answer = transfer::transfer(&self.node, &scope, request.into_inner()).await?;
         Ok(Response::new(answer))
@@ -156,7 +154,6 @@ impl ClusterService for ClusterApi {
         &self,
         request: Request<wire::RebuildReplicaRequest>,
     ) -> Result<Response<wire::ChangeReplicaResponse>, Status> {
-        audit(&self.node, "RebuildReplica", &request).await?;
         let poll = self.status_poll().await;
         let steps = replica_change::plan_rebuild(&poll, request.into_inner())?;
         Ok(Response::new(
@@ -168,7 +165,6 @@ impl ClusterService for ClusterApi {
         &self,
         request: Request<wire::MoveReplicaRequest>,
     ) -> Result<Response<wire::ChangeReplicaResponse>, Status> {
-        audit(&self.node, "MoveReplica", &request).await?;
         let poll = self.status_poll().await;
         let steps = replica_change::plan_move(&poll, request.into_inner())?;
         Ok(Response::new(
@@ -187,7 +183,6 @@ impl ClusterService for ClusterApi {
         &self,
         request: Request<wire::ChangeNodeRequest>,
     ) -> Result<Response<wire::ChangeNodeResponse>, Status> {
-        audit(&self.node, "UndrainNode", &request).await?;
         let id = NodeId::new(request.into_inner().node);
         let poll = self.status_poll().await;
         let mut answer = node_state::change(&self.node, &poll, id, NodeChange::Undrain).await?;
@@ -199,7 +194,6 @@ impl ClusterService for ClusterApi {
         &self,
         request: Request<wire::ChangeNodeRequest>,
     ) -> Result<Response<wire::DrainLeadersResponse>, Status> {
-        audit(&self.node, "DrainLeaders", &request).await?;
         let id = NodeId::new(request.into_inner().node);
         let poll = self.status_poll().await;
         let drained = leadership_drain::begin(&self.node, &poll, id).await?;
@@ -217,7 +211,6 @@ impl ClusterService for ClusterApi {
         &self,
         request: Request<wire::ResizeClusterRequest>,
     ) -> Result<Response<wire::ResizeClusterResponse>, Status> {
-        audit(&self.node, "ResizeCluster", &request).await?;
         let poll = self.status_poll().await;
         let plan = resize::resize(&self.node, &poll, request.into_inner()).await?;
         Ok(Response::new(plan))
@@ -225,9 +218,8 @@ impl ClusterService for ClusterApi {
 
     async fn accept_clock(
         &self,
-        request: Request<wire::AcceptClockRequest>,
+        _request: Request<wire::AcceptClockRequest>,
     ) -> Result<Response<wire::AcceptClockResponse>, Status> {
-        audit(&self.node, "AcceptClock", &request).await?;
         let mut partitions = 0;
         for handle in self.node.hosted().all().values() {
             let status = handle.status().await;
@@ -261,9 +253,8 @@ impl ClusterService for ClusterApi {
 
     async fn finalize_upgrade(
         &self,
-        request: Request<wire::FinalizeUpgradeRequest>,
+        _request: Request<wire::FinalizeUpgradeRequest>,
     ) -> Result<Response<wire::Upgrade>, Status> {
-        audit(&self.node, "FinalizeUpgrade", &request).await?;
         let poll = self.status_poll().await;
         upgrade::finalize(&self.node, &poll).await?;
         Ok(Response::new(upgrade::status(&self.node, &poll)))

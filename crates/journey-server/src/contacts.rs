@@ -13,11 +13,11 @@ use journey_customer::{Command, Rejection, Reply};
 use journey_node::convert::requested_customer;
 use journey_node::error::ServerError;
 use journey_node::node::Node;
-use journey_node::router::scope::{RequestScope, peer_request};
-use journey_node::routes::Target;
+use journey_node::router::route::Routed;
+use journey_node::router::scope::RequestScope;
 use journey_partition::{Answer, Refusal};
 use journey_proto::internal::contact_turn_request::Call;
-use journey_proto::internal::node_service_client::NodeServiceClient;
+use journey_proto::internal::node_service_client::RUN_CONTACT_TURN;
 use journey_proto::internal::{ContactTurnRequest, ContactTurnResponse};
 use journey_proto::v1 as wire;
 use journey_proto::v1::contact_service_server::ContactService;
@@ -126,23 +126,18 @@ pub(crate) async fn run_turn(
     let call = call.ok_or_else(|| ServerError::invalid("call", "is required"))?;
     let key = requested_customer(request::customer_of(call).0, &turn.customer_id)?;
     let partition = node.partition_of(&key);
-    match node.reader_of(scope, partition).await? {
-        Target::Here(_) => {
+    match node
+        .route(scope, partition, RUN_CONTACT_TURN, || turn.clone())
+        .await?
+    {
+        Routed::Local(_) => {
             let parsed = request::parse(call, turn.has_started_lookup, node)?;
             let command = Command::Contact(Arc::new(parsed));
             let submitted = node.submit(partition, vec![(key, command)], None);
             let answer = submitted.answers(1, node.answer_max()).await.pop();
             Ok(response_of(call, answer)?)
         }
-        Target::There(leader) => {
-            let forward = |channel| async {
-                let request = peer_request(turn.clone(), &[]);
-                let mut leader = NodeServiceClient::new(channel);
-                leader.run_contact_turn(request).await
-            };
-            node.forward(partition, leader, forward).await
-        }
-        Target::Nowhere => Err(node.not_leader(partition).into()),
+        Routed::Forwarded(response) => Ok(response),
     }
 }
 

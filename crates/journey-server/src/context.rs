@@ -48,7 +48,7 @@ pub(crate) async fn set(
         said: Instruction::new(now, &request.by),
     };
     let written = write(node, |_, _| {
-        let id = Context::id_of_saying(name, workspace.as_ref());
+        let id = Context::value_id(name, workspace.as_ref());
         let (source, hash) = value.to_document();
         Ok(vec![said(DocumentKind::ContextValue, id, source, hash)])
     });
@@ -97,7 +97,7 @@ fn facts_to_wire(
 ) -> Vec<wire::ContextFact> {
     let (values, _) = context.at(now, workspace);
     let facts = context.declared.facts.iter().map(|(name, fact)| {
-        let said = context.said_at(name, workspace, now);
+        let said = context.value_at(name, workspace, now);
         wire::ContextFact {
             name: name.clone(),
             r#type: fact.kind.to_string(),

@@ -12,12 +12,12 @@ mod retry;
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU32, Ordering};
 
+use journey_analysis::requests::published_id;
 use journey_consensus::NewDocument;
 use journey_model::{Catalog, CheckReport, ConditionOwner, Directive, SchedulePublish, Verb};
 use journey_node::access::grant::Workspaces;
 use journey_node::catalogs;
-use journey_node::control::document_of;
-use journey_node::control::write;
+use journey_node::control::{document_of, write};
 use journey_node::error::ServerError;
 use journey_node::node::Node;
 use journey_node::operations::{Asker, documents_of};
@@ -30,7 +30,6 @@ use tonic::Status;
 
 pub(crate) use self::journey_status::{instruction_to_wire, journey_status, pause_to_wire};
 pub(crate) use self::retry::retry;
-use crate::journeys::lookup::published_id;
 use crate::limits::UNANSWERED_LOOK_PAUSE;
 use crate::operations::retention::make_room;
 
@@ -145,7 +144,7 @@ pub(crate) fn visits(catalog: &Catalog, report: &CheckReport, now: Timestamp) ->
         if let Some(&key) = report.new_customer_schedules.get(journey) {
             control.customer_schedule = Some(SchedulePublish { key, at: now });
         }
-        document_of(journey, &control.visiting_all())
+        document_of(journey, &control.with_sweep())
     };
     journeys.into_iter().map(visit).collect()
 }

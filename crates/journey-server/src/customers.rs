@@ -1,23 +1,21 @@
 //! Reads customers from committed state: profile, instances, timeline, messages, lists and searches.
 
 mod contact;
-mod explain;
 mod find;
-mod global_holdout;
 mod inside;
-mod journey_map;
 mod list;
 mod message_log;
 mod one;
 mod predictions;
 mod search;
-mod timeline;
 
 use std::sync::Arc;
 
-use journey_customer::{CustomerState, Instance};
+use journey_analysis::customer::waits::instance_to_wire;
+use journey_analysis::customer::{explain, global_holdout, journey_map, timeline};
+use journey_customer::{ConsentReader, CustomerState};
 use journey_model::Catalog;
-use journey_node::convert::{decimal_text, exact_text, workspace_id};
+use journey_node::convert::{decimal_text, exact_text};
 use journey_node::error::ServerError;
 use journey_node::limits::FORWARD_ANSWER_SIZE_BYTES_MAX;
 use journey_node::node::Node;
@@ -30,13 +28,11 @@ use journey_proto::v1::customer_service_client::CustomerServiceClient;
 use journey_proto::v1::customer_service_server::CustomerService;
 use journey_transport::CallChannel;
 use journey_types::limits::INSTANCES_PER_CUSTOMER_MAX;
-use journey_types::{AggregateId, CustomerKey, PartitionId, Value, WorkspaceId};
+use journey_types::{AggregateId, CustomerKey, PartitionId, Value};
 use journey_wire::{struct_from_map, timestamp_to_wire};
 use tonic::{Request, Response, Status};
 
-pub(crate) use self::explain::messages::MessageView;
-pub(crate) use self::search::{compile_condition, unrecorded_history};
-use crate::waits_for::{waits, waits_text};
+use crate::audit::audit;
 
 /// Implements `CustomerService`.
 #[derive(Debug, Clone)]
@@ -73,18 +69,6 @@ impl CustomerApi {
     }
 }
 
-/// The workspace of a request, if the caller may read it.
-pub(crate) fn admitted_workspace(
-    scope: &RequestScope,
-    name: &str,
-) -> Result<WorkspaceId, ServerError> {
-    let workspace = workspace_id(name);
-    let workspace =
-        workspace.map_err(|error| ServerError::invalid("workspace", error.to_string()))?;
-    scope.workspaces.admit(&workspace)?;
-    Ok(workspace)
-}
-
 /// The same service of another node.
 type Service = CustomerServiceClient<CallChannel>;
 
@@ -101,8 +85,10 @@ impl CustomerService for CustomerApi {
     ) -> Result<Response<wire::GetCustomerResponse>, Status> {
         let answer = |_: &_, partition, state: Arc<CustomerState>| {
             let catalog = self.node.catalog();
+            let consent =
+                ConsentReader::new(&catalog, self.node.cluster_key(), &state.key.workspace);
             let catalog = catalog.within(&state.key.workspace);
-            let mut customer = customer_to_wire(partition, &state, catalog);
+            let mut customer = customer_to_wire(partition, &state, catalog, &consent);
             let learned = self.learned(partition);
             customer.predictions = predictions::to_wire(&state, catalog, &learned, self.node.now());
             let caps = contact::caps_to_wire(&state, catalog, self.node.now());
@@ -120,6 +106,7 @@ impl CustomerService for CustomerApi {
         request: Request<wire::ListCustomersRequest>,
     ) -> Result<Response<wire::ListCustomersResponse>, Status> {
         let scope = RequestScope::of(request.metadata())?;
+        audit(&self.node, &request).await?;
         let request = request.into_inner();
         let read = self
             .node
@@ -267,7 +254,9 @@ fn customer_to_wire(
     partition: PartitionId,
     state: &CustomerState,
     catalog: &Catalog,
+    consent: &ConsentReader<'_>,
 ) -> wire::Customer {
+    let statuses = consent.statuses(state).into_iter();
     let CustomerKey {
         workspace,
         customer,
@@ -285,6 +274,7 @@ fn customer_to_wire(
         open_effects: u32::try_from(state.outbox.len()).unwrap_or(u32::MAX),
         partition: partition.get(),
         consents: contact::consents_to_wire(&state.contact),
+        consent_statuses: statuses.map(contact::status_to_wire).collect(),
         suppressed: contact::suppressed_to_wire(state),
         devices: contact::devices_to_wire(&state.contact),
         segments: segment_ids(state, catalog),
@@ -330,37 +320,4 @@ fn history_to_wire(state: &CustomerState, catalog: &Catalog) -> Vec<wire::Histor
             })
         })
         .collect()
-}
-
-fn instance_to_wire(
-    instance: &Instance,
-    state: &CustomerState,
-    catalog: &Catalog,
-) -> wire::Instance {
-    let waits = waits(instance, state, catalog);
-    wire::Instance {
-        number: instance.number.get(),
-        journey: instance.journey.to_string(),
-        version: instance.version.get(),
-        key: instance.key.clone().unwrap_or_default(),
-        state: instance.state_word().to_owned(),
-        step: instance.step.to_string(),
-        entered_at: Some(timestamp_to_wire(instance.entered_at)),
-        step_entered_at: Some(timestamp_to_wire(instance.step_entered_at)),
-        parked_reason: instance.parked.clone().unwrap_or_default(),
-        waits_for: waits_text(&waits),
-        waits,
-        next_timer_at: instance
-            .wait
-            .timers
-            .iter()
-            .map(|timer| timer.due_at)
-            .min()
-            // The time is unknown while paused.
-            .filter(|_| !catalog.is_paused(&instance.journey))
-            .filter(|_| !state.steering.pauses.contains_key(&instance.number))
-            .map(timestamp_to_wire),
-        vars: Some(struct_from_map(&instance.vars)),
-        vars_json: exact_text(&instance.vars),
-    }
 }

@@ -10,11 +10,11 @@ use journey_node::convert::requested_customer;
 use journey_node::error::ServerError;
 use journey_node::learned::sums_here;
 use journey_node::node::Node;
-use journey_node::router::scope::{RequestScope, peer_request};
-use journey_node::routes::Target;
+use journey_node::router::route::Routed;
+use journey_node::router::scope::RequestScope;
 use journey_partition::Answer;
 use journey_proto::v1 as wire;
-use journey_proto::v1::decision_service_client::DecisionServiceClient;
+use journey_proto::v1::decision_service_client::DECIDE;
 use journey_proto::v1::decision_service_server::DecisionService;
 use journey_types::{CustomerKey, StoredFormat, Value};
 use journey_wire::read_map;
@@ -87,8 +87,11 @@ async fn ask(
     scope.workspaces.admit(&key.workspace)?;
     let command = Command::Decide(Arc::new(question_of(node, &key, request)?));
     let partition = node.partition_of(&key);
-    match node.reader_of(scope, partition).await? {
-        Target::Here(_) => match node
+    match node
+        .route(scope, partition, DECIDE, || request.clone())
+        .await?
+    {
+        Routed::Local(_) => match node
             .submit(partition, vec![(key, command)], None)
             .answers(1, node.answer_max())
             .await
@@ -115,15 +118,7 @@ async fn ask(
             }
             .into()),
         },
-        Target::There(leader) => {
-            let call = |channel| async {
-                DecisionServiceClient::new(channel)
-                    .decide(peer_request(request.clone(), &[]))
-                    .await
-            };
-            node.forward(partition, leader, call).await
-        }
-        Target::Nowhere => Err(node.not_leader(partition).into()),
+        Routed::Forwarded(response) => Ok(response),
     }
 }
 

@@ -6,7 +6,7 @@ use std::future::Future;
 use std::sync::Arc;
 use std::time::Duration;
 
-use journey_node::connectors::{CheckOutcome, StageResult};
+use journey_node::connectors::{CheckOutcome, ConfiguredConnector, StageResult};
 use journey_node::error::ServerError;
 use journey_node::node::Node;
 use journey_node::router::scope::{RequestScope, peer_request};
@@ -17,11 +17,12 @@ use journey_proto::v1::diagnose_request::Part;
 use journey_proto::v1::diagnostics_service_client::DiagnosticsServiceClient;
 use journey_proto::v1::diagnostics_service_server::DiagnosticsService;
 use journey_transport::CallChannel;
-use journey_types::NodeId;
+use journey_types::{NodeId, WorkspaceId};
+use tokio::time::Instant;
 use tonic::{Request, Response, Status};
 
-use crate::audit::audit;
-use crate::suppressions::admit_test_recipient;
+use crate::audit::audit_with;
+use crate::suppressions::{admit_test_recipient, test_recipient_label};
 
 /// Implements `DiagnosticsService`.
 #[derive(Debug, Clone)]
@@ -32,6 +33,23 @@ pub(crate) struct DiagnosticsApi {
 impl DiagnosticsApi {
     pub(crate) const fn new(node: Arc<Node>) -> Self {
         Self { node }
+    }
+
+    /// Applies the rate limit to a test that sends a message, and returns the subject for the audit log.
+    fn admit_connector_test(
+        &self,
+        test: &wire::TestConnectorRequest,
+    ) -> Result<String, ServerError> {
+        if test.to.is_empty() {
+            return Ok(test.name.clone());
+        }
+        // The connector may exist only on the node to which the call is forwarded.
+        let connector = self.node.connectors().get(test.name.as_str()).cloned();
+        let workspace = connector.map(|it| it.workspace.clone());
+        let workspace = workspace.unwrap_or_else(WorkspaceId::default_workspace);
+        self.node.test_rate.admit(&workspace, Instant::now())?;
+        let recipient = test_recipient_label(&self.node, &workspace, &test.to);
+        Ok(format!("{}, to {recipient}", test.name))
     }
 
     /// The node to forward to, or `None` to respond locally.
@@ -95,6 +113,7 @@ impl DiagnosticsService for DiagnosticsApi {
             health: text(Part::Health, &|| source.health()),
             configuration: text(Part::Configuration, &|| source.configuration()),
             log: text(Part::Log, &|| source.log()),
+            settings: is_wanted(Part::Configuration).then(|| source.settings()),
         }))
     }
 
@@ -102,7 +121,6 @@ impl DiagnosticsService for DiagnosticsApi {
         &self,
         request: Request<wire::SetLogLevelRequest>,
     ) -> Result<Response<wire::SetLogLevelResponse>, Status> {
-        audit(&self.node, "SetLogLevel", &request).await?;
         let scope = RequestScope::of(request.metadata())?;
         let request = request.into_inner();
         if let Some(other) = self.elsewhere(&scope, request.node)? {
@@ -124,9 +142,10 @@ impl DiagnosticsService for DiagnosticsApi {
         request: Request<wire::GetDeliveryStatusRequest>,
     ) -> Result<Response<wire::DeliveryStatus>, Status> {
         let scope = RequestScope::of(request.metadata())?;
-        Ok(Response::new(match scope.is_forwarded {
-            true => delivery::of_node(&self.node),
-            false => delivery::of_cluster(&self.node).await,
+        Ok(Response::new(if scope.is_forwarded {
+            delivery::of_node(&self.node)
+        } else {
+            delivery::of_cluster(&self.node).await
         }))
     }
 
@@ -134,8 +153,9 @@ impl DiagnosticsService for DiagnosticsApi {
         &self,
         request: Request<wire::TestConnectorRequest>,
     ) -> Result<Response<wire::TestConnectorResponse>, Status> {
-        audit(&self.node, "TestConnector", &request).await?;
         let scope = RequestScope::of(request.metadata())?;
+        let subject = self.admit_connector_test(request.get_ref())?;
+        audit_with(&self.node, &request, Some(subject)).await?;
         let request = request.into_inner();
         if let Some(other) = self.elsewhere(&scope, request.node)? {
             let call = |mut service: DiagnosticsServiceClient<CallChannel>| {
@@ -145,7 +165,8 @@ impl DiagnosticsService for DiagnosticsApi {
             return self.ask(&other, call).await;
         }
         let to = Some(request.to.as_str()).filter(|to| !to.is_empty());
-        let connector = self.node.connectors().get(request.name.as_str());
+        let connectors = self.node.connectors();
+        let connector = connectors.get(request.name.as_str());
         let channel = connector.and_then(|it| it.channels.first());
         if let (Some(connector), Some(channel), Some(to)) = (connector, channel, to) {
             admit_test_recipient(&self.node, &connector.workspace, channel, to).await?;
@@ -154,11 +175,32 @@ impl DiagnosticsService for DiagnosticsApi {
         if let (Some(connector), None) = (connector, channel) {
             explain_no_channel(connector.kind, &mut results);
         }
+        let mut stages: Vec<_> = results.into_iter().map(stage_to_wire).collect();
+        stages.extend(connector.and_then(|it| workspace_stage(&self.node, it)));
         Ok(Response::new(wire::TestConnectorResponse {
             node: self.own(),
-            stages: results.into_iter().map(stage_to_wire).collect(),
+            stages,
+            workspace: connector.map_or_else(String::new, |it| it.workspace.to_string()),
         }))
     }
+}
+
+/// A failed stage if messages on the connector's channels wait in another workspace.
+fn workspace_stage(
+    node: &Node,
+    connector: &ConfiguredConnector,
+) -> Option<wire::ConnectorTestStage> {
+    let all = node.unserved.lock();
+    let unserved = all.iter().find(|it| {
+        let channel = it.destination.channel();
+        channel.is_some_and(|it| connector.channels.contains(it))
+    })?;
+    Some(wire::ConnectorTestStage {
+        name: "workspaces".to_owned(),
+        outcome: Outcome::Failed.into(),
+        detail: unserved.to_string(),
+        fix: journey_node::unserved::ADVICE.to_owned(),
+    })
 }
 
 /// A connector without a channel takes no recipient, so `--to` is no fix for its skipped stage.
@@ -167,9 +209,10 @@ fn explain_no_channel(kind: &str, results: &mut [StageResult]) {
     let send = results.iter_mut().find(|it| it.stage.name() == "send");
     if let Some(send) = send.filter(|it| !it.fix.is_empty()) {
         "the connector has no channel".clone_into(&mut send.detail);
-        send.fix = match lacks_test_path {
-            true => "set `test-path` to check the credentials with a GET request".to_owned(),
-            false => String::new(),
+        send.fix = if lacks_test_path {
+            "set `test-path` to check the credentials with a GET request".to_owned()
+        } else {
+            String::new()
         };
     }
 }
@@ -178,6 +221,7 @@ fn stage_to_wire(result: StageResult) -> wire::ConnectorTestStage {
     let outcome = match result.outcome {
         CheckOutcome::Passed => Outcome::Passed,
         CheckOutcome::Failed => Outcome::Failed,
+        CheckOutcome::Warning => Outcome::Warning,
         CheckOutcome::Skipped => Outcome::Skipped,
     };
     wire::ConnectorTestStage {

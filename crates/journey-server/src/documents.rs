@@ -70,6 +70,7 @@ fn page(
             token_text(0, &format!("{} {}", last.kind, last.id))
         }),
         documents: page.into_items(),
+        safe_defaults: metadata.has_safe_defaults(),
     })
 }
 
@@ -85,9 +86,10 @@ pub(crate) fn get(
         return Err(ServerError::invalid("id", "is missing"));
     }
     let metadata = node.metadata().current();
-    let versions = match workspaces.have(&catalog.owners, kind, &request.id) {
-        true => metadata.versions(kind.word(), &request.id),
-        false => &[],
+    let versions = if workspaces.have(&catalog.owners, kind, &request.id) {
+        metadata.versions(kind.word(), &request.id)
+    } else {
+        &[]
     };
     let mut since_deletion = versions.rsplit(|it| it.hash == TOMBSTONE_HASH);
     let versions = since_deletion.next().unwrap_or_default();

@@ -17,7 +17,6 @@ use tonic::{Request, Response, Status};
 
 use self::store::{Change, Store};
 use crate::access::caller_of;
-use crate::audit::audit;
 
 /// Implements `DraftService`.
 #[derive(Debug, Clone)]
@@ -92,7 +91,6 @@ impl DraftService for DraftApi {
         &self,
         request: Request<wire::DraftRevision>,
     ) -> Result<Response<wire::DeleteDraftResponse>, Status> {
-        audit(&self.0, "DeleteDraft", &request).await?;
         let (store, request) = (self.store(&request)?, request.get_ref());
         store.delete(&request.id, request.revision).await?;
         Ok(Response::new(wire::DeleteDraftResponse {}))

@@ -3,9 +3,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use journey_customer::{Command, Enrollment, Reply, words_of_refusal};
+use journey_analysis::requests::admitted_workspace;
+use journey_customer::{Command, Enrollment, Reply, describe_reason};
 use journey_model::{Catalog, DocumentKind};
-use journey_node::convert::{customer_key, id_text, workspace_id};
+use journey_node::convert::{customer_key, id_text};
 use journey_node::error::ServerError;
 use journey_node::limits::RETRY_AFTER_DEFAULT;
 use journey_node::node::Node;
@@ -23,6 +24,7 @@ use journey_wire::read_map;
 use tonic::Status;
 
 use crate::limits::ENROLLMENTS_PER_CALL_MAX;
+use crate::message_links;
 
 /// Enrolls each customer locally or by forwarding to the partition's leader.
 ///
@@ -37,9 +39,7 @@ pub(crate) async fn enroll(
     scope: &RequestScope,
     request: wire::EnrollRequest,
 ) -> Result<wire::EnrollResponse, ServerError> {
-    let workspace = workspace_id(&request.workspace)
-        .map_err(|error| ServerError::invalid("workspace", error.to_string()))?;
-    scope.workspaces.admit(&workspace)?;
+    let workspace = admitted_workspace(scope, &request.workspace)?;
     let journey = journey_of(&node.catalog(), &workspace, &request.journey)?;
     let n_customers = request.customers.len();
     if n_customers == 0 || n_customers > ENROLLMENTS_PER_CALL_MAX {
@@ -48,6 +48,7 @@ pub(crate) async fn enroll(
         );
         return Err(ServerError::invalid("customers", text));
     }
+    let warnings = message_links::of_journey(node, node.catalog().within(&workspace), &journey);
     let kept = node.resendable(scope, &request.customers);
     let (workspace, journey) = (request.workspace.as_str(), &journey);
     let mut results = enroll_once(node, scope, workspace, journey, request.customers).await?;
@@ -58,7 +59,7 @@ pub(crate) async fn enroll(
         results.unwrap_or_else(|error| vec![failed_as(&error.into()); n_customers])
     };
     kept.resend(node, &mut results, select, send).await;
-    Ok(wire::EnrollResponse { results })
+    Ok(wire::EnrollResponse { results, warnings })
 }
 
 async fn enroll_once(
@@ -231,7 +232,7 @@ fn result_of(origin: EffectOrigin, partition: PartitionId, answer: Answer) -> wi
                 status: status.into(),
                 instance,
                 reason: reason.to_owned(),
-                message: words_of_refusal(reason),
+                message: describe_reason(reason),
                 partition: partition.get(),
                 index: lsn.get(),
                 ..Default::default()
@@ -243,7 +244,7 @@ fn result_of(origin: EffectOrigin, partition: PartitionId, answer: Answer) -> wi
             if may_be_retried {
                 return refused(code, text, RETRY_AFTER_DEFAULT);
             }
-            if let journey_customer::Rejection::EnrollRefused { code, .. } = rejection {
+            if let journey_customer::Rejection::EnrollRejected { code, .. } = rejection {
                 return rejected(code, text);
             }
             rejected(code, text)

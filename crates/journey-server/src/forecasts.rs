@@ -1,26 +1,22 @@
 //! `ForecastService`: each page is computed by the leader of its customers' partition.
 
-mod limits;
-mod page;
-mod position;
-mod response;
-
 use std::sync::Arc;
 
+use journey_analysis::forecasts::limits::PAGES_AT_ONCE_MAX;
+use journey_analysis::forecasts::page::Question;
 use journey_node::error::ServerError;
 use journey_node::limits::FORWARD_ANSWER_SIZE_BYTES_MAX;
 use journey_node::node::Node;
+use journey_node::router::route::Routed;
 use journey_node::router::scope::{RequestScope, peer_request};
-use journey_node::routes::Target;
 use journey_proto::v1 as wire;
 use journey_proto::v1::forecast_service_client::ForecastServiceClient;
 use journey_proto::v1::forecast_service_server::ForecastService;
 use tokio::sync::Semaphore;
 use tonic::{Code, Request, Response, Status};
 
-use self::limits::PAGES_AT_ONCE_MAX;
-use self::page::Question;
 use crate::audiences::may_see_personal_data;
+use crate::operations::edit::planned_catalog;
 
 /// Implements `ForecastService`.
 #[derive(Debug, Clone)]
@@ -43,22 +39,21 @@ impl ForecastApi {
         let node = &*self.node;
         let question = Question::of(node, scope, request)?;
         let partition = node.partition_of_slot(question.token.slot());
-        match node.reader_of(scope, partition).await? {
-            Target::Here(handle) => {
-                let page = question.answer(node, scope, request, (&handle, &self.places));
+        let call = |channel| {
+            let mut request = peer_request(request.clone(), &[partition]);
+            scope.workspaces.mark(&mut request);
+            let mut service = ForecastServiceClient::new(channel)
+                .max_decoding_message_size(FORWARD_ANSWER_SIZE_BYTES_MAX);
+            async move { service.forecast(request).await.map_err(of_old_node) }
+        };
+        match node.route_with(scope, partition, call).await? {
+            Routed::Local(handle) => {
+                let (files, directives) = (&request.files, &request.directives);
+                let planned = Box::pin(planned_catalog(node, &scope.workspaces, files, directives));
+                let page = question.answer(node, request, planned, (&handle, &self.places));
                 Ok(Box::pin(page).await?)
             }
-            Target::There(leader) => {
-                let call = |channel| {
-                    let mut request = peer_request(request.clone(), &[partition]);
-                    scope.workspaces.mark(&mut request);
-                    let mut service = ForecastServiceClient::new(channel)
-                        .max_decoding_message_size(FORWARD_ANSWER_SIZE_BYTES_MAX);
-                    async move { service.forecast(request).await.map_err(of_old_node) }
-                };
-                node.forward(partition, leader, call).await
-            }
-            Target::Nowhere => Err(node.not_leader(partition).into()),
+            Routed::Forwarded(response) => Ok(response),
         }
     }
 }

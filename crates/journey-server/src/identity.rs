@@ -21,6 +21,7 @@ use journey_types::{CustomerKey, StoredFormat};
 use tonic::{Request, Response, Status};
 
 pub(crate) use self::privacy_page::PrivacyPageApi;
+use crate::access::caller_of;
 use crate::audit::audit;
 
 pub(crate) struct IdentityApi(pub(crate) Arc<Node>);
@@ -45,7 +46,6 @@ impl IdentityApi {
 
     async fn audited(
         &self,
-        call: &str,
         request: &Request<wire::IdentifierRequest>,
     ) -> Result<CustomerKey, ServerError> {
         let key = self.admit(
@@ -53,7 +53,7 @@ impl IdentityApi {
             &request.get_ref().workspace,
             &request.get_ref().customer_id,
         )?;
-        audit(&self.0, call, request).await?;
+        audit(&self.0, request).await?;
         Ok(key)
     }
 }
@@ -68,14 +68,14 @@ impl IdentityService for IdentityApi {
             .other_id
             .parse()
             .map_err(|error| ServerError::invalid("other_id", format!("{error}")))?;
-        audit(&self.0, "Merge", &request).await?;
+        audit(&self.0, &request).await?;
         merge(&self.0, &one, &one.beside(&other))
             .await
             .map(Response::new)
     }
 
     async fn split(&self, request: Request<wire::IdentifierRequest>) -> Answer<wire::Person> {
-        let (node, key) = (&self.0, self.audited("Split", &request).await?);
+        let (node, key) = (&self.0, self.audited(&request).await?);
         node.person(&key).await?;
         node.ask(&key, RelayBody::Split).await?;
         let split = until("the split", || async {
@@ -91,12 +91,12 @@ impl IdentityService for IdentityApi {
     }
 
     async fn erase(&self, request: Request<wire::IdentifierRequest>) -> Answer<wire::Person> {
-        let key = self.audited("Erase", &request).await?;
+        let key = self.audited(&request).await?;
         erasures::erase(&self.0, &key).await.map(Response::new)
     }
 
     async fn readmit(&self, request: Request<wire::IdentifierRequest>) -> Answer<wire::Person> {
-        let key = self.audited("Readmit", &request).await?;
+        let key = self.audited(&request).await?;
         self.0.identifier(&key).await?;
         self.0.ask(&key, RelayBody::Readmit).await?;
         Ok(Response::new(person_to_wire(
@@ -118,7 +118,7 @@ impl IdentityService for IdentityApi {
         &self,
         request: Request<wire::IdentifierRequest>,
     ) -> Answer<wire::PortableExport> {
-        let key = self.audited("Export", &request).await?;
+        let key = self.audited(&request).await?;
         export::export(&self.0, &self.0.person(&key).await?)
             .await
             .map(Response::new)
@@ -127,7 +127,7 @@ impl IdentityService for IdentityApi {
     async fn import(&self, request: Request<wire::ImportRequest>) -> Answer<wire::Person> {
         let asked = request.get_ref();
         let workspace = self.admit(&request, &asked.workspace, "anybody")?.workspace;
-        audit(&self.0, "Import", &request).await?;
+        audit(&self.0, &request).await?;
         let key = import::import(&self.0, workspace, asked).await?;
         Ok(Response::new(person_to_wire(
             &self.0.person(&key).await?.state,
@@ -140,7 +140,8 @@ impl IdentityService for IdentityApi {
     ) -> Answer<wire::CreateLinkResponse> {
         let asked = request.get_ref();
         let key = self.admit(&request, &asked.workspace, &asked.customer_id)?;
-        privacy_page::create_link(&self.0, &key, asked)
+        audit(&self.0, &request).await?;
+        privacy_page::create_link(&self.0, &key, asked, &caller_of(&request).name)
             .await
             .map(Response::new)
     }

@@ -18,7 +18,6 @@ use journey_node::node::Node;
 use journey_node::paging::{token_parts, token_text};
 use journey_node::router::scope::RequestScope;
 use journey_node::router::walk::PartitionWalk;
-use journey_node::routes::Target;
 use journey_partition::{Answer, PartitionHandle};
 use journey_proto::v1 as wire;
 use journey_types::{
@@ -182,16 +181,6 @@ impl<'f> Customers<'f> {
             }
         }
     }
-}
-
-/// The partition that owns an ID, and where to read it.
-pub(crate) async fn target_of_id(
-    node: &Node,
-    scope: &RequestScope,
-    id: &EffectId,
-) -> Result<(PartitionId, Target), ServerError> {
-    let partition = node.partition_of(&id.customer);
-    Ok((partition, node.reader_of(scope, partition).await?))
 }
 
 /// A page token past the end of the list, used to request only the totals.

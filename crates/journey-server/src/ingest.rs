@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use journey_node::access::grant::Grant;
 use journey_node::api_metrics::INGEST_STREAM_BATCH;
 use journey_node::ingest::batch::{Batch, Routing};
 use journey_node::ingest::forward::IN_ORDER;
@@ -20,6 +21,9 @@ use tokio_stream::StreamExt as _;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Code, Request, Response, Status, Streaming};
 
+use crate::access::caller_of;
+use crate::audit::outcome::{Rejected, append};
+use crate::audit::{audit_with, consent};
 use crate::limits::STREAM_QUIET_SPAN;
 use crate::received::tail::sender_of;
 use crate::status::readable;
@@ -45,13 +49,27 @@ impl IngestService for IngestApi {
     ) -> Result<Response<wire::IngestResponse>, Status> {
         let scope = RequestScope::of_ingest(request.metadata(), &self.node.layout())?;
         let in_order = request.metadata().contains_key(IN_ORDER);
-        let (sender, request) = (sender_of(&self.node, &request), request.into_inner());
+        let (sender, caller) = (sender_of(&self.node, &request), caller_of(&request));
+        let subject = consent::subject(&self.node, &caller, &request.get_ref().events);
+        let is_audited = sender.is_some() && subject.is_some();
+        if is_audited {
+            consent::wait_for(audit_with(&self.node, &request, subject)).await;
+        }
+        let request = request.into_inner();
         let sample = sender.and_then(|it| Sample::take(&self.node, &it, request.events.iter()));
         let results = ingest(&self.node, &scope, request, in_order).await?;
         if let Some(sample) = sample {
             sample.finish(&self.node, &results);
         }
-        Ok(Response::new(wire::IngestResponse { results }))
+        let rejected = results
+            .iter()
+            .find(|it| is_audited && it.status() == wire::event_result::Status::Rejected)
+            .map(|it| Rejected(it.reason.clone()));
+        let mut response = Response::new(wire::IngestResponse { results });
+        if let Some(rejected) = rejected {
+            response.extensions_mut().insert(rejected);
+        }
+        Ok(response)
     }
 
     type IngestStreamStream = ReceiverStream<Result<wire::IngestStreamResponse, Status>>;
@@ -67,7 +85,8 @@ impl IngestService for IngestApi {
             RequestScope::of(request.metadata())?,
         );
         let node = Arc::clone(&self.node);
-        let (sender, requests) = (sender_of(&node, &request), request.into_inner());
+        let sender = sender_of(&node, &request).map(|it| (it, caller_of(&request)));
+        let requests = request.into_inner();
         tokio::spawn(submit_batches(node, lanes, sender, requests, submitted));
         let node = Arc::clone(&self.node);
         tokio::spawn(answer_batches(node, queue, answers));
@@ -83,7 +102,7 @@ type InFlight = Result<(u64, Batch, Option<Sample>), Status>;
 async fn submit_batches(
     node: Arc<Node>,
     mut lanes: StreamLanes,
-    sender: Option<wire::Sender>,
+    sender: Option<(wire::Sender, Arc<Grant>)>,
     mut requests: Streaming<wire::IngestStreamRequest>,
     submitted: mpsc::Sender<InFlight>,
 ) {
@@ -124,11 +143,16 @@ async fn next_request(
 async fn submit_in_order(
     node: &Arc<Node>,
     lanes: &mut StreamLanes,
-    sender: Option<&wire::Sender>,
+    sender: Option<&(wire::Sender, Arc<Grant>)>,
     request: wire::IngestStreamRequest,
 ) -> InFlight {
     let mode = mode_of(request.mode)?;
-    let sample = sender.and_then(|it| Sample::take(node, it, request.events.iter()));
+    if let Some((_, caller)) = sender
+        && let Some(subject) = consent::subject(node, caller, &request.events)
+    {
+        consent::wait_for(append(node, &caller.name, "Ingest", subject, 0)).await;
+    }
+    let sample = sender.and_then(|(it, _)| Sample::take(node, it, request.events.iter()));
     let pass = loop {
         lanes.follow_leaders().await;
         let pass = node.pass(|| partitions_of(node, &request.events)).await;

@@ -1,14 +1,15 @@
 //! Checks, publishes and lists documents, adds up what the partitions count, and enrolls customers.
 
-pub(crate) mod client;
 pub(crate) mod inside;
-pub(crate) mod lookup;
 pub(crate) mod publish;
 mod published;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use journey_analysis::counts::redaction::redact_counts;
+use journey_analysis::requests::published_id;
+use journey_analysis::{absent_traits, segments, shared_audiences};
 use journey_model::{Verb, check_within};
 use journey_node::access::grant::Workspaces;
 use journey_node::node::Node;
@@ -20,17 +21,14 @@ use journey_proto::v1::journey_service_server::JourneyService;
 use journey_types::StoredFormat;
 use tonic::{Request, Response, Status};
 
-use self::lookup::published_id;
 use self::publish::{checked, publish, refuse_canaries, sources_of};
 use crate::access::caller_of;
 use crate::audiences::may_see_personal_data;
 use crate::audit::audit;
-use crate::check_findings::{diagnostics_to_wire, refuse_errors};
+use crate::check_findings::{diagnostics_to_wire, refuse_errors, risks_to_wire};
 use crate::operations::edit::pruning_report;
-use crate::redaction::redact_counts;
 use crate::{
-    absent_traits, approval, awaited_delivery, context, control, documents, enroll, message_links,
-    segments, shared_audiences, skip_reasons,
+    approval, awaited_delivery, context, control, documents, enroll, message_links, skip_reasons,
 };
 
 /// Implements `JourneyService`.
@@ -55,7 +53,7 @@ impl JourneyService for JourneyApi {
         let workspaces = Workspaces::of(request.metadata())?;
         let sources = sources_of(request.into_inner().files)?;
         let catalog = self.node.catalog().without_archived();
-        let mut report = check_within(&sources, &catalog, self.node.surroundings());
+        let mut report = check_within(&sources, &catalog, &self.node.surroundings());
         workspaces.admit_documents(&report)?;
         absent_traits::count(&self.node, &workspaces, &mut report.diagnostics).await;
         shared_audiences::warn(&self.node, &workspaces, &sources, &mut report).await;
@@ -76,6 +74,7 @@ impl JourneyService for JourneyApi {
             schedules: schedules.collect(),
             diagnostics: diagnostics_to_wire(&report.diagnostics),
             documents: checked(&report.documents),
+            risks: risks_to_wire(&report.risks),
         }))
     }
 
@@ -84,13 +83,13 @@ impl JourneyService for JourneyApi {
         request: Request<wire::PublishJourneysRequest>,
     ) -> Result<Response<wire::PublishJourneysResponse>, Status> {
         self.node.admit_documents()?;
-        audit(&self.node, "PublishJourneys", &request).await?;
+        audit(&self.node, &request).await?;
         let caller = caller_of(&request);
         let workspaces = Workspaces::of(request.metadata())?;
         let sources = sources_of(request.into_inner().files)?;
         let _one_at_a_time = self.node.publishing.lock().await;
         let catalog = self.node.catalog().without_archived();
-        let mut report = check_within(&sources, &catalog, self.node.surroundings());
+        let mut report = check_within(&sources, &catalog, &self.node.surroundings());
         workspaces.admit_documents(&report)?;
         refuse_errors(&report)?;
         refuse_canaries(&catalog, &report)?;
@@ -201,7 +200,7 @@ impl JourneyService for JourneyApi {
         request: Request<wire::ApproveJourneysRequest>,
     ) -> Result<Response<wire::ApproveJourneysResponse>, Status> {
         self.node.must_store(StoredFormat::CALLERS)?;
-        audit(&self.node, "ApproveJourneys", &request).await?;
+        audit(&self.node, &request).await?;
         let caller = caller_of(&request);
         let workspaces = Workspaces::of(request.metadata())?;
         let request = request.into_inner();
@@ -211,7 +210,7 @@ impl JourneyService for JourneyApi {
             check_within(
                 &sources_of(request.files)?,
                 &catalog,
-                self.node.surroundings(),
+                &self.node.surroundings(),
             )
         } else {
             pruning_report(&self.node, &workspaces, &request).await?
@@ -219,15 +218,16 @@ impl JourneyService for JourneyApi {
         workspaces.admit_documents(&report)?;
         refuse_errors(&report)?;
         approval::give(&self.node, &caller, &report, canary).await?;
-        let documents = checked(&report.documents);
-        Ok(Response::new(wire::ApproveJourneysResponse { documents }))
+        Ok(Response::new(wire::ApproveJourneysResponse {
+            documents: checked(&report.documents),
+            risks: risks_to_wire(&report.risks),
+        }))
     }
 
     async fn set_context(
         &self,
         request: Request<wire::SetContextRequest>,
     ) -> Result<Response<wire::ContextFact>, Status> {
-        audit(&self.node, "SetContext", &request).await?;
         let workspaces = Workspaces::of(request.metadata())?;
         let set = context::set(&self.node, &workspaces, request.into_inner());
         set.await.map(Response::new)
@@ -318,7 +318,6 @@ impl JourneyService for JourneyApi {
         &self,
         request: Request<wire::ControlJourneyRequest>,
     ) -> Result<Response<wire::ControlJourneyResponse>, Status> {
-        audit(&self.node, "PauseJourney", &request).await?;
         let workspaces = Workspaces::of(request.metadata())?;
         let wire::ControlJourneyRequest { id, by, reason, .. } = request.get_ref();
         let asker = Asker { by, reason, id: "" };
@@ -334,7 +333,6 @@ impl JourneyService for JourneyApi {
         &self,
         request: Request<wire::ControlJourneyRequest>,
     ) -> Result<Response<wire::ControlJourneyResponse>, Status> {
-        audit(&self.node, "ResumeJourney", &request).await?;
         let workspaces = Workspaces::of(request.metadata())?;
         let wire::ControlJourneyRequest { id, by, reason, .. } = request.get_ref();
         let asker = Asker { by, reason, id: "" };
@@ -350,7 +348,6 @@ impl JourneyService for JourneyApi {
         &self,
         request: Request<wire::StopJourneyRequest>,
     ) -> Result<Response<wire::ControlJourneyResponse>, Status> {
-        audit(&self.node, "StopJourney", &request).await?;
         let workspaces = Workspaces::of(request.metadata())?;
         let wire::StopJourneyRequest {
             id,
@@ -370,7 +367,6 @@ impl JourneyService for JourneyApi {
         &self,
         request: Request<wire::RetryJourneyRequest>,
     ) -> Result<Response<wire::RetryJourneyResponse>, Status> {
-        audit(&self.node, "RetryJourney", &request).await?;
         let scope = RequestScope::of(request.metadata())?;
         let page = control::retry(&self.node, &scope, request.into_inner()).await?;
         Ok(Response::new(page))

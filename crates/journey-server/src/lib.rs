@@ -11,7 +11,6 @@
 //!
 //! Start at [`serve()`]. Each gRPC service is a module.
 
-mod absent_traits;
 mod access;
 mod api_services;
 mod approval;
@@ -25,11 +24,11 @@ mod care;
 mod check_findings;
 mod cluster;
 mod connections;
+mod connectors;
 mod contacts;
 mod context;
 mod control;
-mod counts;
-mod customers;
+pub mod customers;
 mod decisions;
 mod diagnostics;
 mod discovery;
@@ -37,7 +36,6 @@ mod documents;
 mod drafts;
 mod enroll;
 mod forecasts;
-mod graph;
 mod identity;
 mod incidents;
 mod ingest;
@@ -47,19 +45,15 @@ mod journeys;
 mod limits;
 mod message_links;
 mod messages;
-mod milestones;
 mod observe;
 mod operations;
 mod pages;
 mod producers;
 mod received;
-mod redaction;
 mod removal;
 mod reports;
-mod scan;
-mod segments;
+mod routes;
 mod serve;
-mod shared_audiences;
 mod skip_reasons;
 mod slot_moves;
 mod slot_scan;
@@ -69,12 +63,12 @@ mod stream;
 mod suppressions;
 mod transactional;
 mod unready;
-mod waits_for;
 mod workers;
 mod workspaces;
 
 pub use access::{Call, Reach, calls};
 pub use api_services::ApiServices;
+pub use cluster::notifications::HealthAlerts;
 pub use connections::{
     ActiveCall, CallConnection, Connection, ConnectionMetrics, Connections, Incoming,
 };

@@ -5,8 +5,6 @@ use std::time::Duration;
 use journey_node::limits::EVENTS_PER_BATCH_MAX;
 use journey_types::TimeSpan;
 
-/// Number of latest timeline entries returned when a request has no other criteria: one screen.
-pub(crate) const TIMELINE_LATEST: usize = 32;
 /// Maximum number of customers in one enroll call, equal to the limit for events in a batch. A
 /// larger request is rejected.
 pub(crate) const ENROLLMENTS_PER_CALL_MAX: usize = EVENTS_PER_BATCH_MAX;
@@ -57,18 +55,9 @@ pub(crate) const UNANSWERED_COUNT_MAX: Duration = Duration::from_secs(1);
 /// Interval between such counts while a pause or stop waits until no earlier claim can still be
 /// dispatched.
 pub(crate) const UNANSWERED_LOOK_PAUSE: Duration = Duration::from_millis(100);
-/// Minimum number of sampled customers for reporting an audience overlap between two journeys. With
-/// fewer, the percentage is unreliable.
-pub(crate) const SHARED_AUDIENCE_PEOPLE_MIN: usize = 20;
-/// Minimum audience overlap that is reported, in percent. Below it, few customers get messages from
-/// both journeys.
-pub(crate) const SHARED_AUDIENCE_PERCENT_MIN: usize = 20;
 /// Maximum number of customers scanned for one page of a list: a few tenths of a second when they
 /// are on disk. The page then ends early, with a token to continue.
 pub(crate) const CUSTOMERS_LOOKED_AT_PER_PAGE: usize = 10_000;
-/// Time budget for one page of a customer search or of a journey's message log. It also bounds the
-/// rows of other workspaces that a page skips. The page then ends, with a token to continue.
-pub(crate) const SEARCH_PAGE_MAX: Duration = Duration::from_millis(500);
 /// Maximum number of customers that a lookup by address returns. Each one costs a read by key.
 pub(crate) const FOUND_CUSTOMERS_MAX: usize = 100;
 /// Maximum size of a searched name. Each of its words is compared with every scanned customer.
@@ -112,9 +101,6 @@ pub(crate) const AUDIT_ENTRIES_PER_PAGE: usize = 500;
 /// Interval at which an open stream revalidates its token. A revocation ends the stream within this
 /// time.
 pub(crate) const TOKEN_LOOK_INTERVAL: Duration = Duration::from_secs(1);
-/// Sample size for estimating how many customers lack a trait. It costs about as much as a page of
-/// a list, and gives a margin of error of about 6%.
-pub(crate) const SAMPLED_CUSTOMERS_MAX: usize = 256;
 /// Capacity of the queue of a backup's progress messages. A backup never waits for a slow client,
 /// so further messages are dropped.
 pub(crate) const BACKUP_PROGRESS_MAX: usize = 16;
@@ -201,3 +187,33 @@ pub(crate) const REJECTED_PAGE_SIZE_BYTES_MAX: u32 = 2 * 1024 * 1024;
 pub(crate) const REPLAY_RETRY_WINDOW: Duration = Duration::from_secs(5);
 /// How far the clock of the node that rejected an event may be ahead, for a replay to include it.
 pub(crate) const REPLAY_CLOCK_SKEW_MAX: TimeSpan = TimeSpan::from_secs(5);
+
+/// Minimum length of a password. Shorter ones can be guessed from a stolen hash.
+pub(crate) const PASSWORD_CHARS_MIN: usize = 12;
+
+/// Maximum length of a password: enough for any passphrase, and it fits in a small request.
+pub(crate) const PASSWORD_CHARS_MAX: usize = 128;
+
+/// Maximum size of a console's scheme and host, so that a user fits in one setting.
+pub(crate) const CONSOLE_ORIGIN_SIZE_BYTES_MAX: usize = 200;
+
+/// Attempts to sign in per address and node within [`SIGN_IN_WINDOW`]. Typing errors need fewer.
+pub(crate) const SIGN_IN_ATTEMPTS_MAX: u32 = 10;
+
+/// Password reset emails per user and node within [`SIGN_IN_WINDOW`], since anybody can ask for one.
+pub(crate) const RESET_EMAILS_MAX: u32 = 3;
+
+/// The time for which attempts are counted. It is also the longest lockout.
+pub(crate) const SIGN_IN_WINDOW: TimeSpan = TimeSpan::from_secs(15 * 60);
+
+/// Number of counters that all unknown addresses share, which bounds their memory and CPU time.
+pub(crate) const UNKNOWN_ADDRESS_COUNTERS: u64 = 256;
+
+/// Number of passwords that are hashed at once. Each takes a core and 19 MiB.
+pub(crate) const PASSWORD_HASHES_AT_ONCE: usize = 1;
+
+/// Lifetime of a session and of an admin's password link: a working week with its weekend.
+pub(crate) const SESSION_LIFETIME: TimeSpan = TimeSpan::from_days(7);
+
+/// Lifetime of a link that the user has asked for, and is waiting for.
+pub(crate) const RESET_LINK_LIFETIME: TimeSpan = TimeSpan::from_hours(1);

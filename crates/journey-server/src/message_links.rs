@@ -1,19 +1,21 @@
-//! Warns of journeys whose messages need a link that the node cannot create.
+//! Warns of email that endangers the sender's reputation: marketing without a working unsubscribe
+//! link, and any email in a cluster without safe defaults.
 
 use journey_model::{
-    Catalog, CheckReport, Diagnostic, DocumentKind, MessageStep, Plan, PublishedDocument,
-    SERVICE_PURPOSE, Source, StepKind,
+    Catalog, CheckReport, Diagnostic, DocumentKind, Plan, PublishedDocument, SAFE_DEFAULTS_ADVICE,
+    SAFE_DEFAULTS_WARNING, SERVICE_PURPOSE, Source, StepKind,
 };
+use journey_node::convert::workspace_id;
+use journey_node::missing_link::MissingLink;
 use journey_node::node::Node;
-use journey_types::CatalogRevision;
+use journey_proto::v1 as wire;
+use journey_types::{CatalogRevision, Channel, ContentId, JourneyId};
 
-const ADVICE: &str = "start every node with --public-url and --public-listen";
+/// A message and its advice.
+type Warning = (String, &'static str);
 
-/// Adds a warning for each checked content and journey that needs a public URL, if there is none.
+/// Adds the warnings about the checked contents, journeys and policies.
 pub(crate) fn warn(node: &Node, sources: &[Source], report: &mut CheckReport) {
-    if node.public_url().is_some() {
-        return;
-    }
     let documents = report.documents.iter().cloned();
     let documents = documents.map(|document| document.published(u32::MAX));
     let documents: Vec<_> = documents.chain(published_partials(node)).collect();
@@ -21,22 +23,90 @@ pub(crate) fn warn(node: &Node, sources: &[Source], report: &mut CheckReport) {
         return;
     };
     let published = node.catalog();
+    let mut has_named_defaults = false;
     for document in &report.documents {
-        let message = if document.kind == DocumentKind::Content {
-            unusable_variable(&checked, &document.id)
-        } else if document.kind == DocumentKind::Journey {
-            missing_link(&checked, &published, &document.id)
-        } else {
-            None
-        };
-        let source = sources.iter().find(|it| it.name == document.source_name);
-        if let (Some(message), Some(source)) = (message, source) {
+        let (kind, id) = (document.kind, document.id.as_str());
+        let workspace = checked.owners.of(kind, id);
+        let catalogs = [checked.around(workspace), published.around(workspace)];
+        let mut warnings: Vec<Warning> = Vec::new();
+        if kind == DocumentKind::Content && node.public_url().is_none() {
+            warnings.extend(unusable_variable(&checked, id));
+        } else if kind == DocumentKind::Policy {
+            warnings = of_default_purpose(node, catalogs, id);
+        } else if kind == DocumentKind::Journey
+            && let Some(plan) = JourneyId::new(id)
+                .ok()
+                .and_then(|it| catalogs[0].newest_plan(&it))
+        {
+            warnings.extend(missing_link(node, &catalogs, plan));
+            let lacks_defaults = catalogs
+                .iter()
+                .all(|it| it.policies.safe_defaults.is_none());
+            if lacks_defaults && !has_named_defaults && !emails(&catalogs, plan).is_empty() {
+                has_named_defaults = true;
+                warnings.push((SAFE_DEFAULTS_WARNING.to_owned(), SAFE_DEFAULTS_ADVICE));
+            }
+        }
+        if let Some(source) = sources.iter().find(|it| it.name == document.source_name) {
             // The warning points at the document's first key, not at its separator.
             let text = document.source.trim_start_matches("---").trim_start();
-            let warning = Diagnostic::of_document(source, text, message, ADVICE);
-            report.diagnostics.push(warning);
+            for (message, advice) in warnings {
+                let warning = Diagnostic::of_document(source, text, message, advice);
+                report.diagnostics.push(warning);
+            }
         }
     }
+}
+
+/// The warnings about a published journey.
+pub(crate) fn of_journey(node: &Node, catalog: &Catalog, id: &JourneyId) -> Vec<String> {
+    let catalog = catalog.around(catalog.owners.of(DocumentKind::Journey, id.as_str()));
+    let plan = catalog.newest_plan(id);
+    in_words(plan.and_then(|plan| missing_link(node, &[catalog], plan)))
+}
+
+/// The warnings about the journeys that an operation launches.
+pub(crate) fn of_launches(node: &Node, directives: &[wire::Directive]) -> Vec<String> {
+    let catalog = node.catalog();
+    let launches = directives.iter();
+    launches
+        .filter(|it| matches!(it.verb, Some(wire::directive::Verb::Launch(_))))
+        .filter_map(|it| JourneyId::new(&it.journey).ok())
+        .flat_map(|id| of_journey(node, &catalog, &id))
+        .collect()
+}
+
+/// The warnings about a transactional message that goes out on `channel`.
+pub(crate) fn of_send(node: &Node, asked: &wire::SendMessageRequest, channel: &str) -> Vec<String> {
+    let purpose = asked.purpose.as_str();
+    if purpose.is_empty() || purpose == SERVICE_PURPOSE {
+        return Vec::new();
+    }
+    let (catalog, workspace) = (node.catalog(), workspace_id(&asked.workspace).ok());
+    let catalog = catalog.around(workspace.as_ref());
+    let content = catalog.contents.get(asked.content.as_str());
+    let channel = Channel::new(channel).ok();
+    let cause = channel
+        .filter(|it| catalog.policies.is_email(it))
+        .and_then(|channel| {
+            node.missing_link(content.is_some_and(|it| it.has_request_without_link(&channel)))
+        });
+    let mut warnings = in_words(cause.map(|it| warning("this call", purpose, it)));
+    if !asked.cc.is_empty() || !asked.bcc.is_empty() {
+        warnings.push(format!(
+            "the copies of this email for the purpose `{purpose}` have the main recipient's unsubscribe link; send one message to each recipient"
+        ));
+    }
+    warnings
+}
+
+fn in_words(warning: Option<Warning>) -> Vec<String> {
+    Vec::from_iter(warning.map(|(message, advice)| format!("{message}; {advice}")))
+}
+
+fn warning(sender: &str, purpose: &str, cause: MissingLink) -> Warning {
+    let message = format!("{sender} sends email for the purpose `{purpose}`, but {cause}");
+    (message, cause.advice())
 }
 
 /// A checked content can read a link variable in a partial that is already published.
@@ -54,29 +124,69 @@ fn published_partials(node: &Node) -> Vec<PublishedDocument> {
     partials.collect()
 }
 
-fn unusable_variable(checked: &Catalog, id: &str) -> Option<String> {
+fn unusable_variable(checked: &Catalog, id: &str) -> Option<Warning> {
     let variable = checked.contents.get(id)?.link_variable()?;
-    Some(format!(
+    let message = format!(
         "content `{id}` uses `{variable}`, but the node has no public URL, so these messages are not sent"
+    );
+    Some((message, MissingLink::NoPublicUrl.advice()))
+}
+
+/// The warnings about the published journeys that a new `default_purpose` turns into marketing.
+fn of_default_purpose(node: &Node, catalogs: [&Catalog; 2], policy: &str) -> Vec<Warning> {
+    let [checked, published] = catalogs;
+    let own = checked.policy_documents.get(policy);
+    let purpose = own.and_then(|it| it.rules.default_purpose.as_ref());
+    if purpose.is_none() || purpose == published.policies.default_purpose.as_ref() {
+        return Vec::new();
+    }
+    let workspace = checked.owners.of(DocumentKind::Policy, policy);
+    let journeys = published.journeys.keys();
+    journeys
+        .filter(|id| !checked.journeys.contains_key(*id))
+        .filter(|id| {
+            published
+                .owners
+                .serves(DocumentKind::Journey, id.as_str(), workspace)
+        })
+        .filter_map(|id| published.newest_plan(id).filter(|it| it.lacks_purpose()))
+        .filter_map(|plan| missing_link(node, &catalogs, plan))
+        .collect()
+}
+
+/// A document of an earlier catalog replaces that of a later one.
+fn missing_link(node: &Node, catalogs: &[&Catalog], plan: &Plan) -> Option<Warning> {
+    let default = catalogs
+        .iter()
+        .find_map(|it| it.policies.default_purpose.as_ref());
+    let purpose = default.filter(|_| !plan.names_purpose);
+    let purpose = purpose.unwrap_or(&plan.policy.purpose);
+    if purpose == SERVICE_PURPOSE {
+        return None;
+    }
+    let cause = emails(catalogs, plan)
+        .into_iter()
+        .find_map(|(id, channel)| {
+            let content = catalogs.iter().find_map(|it| it.contents.get(id));
+            node.missing_link(content.is_some_and(|it| it.has_request_without_link(channel)))
+        })?;
+    Some(warning(
+        &format!("journey `{}`", plan.journey),
+        purpose,
+        cause,
     ))
 }
 
-fn missing_link(checked: &Catalog, published: &Catalog, id: &str) -> Option<String> {
-    let workspace = checked.owners.of(DocumentKind::Journey, id);
-    let plan = checked.around(workspace).newest_plan(&id.parse().ok()?)?;
-    let defaults = [checked, published].map(|it| &it.around(workspace).policies.default_purpose);
-    let default = defaults.into_iter().flatten().next();
-    let purpose = default.filter(|_| !plan.names_purpose);
-    let purpose = purpose.unwrap_or(&plan.policy.purpose);
-    (purpose != SERVICE_PURPOSE && sends_email(plan)).then(|| {
-        format!(
-            "journey `{id}` sends email for the purpose `{purpose}`, but the node has no public URL, so journeyd adds no unsubscribe link"
-        )
-    })
-}
-
-fn sends_email(plan: &Plan) -> bool {
-    let has_email = |step: &MessageStep| step.channels.iter().any(|it| it.as_str() == "email");
-    let mut steps = plan.steps.iter();
-    steps.any(|step| matches!(&step.kind, StepKind::Message(message) if has_email(message)))
+/// The content and the channel of each email that the journey can send.
+fn emails<'p>(catalogs: &[&Catalog], plan: &'p Plan) -> Vec<(&'p ContentId, &'p Channel)> {
+    let mut emails = Vec::new();
+    for step in &plan.steps {
+        if let StepKind::Message(message) = &step.kind {
+            let channels = message.channels.iter();
+            let channels =
+                channels.filter(|name| catalogs.iter().any(|it| it.policies.is_email(name)));
+            emails.extend(channels.map(|channel| (&message.content, channel)));
+        }
+    }
+    emails
 }

@@ -2,10 +2,10 @@
 
 mod inbox;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use journey_node::connectors::{Delivery, test_delivery};
+use journey_node::connectors::{Delivery, TestSendError, test_delivery};
 use journey_node::convert::workspace_id;
 use journey_node::error::ServerError;
 use journey_node::node::Node;
@@ -14,18 +14,18 @@ use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
 use journey_proto::v1::message_service_server::MessageService;
 use journey_types::http_request::{METHOD, METHODS};
-use journey_types::{Channel, ContentId, InvalidId};
+use journey_types::{Channel, ChannelKind, ContentId, InvalidId, WorkspaceId};
+use tokio::time::Instant;
 use tonic::{Request, Response, Status};
 
 pub use self::inbox::Inbox;
 use crate::access::caller_of;
 use crate::audiences::may_see_personal_data;
-use crate::audit::audit;
-use crate::audit::subjects::Audited;
-use crate::suppressions::admit_test_recipient;
+use crate::audit::audit_with;
+use crate::suppressions::{admit_test_recipient, test_recipient_label};
 use crate::transactional;
 
-/// Marks the subject, so that nobody takes a test for a real message.
+/// Marks a test message, so that nobody takes a test for a real message.
 const TEST_PREFIX: &str = "[Test] ";
 
 /// Implements `MessageService`.
@@ -45,6 +45,7 @@ impl MessageService for MessageApi {
     ) -> Answer<wire::SendMessageResponse> {
         let scope = RequestScope::of(request.metadata())?;
         let mut sent = transactional::send(&self.node, scope, request.get_ref()).await?;
+        sent.warnings = crate::message_links::of_send(&self.node, request.get_ref(), &sent.channel);
         if !may_see_personal_data(&request) {
             transactional::redact(&sent.reason, &mut sent.detail);
         }
@@ -82,22 +83,24 @@ impl MessageService for MessageApi {
         if let Some(hold) = RestoreHold::of(&node.metadata().current()) {
             return Err(hold.rejection("send a test message").into());
         }
-        audit(node, "SendTestMessage", &request).await?;
+        let failed = |error: TestSendError| ServerError::Precondition {
+            reason: error.to_string(),
+        };
+        // A call above the limit is not audited, so that tests cannot flush the audit log.
+        node.test_connector_of(&workspace, &channel)
+            .map_err(failed)?;
+        node.test_rate.admit(&workspace, Instant::now())?;
+        audit_with(node, &request, Some(audit_subject(node, &workspace, asked))).await?;
         admit_test_recipient(node, &workspace, &channel, &asked.address).await?;
 
-        let mut rendered = asked.rendered.clone();
-        if let Some(subject) = rendered.get_mut("subject") {
-            subject.insert_str(0, TEST_PREFIX);
-        }
+        let resolved = node.catalog().within(&workspace).policies.resolve(&channel);
         let delivery = Delivery {
             content: Some(asked.content.clone()),
-            rendered,
-            ..test_delivery(&workspace, &channel, asked.address.trim(), node.now())
+            rendered: marked_as_test(asked.rendered.clone(), resolved.kind),
+            ..test_delivery(&workspace, resolved, asked.address.trim(), node.now())
         };
         let sent = node.send_test(&workspace, &channel, &delivery).await;
-        let connector = sent.map_err(|error| ServerError::Precondition {
-            reason: error.to_string(),
-        })?;
+        let connector = sent.map_err(failed)?;
         Ok(Response::new(wire::SendTestMessageResponse { connector }))
     }
 
@@ -136,9 +139,10 @@ fn admit_http_request(node: &Node, roles: &BTreeSet<wire::Role>) -> Result<(), S
     if may_publish || roles.contains(&wire::Role::Admin) {
         return Ok(());
     }
-    let needed = match needs_approval {
-        true => "admin, because publishes need approval",
-        false => "author or admin",
+    let needed = if needs_approval {
+        "admin, because publishes need approval"
+    } else {
+        "author or admin"
     };
     let reason = format!("a test message with an HTTP request needs the role {needed}");
     Err(ServerError::Forbidden { reason })
@@ -159,19 +163,60 @@ fn validate(request: &wire::SendTestMessageRequest) -> Result<Channel, ServerErr
     Channel::new(&request.channel).map_err(|error| invalid("channel", error))
 }
 
-impl Audited for wire::SendTestMessageRequest {
-    /// The audit chain cannot be erased, so it records no address.
-    fn subject(&self) -> Option<String> {
-        let workspace = match self.workspace.as_str() {
-            "" => "default",
-            named => named,
-        };
-        let (content, channel) = (&self.content, &self.channel);
-        let method = self.rendered.get(METHOD);
-        let method = method.filter(|it| METHODS.contains(&it.as_str()));
-        let request = method.map_or_else(String::new, |it| format!(", as a {it} request"));
-        Some(format!(
-            "content {content} on {channel} in workspace {workspace}{request}"
-        ))
+/// Marks the text that the recipient sees first. An email without a subject gets one.
+fn marked_as_test(
+    mut fields: BTreeMap<String, String>,
+    kind: ChannelKind,
+) -> BTreeMap<String, String> {
+    let is_set = |name: &&str| fields.get(*name).is_some_and(|it| !it.trim().is_empty());
+    let mut marked: Vec<&str> = ["subject", "title"].into_iter().filter(is_set).collect();
+    if matches!(kind, ChannelKind::Sms | ChannelKind::WhatsApp) || marked.is_empty() {
+        if kind == ChannelKind::Email {
+            marked.push("subject");
+        } else {
+            marked.extend(Some("body").filter(is_set));
+        }
+    }
+    for name in marked {
+        let text = fields.entry(name.to_owned()).or_default();
+        text.insert_str(0, TEST_PREFIX);
+    }
+    fields
+}
+
+fn audit_subject(
+    node: &Node,
+    workspace: &WorkspaceId,
+    test: &wire::SendTestMessageRequest,
+) -> String {
+    let (content, channel) = (&test.content, &test.channel);
+    let method = test.rendered.get(METHOD);
+    let method = method.filter(|it| METHODS.contains(&it.as_str()));
+    let request = method.map_or_else(String::new, |it| format!(", as a {it} request"));
+    let recipient = test_recipient_label(node, workspace, &test.address);
+    format!("content {content} on {channel} in workspace {workspace}{request}, to {recipient}")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_test_message_is_marked_on_every_kind_of_channel() {
+        for (kind, names, expected) in [
+            (ChannelKind::Email, &["subject", "body"][..], "subject"),
+            (ChannelKind::Email, &["title", "body"], "title"),
+            (ChannelKind::Email, &["body"], "subject"),
+            (ChannelKind::Sms, &["body"], "body"),
+            (ChannelKind::WhatsApp, &["title", "body"], "body title"),
+            (ChannelKind::Push, &["title", "body"], "title"),
+            (ChannelKind::Other, &["body"], "body"),
+        ] {
+            let fields = names.iter().map(|it| ((*it).to_owned(), "Hi".to_owned()));
+            let mut fields = marked_as_test(fields.collect(), kind);
+            fields.retain(|_, text| text.starts_with("[Test]"));
+            let marked: Vec<String> = fields.into_keys().collect();
+            assert_eq!(marked.join(" "), expected, "{kind:?} {names:?}");
+        }
     }
 }

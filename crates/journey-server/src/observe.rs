@@ -1,6 +1,5 @@
 //! Wraps every call: a span with its operation and a request id, its duration, its code.
 
-use std::collections::BTreeMap;
 use std::future::Future;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -10,8 +9,8 @@ use std::task::{Context, Poll};
 use journey_node::api_metrics::OTHER;
 use journey_node::node::Node;
 use journey_node::router::scope::TRACE_PARENT;
-use prost::Message as _;
-use prost_types::FileDescriptorSet;
+use journey_proto::internal::node_service_server::SERVICE_NAME as NODE_SERVICE;
+use journey_proto::rpc::Method;
 use tokio::time::Instant;
 use tonic::Code;
 use tonic::codegen::http::{HeaderValue, Request, Response};
@@ -28,8 +27,6 @@ const REQUEST_ID_SIZE_BYTES_MAX: usize = 64;
 #[derive(Debug, Clone)]
 pub(crate) struct Observe {
     node: Arc<Node>,
-    /// Operation names by path, which bounds the label's cardinality.
-    ops: Arc<BTreeMap<String, &'static str>>,
     n_requests: Arc<AtomicU64>,
 }
 
@@ -37,7 +34,6 @@ impl Observe {
     pub(crate) fn new(node: Arc<Node>) -> Self {
         Self {
             node,
-            ops: Arc::new(operations()),
             n_requests: Arc::default(),
         }
     }
@@ -63,36 +59,14 @@ impl Observe {
     }
 }
 
-/// Every RPC of our descriptors. Leaked once per process start: labels live as long as the process.
-fn operations() -> BTreeMap<String, &'static str> {
-    let descriptors = FileDescriptorSet::decode(journey_proto::DESCRIPTORS).unwrap_or_default();
-    let mut ops = BTreeMap::new();
-    for file in &descriptors.file {
-        for service in &file.service {
-            for method in &service.method {
-                let path = format!("/{}.{}/{}", file.package(), service.name(), method.name());
-                let op: &'static str = Box::leak(method.name().to_owned().into_boxed_str());
-                ops.insert(path, op);
-            }
-        }
+/// The `op` label of a path. Unknown paths share one label, which bounds its cardinality.
+fn operation(path: &str) -> &'static str {
+    match (Method::find(path), path) {
+        (Some(method), _) if method.is_public() || method.service == NODE_SERVICE => method.name,
+        (_, "/grpc.health.v1.Health/Check") => "HealthCheck",
+        (_, "/grpc.health.v1.Health/Watch") => "HealthWatch",
+        _ => OTHER,
     }
-    for op in [
-        "Relay",
-        "RelayBatch",
-        "GetSums",
-        "GetEvidence",
-        "ReadLive",
-        "FindEntries",
-        "ReadRejected",
-        "RemoveRejected",
-        "FindErased",
-        "GetErasureCounts",
-    ] {
-        ops.insert(format!("/journey.internal.v1.NodeService/{op}"), op);
-    }
-    ops.insert("/grpc.health.v1.Health/Check".to_owned(), "HealthCheck");
-    ops.insert("/grpc.health.v1.Health/Watch".to_owned(), "HealthWatch");
-    ops
 }
 
 impl<S> Layer<S> for Observe {
@@ -128,8 +102,7 @@ where
 
     fn call(&mut self, request: Request<B>) -> Self::Future {
         let observe = &self.observe;
-        let op = observe.ops.get(request.uri().path()).copied();
-        let op = op.unwrap_or(OTHER);
+        let op = operation(request.uri().path());
         let id = observe.request_id(request.headers().get(REQUEST_ID));
         let traceparent = request.headers().get(TRACE_PARENT);
         let traceparent = traceparent.and_then(|given| given.to_str().ok());

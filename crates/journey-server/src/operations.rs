@@ -46,8 +46,10 @@ impl OperationService for OperationApi {
         request: Request<wire::PreviewOperationRequest>,
     ) -> Result<Response<wire::OperationEffect>, Status> {
         let scope = RequestScope::of(request.metadata())?;
-        let page = preview::preview(&self.node, &scope, request.get_ref());
-        page.await.map(Response::new)
+        let mut page = preview::preview(&self.node, &scope, request.get_ref()).await?;
+        page.warnings =
+            crate::message_links::of_launches(&self.node, &request.get_ref().directives);
+        Ok(Response::new(page))
     }
 
     async fn start_operation(
@@ -55,7 +57,7 @@ impl OperationService for OperationApi {
         request: Request<wire::StartOperationRequest>,
     ) -> Result<Response<wire::StartOperationResponse>, Status> {
         self.node.must_store(StoredFormat::OPERATIONS)?;
-        audit(&self.node, "StartOperation", &request).await?;
+        audit(&self.node, &request).await?;
         let scope = RequestScope::of(request.metadata())?;
         let started = start::start(&self.node, &scope.workspaces, request.get_ref());
         started.await.map(Response::new)
@@ -84,7 +86,6 @@ impl OperationService for OperationApi {
         &self,
         request: Request<wire::CancelOperationRequest>,
     ) -> Result<Response<wire::Operation>, Status> {
-        audit(&self.node, "CancelOperation", &request).await?;
         let scope = RequestScope::of(request.metadata())?;
         let wire::CancelOperationRequest { number, by } = request.into_inner();
         start::cancel(&self.node, &scope.workspaces, number, &by).await?;
@@ -113,7 +114,7 @@ impl OperationService for OperationApi {
     ) -> Result<Response<wire::PublishEditResponse>, Status> {
         self.node.must_store(StoredFormat::OPERATIONS)?;
         self.node.admit_documents()?;
-        audit(&self.node, "PublishEdit", &request).await?;
+        audit(&self.node, &request).await?;
         let (scope, caller) = (RequestScope::of(request.metadata())?, caller_of(&request));
         let published =
             edit::publish_edit(&self.node, &caller, &scope.workspaces, request.get_ref());

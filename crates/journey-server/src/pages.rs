@@ -7,6 +7,7 @@ mod cursor;
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
+use journey_analysis::limits::SEARCH_PAGE_MAX;
 use journey_customer::CustomerState;
 use journey_model::Catalog;
 use journey_node::error::{ServerError, internal};
@@ -25,7 +26,7 @@ use tokio::time::Instant;
 use tonic::{Request, Response, Status};
 
 use self::cursor::{Cursor, is_legacy};
-use crate::limits::{CUSTOMERS_LOOKED_AT_PER_PAGE, SEARCH_PAGE_MAX};
+use crate::limits::CUSTOMERS_LOOKED_AT_PER_PAGE;
 use crate::slot_scan::SlotScan;
 
 /// The items of a page, and the token of the next page.
@@ -83,9 +84,10 @@ pub(crate) async fn page<S: Selection>(
     (size, token): (u32, &str),
 ) -> Result<Found<S::Item>, Status> {
     let layout = node.layout();
-    let uses_legacy_tokens = match scope.is_forwarded {
-        true => is_legacy(token),
-        false => node.must_store(StoredFormat::SLOT_MOVES).is_err(),
+    let uses_legacy_tokens = if scope.is_forwarded {
+        is_legacy(token)
+    } else {
+        node.must_store(StoredFormat::SLOT_MOVES).is_err()
     };
     if uses_legacy_tokens && layout.n_moves > 0 {
         // The sender has not learned of the resize yet, and would skip the moved slots.
@@ -106,7 +108,6 @@ pub(crate) async fn page<S: Selection>(
         let next = match node.reader_of(scope, partition).await? {
             Target::Here(handle) => listing.scan(&handle).await?,
             Target::There(leader) => listing.forward(partition, leader).await?,
-            Target::Nowhere => return Err(node.not_leader(partition).into()),
         };
         if listing.page.is_full() {
             break;

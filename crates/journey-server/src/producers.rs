@@ -26,9 +26,10 @@ impl ProducerService for ProducerApi {
         request: Request<wire::ProduceRequest>,
     ) -> Result<Response<wire::IngestResponse>, Status> {
         let scope = RequestScope::of(request.metadata())?;
-        let sample = match is_from_peer(&self.0, &request) {
-            true => None,
-            false => Sample::of_producer(&self.0, request.get_ref()),
+        let sample = if is_from_peer(&self.0, &request) {
+            None
+        } else {
+            Sample::of_producer(&self.0, request.get_ref())
         };
         let results = produce(&self.0, &scope, request.into_inner()).await?;
         if let Some(sample) = sample {

@@ -8,8 +8,8 @@ pub(crate) mod tail;
 
 use std::sync::Arc;
 
+use journey_analysis::requests::admitted_workspace;
 use journey_node::access::write_key::id_in;
-use journey_node::convert::workspace_id;
 use journey_node::error::ServerError;
 use journey_node::node::Node;
 use journey_node::router::scope::RequestScope;
@@ -73,7 +73,7 @@ impl ReceivedEventService for ReceivedEventApi {
             name: caller_of(&request).name.clone(),
             id: String::new(),
         };
-        let request = self.admit_change("ReplayRejectedEvents", request).await?;
+        let request = self.admit_change(request).await?;
         let replayed = replay::replay(&self.0, &sender, request).await?;
         Ok(Response::new(replayed))
     }
@@ -82,7 +82,7 @@ impl ReceivedEventService for ReceivedEventApi {
         &self,
         request: Request<wire::ChangeRejectedEventsRequest>,
     ) -> Result<Response<wire::ChangeRejectedEventsResponse>, Status> {
-        let request = self.admit_change("DiscardRejectedEvents", request).await?;
+        let request = self.admit_change(request).await?;
         Ok(Response::new(replay::discard(&self.0, request).await?))
     }
 }
@@ -90,7 +90,6 @@ impl ReceivedEventService for ReceivedEventApi {
 impl ReceivedEventApi {
     async fn admit_change(
         &self,
-        call: &str,
         mut request: Request<wire::ChangeRejectedEventsRequest>,
     ) -> Result<wire::ChangeRejectedEventsRequest, ServerError> {
         let scope = RequestScope::of(request.metadata())?;
@@ -99,7 +98,7 @@ impl ReceivedEventApi {
             ServerError::invalid("filter", text)
         })?;
         request.get_mut().filter = Some(admit(&scope, filter)?);
-        audit(&self.0, call, &request).await?;
+        audit(&self.0, &request).await?;
         Ok(request.into_inner())
     }
 }
@@ -109,9 +108,7 @@ fn admit(
     scope: &RequestScope,
     mut filter: wire::ReceivedEventFilter,
 ) -> Result<wire::ReceivedEventFilter, ServerError> {
-    let workspace = workspace_id(&filter.workspace)
-        .map_err(|error| ServerError::invalid("workspace", error.to_string()))?;
-    scope.workspaces.admit(&workspace)?;
+    let workspace = admitted_workspace(scope, &filter.workspace)?;
     filter.workspace = workspace.to_string();
     filter.name = nfc(&filter.name).into_owned();
     // A whole write key selects the same events as its id.

@@ -51,18 +51,16 @@ type ChangeResult = Result<Response<wire::ChangeDocumentsResponse>, Status>;
 #[journey_macros::without_lifetime_bounds]
 impl DocumentService for DocumentApi {
     async fn archive_documents(&self, request: ChangeRequest) -> ChangeResult {
-        audit(&self.0, "ArchiveDocuments", &request).await?;
         change(&self.0, Action::Archive, &request).await
     }
 
     async fn restore_documents(&self, request: ChangeRequest) -> ChangeResult {
         self.0.admit_documents()?;
-        audit(&self.0, "RestoreDocuments", &request).await?;
+        audit(&self.0, &request).await?;
         change(&self.0, Action::Restore, &request).await
     }
 
     async fn delete_documents(&self, request: ChangeRequest) -> ChangeResult {
-        audit(&self.0, "DeleteDocuments", &request).await?;
         change(&self.0, Action::Delete, &request).await
     }
 
@@ -237,7 +235,7 @@ fn restoring(
         .map(|it| Source::new(it.source_name.as_str(), it.source.as_str()))
         .collect();
     let live = Arc::clone(catalog).without_archived();
-    Ok(check_within(&sources, &live, node.surroundings()))
+    Ok(check_within(&sources, &live, &node.surroundings()))
 }
 
 /// Archives the journeys, verifies that they are empty, and deletes them.

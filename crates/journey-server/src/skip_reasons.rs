@@ -3,6 +3,9 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
+use journey_analysis::counts::redaction::redact_skip_reasons;
+use journey_analysis::counts::{merge_skip_reasons, skip_reasons_to_wire};
+use journey_analysis::requests::service;
 use journey_customer::{JourneyCounts, OTHER_SKIP_REASONS, SkipReason};
 use journey_node::error::{ServerError, Violation};
 use journey_node::node::Node;
@@ -10,10 +13,7 @@ use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
 use tonic::Status;
 
-use crate::counts::{merge_skip_reasons, skip_reasons_to_wire};
-use crate::journeys::client::service;
 use crate::limits::{SKIP_REASONS_PER_FORWARD_MAX, SKIP_REASONS_SHOWN_MAX};
-use crate::redaction::redact_skip_reasons;
 
 /// By journey.
 type Found = BTreeMap<String, Vec<wire::ObstacleCount>>;
@@ -35,6 +35,7 @@ pub(crate) async fn list(
         for partition in &scatter.here {
             sum.add_skip_reasons(&partition.skip_reasons(id));
         }
+        sum.remove_error_texts();
         let mut skip_reasons = skip_reasons_to_wire(&sum, now);
         if !request.codes.is_empty() {
             skip_reasons.retain(|skip_reason| request.codes.contains(&skip_reason.code));
@@ -57,9 +58,10 @@ pub(crate) async fn list(
     if redacts {
         found.values_mut().for_each(redact_skip_reasons);
     }
-    let n_max = match scope.is_forwarded {
-        true => SKIP_REASONS_PER_FORWARD_MAX,
-        false => SKIP_REASONS_SHOWN_MAX,
+    let n_max = if scope.is_forwarded {
+        SKIP_REASONS_PER_FORWARD_MAX
+    } else {
+        SKIP_REASONS_SHOWN_MAX
     };
     Ok(wire::ListObstaclesResponse {
         obstacles: most_frequent(found, n_max),
@@ -97,9 +99,10 @@ fn check_codes(codes: &[String]) -> Result<(), ServerError> {
             ),
         })
         .collect();
-    match violations.is_empty() {
-        true => Ok(()),
-        false => Err(ServerError::invalid_all(violations)),
+    if violations.is_empty() {
+        Ok(())
+    } else {
+        Err(ServerError::invalid_all(violations))
     }
 }
 

@@ -5,6 +5,7 @@
 
 use std::time::Duration;
 
+use journey_analysis::scan::next_batch;
 use journey_node::error::ServerError;
 use journey_node::node::Node;
 use journey_node::paging::not_of_this_list;
@@ -13,8 +14,6 @@ use journey_partition::{CustomerScan, PartitionHandle, ScannedCustomer};
 use journey_types::{CustomerKey, N_SLOTS, Slot, SlotRange};
 use tokio::time::Instant;
 use tonic::Status;
-
-use crate::scan::next_batch;
 
 /// Distinguishes these page tokens from the tokens of a walk in partition order.
 const TOKEN_PREFIX: &str = "slot/";

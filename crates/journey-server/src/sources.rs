@@ -22,7 +22,6 @@ use journey_types::NodeId;
 use journey_wire::event_to_wire;
 use tonic::{Request, Response, Status};
 
-use crate::audit::audit;
 use crate::limits::RECORD_PROBLEMS_MAX;
 
 /// Implements `SourceService`.
@@ -38,9 +37,10 @@ impl SourceService for SourceApi {
     ) -> Result<Response<wire::ListSourcesResponse>, Status> {
         let scope = RequestScope::of(request.metadata())?;
         let name = request.into_inner().name;
-        Ok(Response::new(match scope.is_forwarded {
-            true => report::own(&self.0, &name),
-            false => report::of_cluster(&self.0, &name).await?,
+        Ok(Response::new(if scope.is_forwarded {
+            report::own(&self.0, &name)
+        } else {
+            report::of_cluster(&self.0, &name).await?
         }))
     }
 
@@ -49,7 +49,6 @@ impl SourceService for SourceApi {
         request: Request<wire::ResumeSourceRequest>,
     ) -> Result<Response<wire::ResumeSourceResponse>, Status> {
         let node = &self.0;
-        audit(node, "ResumeSource", &request).await?;
         let scope = RequestScope::of(request.metadata())?;
         let request = request.into_inner();
         let from = match request.from() {
@@ -124,7 +123,6 @@ impl SourceService for SourceApi {
         request: Request<wire::ForgetSourceRequest>,
     ) -> Result<Response<wire::ForgetSourceResponse>, Status> {
         let node = &self.0;
-        audit(node, "ForgetSource", &request).await?;
         let name = request.into_inner().name;
         let (source, gaps) = report::one(node, &name).await?;
         let has_it = source.nodes.first().map(|on| {

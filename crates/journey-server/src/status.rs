@@ -1,7 +1,6 @@
 //! Rewords the errors that the transport returns for requests that cannot be decoded.
 
 use journey_node::error::ServerError;
-use journey_node::limits::REQUEST_SIZE_BYTES_MAX;
 use tonic::body::Body;
 use tonic::codegen::http::Response;
 use tonic::{Code, Status};
@@ -11,8 +10,9 @@ pub(crate) fn readable(status: Status) -> Status {
     let said = status.message();
     let description = if let Some(numbers) = said.strip_prefix(TOO_LARGE) {
         let size = numbers.split_whitespace().next().unwrap_or("more");
+        let limit = numbers.split_whitespace().nth_back(1).unwrap_or("lower");
         format!(
-            "is {size} bytes, and the limit per request is {REQUEST_SIZE_BYTES_MAX}; send less, or split it into several requests"
+            "is {size} bytes, and the limit per request is {limit}; send less, or split it into several requests"
         )
     } else if let Some(why) = said.strip_prefix(UNDECODABLE) {
         format!(

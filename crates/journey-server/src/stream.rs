@@ -62,7 +62,7 @@ impl StreamService for StreamApi {
         if consumers::committed(&self.0, &key).await.is_ok() {
             return Ok(Response::new(wire::CreateStreamConsumerResponse::default()));
         }
-        audit(&self.0, "CreateStreamConsumer", &request).await?;
+        audit(&self.0, &request).await?;
         let created = consumers::create(&self.0, &key, message.start.unwrap_or_default()).await?;
         Ok(Response::new(wire::CreateStreamConsumerResponse {
             created,
@@ -75,7 +75,7 @@ impl StreamService for StreamApi {
     ) -> Result<Response<wire::ResetStreamConsumerResponse>, Status> {
         let message = request.get_ref();
         let key = ConsumerKey::new(&admitted(&request, &message.workspace)?, &message.consumer);
-        audit(&self.0, "ResetStreamConsumer", &request).await?;
+        audit(&self.0, &request).await?;
         consumers::reset(&self.0, &key, message.start.unwrap_or_default()).await?;
         Ok(Response::new(wire::ResetStreamConsumerResponse {}))
     }
@@ -86,7 +86,7 @@ impl StreamService for StreamApi {
     ) -> Result<Response<wire::DeleteStreamConsumerResponse>, Status> {
         let message = request.get_ref();
         let key = ConsumerKey::new(&admitted(&request, &message.workspace)?, &message.consumer);
-        audit(&self.0, "DeleteStreamConsumer", &request).await?;
+        audit(&self.0, &request).await?;
         consumers::delete(&self.0, &key).await?;
         Ok(Response::new(wire::DeleteStreamConsumerResponse {}))
     }

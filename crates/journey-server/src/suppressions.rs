@@ -12,7 +12,7 @@ pub(crate) mod token;
 use std::sync::Arc;
 
 use crate::audit::subjects::Audited;
-use journey_node::convert::workspace_id;
+use journey_analysis::requests::admitted_workspace;
 use journey_node::error::ServerError;
 use journey_node::node::Node;
 use journey_node::router::scope::RequestScope;
@@ -23,7 +23,7 @@ use tonic::{Request, Response, Status};
 
 use self::filter::Filter;
 use self::limits::ADDRESSES_PER_CALL_MAX;
-pub(crate) use self::records::admit_test_recipient;
+pub(crate) use self::records::{admit_test_recipient, test_recipient_label};
 
 use crate::audit::audit;
 
@@ -34,9 +34,7 @@ type Answer<T> = Result<Response<T>, Status>;
 impl SuppressionApi {
     /// The requested workspace, if the caller has access to it.
     fn admit(&self, scope: &RequestScope, workspace: &str) -> Result<WorkspaceId, ServerError> {
-        let workspace = workspace_id(workspace)
-            .map_err(|error| ServerError::invalid("workspace", error.to_string()))?;
-        scope.workspaces.admit(&workspace)?;
+        let workspace = admitted_workspace(scope, workspace)?;
         self.0.must_store(StoredFormat::MESSAGING)?;
         Ok(workspace)
     }
@@ -68,7 +66,7 @@ impl SuppressionService for SuppressionApi {
         let asked = request.get_ref();
         let workspace = self.admit(&RequestScope::of(request.metadata())?, &asked.workspace)?;
         check_count("suppressions", asked.suppressions.len())?;
-        audit(&self.0, "AddSuppressions", &request).await?;
+        audit(&self.0, &request).await?;
         let added = add::add(&self.0, &workspace, &asked.suppressions);
         added.await.map(Response::new)
     }
@@ -81,7 +79,7 @@ impl SuppressionService for SuppressionApi {
         let workspace = self.admit(&RequestScope::of(request.metadata())?, &asked.workspace)?;
         check_count("addresses", asked.addresses.len())?;
         let filter = Filter::new(workspace, asked.filter.as_ref())?;
-        audit(&self.0, "RemoveSuppressions", &request).await?;
+        audit(&self.0, &request).await?;
         let results = remove::remove(&self.0, &filter, &asked.addresses).await?;
         Ok(Response::new(wire::RemoveSuppressionsResponse { results }))
     }

@@ -1,5 +1,6 @@
 //! `SendMessage`: submits a transactional message at the customer's leader, and follows merges.
 
+mod envelope;
 mod reports;
 mod request;
 mod status;
@@ -8,23 +9,24 @@ use std::ops::ControlFlow::{self, Break, Continue};
 use std::sync::Arc;
 use std::time::Duration;
 
-use journey_customer::{Command, CustomerState, Rejection, Reply, SendRefusal, SendRequest};
-use journey_node::convert::{requested_customer, workspace_id};
+use journey_analysis::requests::admitted_workspace;
+use journey_customer::{Command, CustomerState, Rejection, Reply, SendRejection, SendRequest};
+use journey_node::convert::requested_customer;
 use journey_node::error::ServerError;
 use journey_node::identity::relay::until;
 use journey_node::node::Node;
 use journey_node::refusals::{overload_subject, rejection_code, retry_after};
-use journey_node::router::scope::{RequestScope, peer_request};
-use journey_node::routes::Target;
+use journey_node::router::route::Routed;
+use journey_node::router::scope::RequestScope;
 use journey_partition::{Answer, PartitionHandle, Refusal};
 use journey_proto::v1 as wire;
-use journey_proto::v1::message_service_client::MessageServiceClient;
-use journey_types::{CustomerId, CustomerKey, PartitionId, StoredFormat};
+use journey_proto::v1::message_service_client::SEND_MESSAGE;
+use journey_types::{CustomerId, CustomerKey, Fingerprint, PartitionId, StoredFormat};
 use tokio::time::{Instant, sleep};
 use tonic::Status;
 
-pub(crate) use self::reports::{selects, transactional_ids};
-use self::status::{MessageId, describe};
+pub(crate) use self::reports::transactional_ids;
+use self::status::{MessageId, describe, hex};
 pub(crate) use self::status::{redact, status};
 
 /// How long a call waits for the suppression lookup of a new address. The lookup takes two commits,
@@ -42,12 +44,13 @@ pub(crate) async fn send(
     mut scope: RequestScope,
     asked: &wire::SendMessageRequest,
 ) -> Result<wire::SendMessageResponse, Status> {
-    let workspace = workspace_id(&asked.workspace)
-        .map_err(|error| ServerError::invalid("workspace", error.to_string()))?;
-    scope.workspaces.admit(&workspace)?;
+    admitted_workspace(&scope, &asked.workspace)?;
     let mut key = requested_customer(&asked.workspace, &asked.customer_id)?;
     node.must_store(StoredFormat::CHANNELS)?;
     let request = Arc::new(request::read(node, &key, asked)?);
+    if request.to.is_some() || request.envelope.needs_email() {
+        node.must_store(StoredFormat::SAFEGUARDS)?;
+    }
     key.customer = request.identifier.clone();
     if scope.is_forwarded && !asked.merged_into.is_empty() {
         key = requested_customer(&asked.workspace, &asked.merged_into)?;
@@ -72,36 +75,68 @@ async fn attempt(
     request: &Arc<SendRequest>,
 ) -> Result<Option<Step>, Status> {
     let partition = node.partition_of(key);
-    let handle = match node.reader_of(scope, partition).await? {
-        Target::Here(handle) => handle,
-        Target::There(leader) => {
-            let call = |channel| async {
-                let forwarded = wire::SendMessageRequest {
-                    merged_into: key.customer.to_string(),
-                    ..asked.clone()
-                };
-                let mut service = MessageServiceClient::new(channel);
-                service.send_message(peer_request(forwarded, &[])).await
-            };
-            return Ok(Some(Break(node.forward(partition, leader, call).await?)));
-        }
-        Target::Nowhere => return Err(node.not_leader(partition).into()),
+    let message = || wire::SendMessageRequest {
+        merged_into: key.customer.to_string(),
+        ..asked.clone()
     };
-    let command = Command::Send(Arc::clone(request));
-    let submitted = node.submit(partition, vec![(key.clone(), command)], None);
-    let answer = submitted.answers(1, node.answer_max()).await.pop();
-    match answer.unwrap_or(Answer::Refused(Refusal::OutcomeUnknown)) {
+    let handle = match node.route(scope, partition, SEND_MESSAGE, message).await? {
+        Routed::Local(handle) => handle,
+        Routed::Forwarded(response) => return Ok(Some(Break(response))),
+    };
+    let mut answer = submit(node, partition, key, Arc::clone(request)).await;
+    if matches!(
+        answer,
+        Answer::Rejected(Rejection::SendRejected(SendRejection::NeedsUpload))
+    ) {
+        let customer = handle.customer(key).map_err(ServerError::from)?;
+        let customer = customer.unwrap_or_else(|| Arc::new(CustomerState::new(key.clone())));
+        let request = Box::pin(upload(node, &customer, asked, request)).await?;
+        answer = submit(node, partition, key, Arc::new(request)).await;
+    }
+    match answer {
         Answer::Done { reply, .. } => {
             let status = first_status(node, &handle, key, request).await?;
             Ok(status.map(|it| Break(response(it, reply == Reply::Duplicate))))
         }
-        Answer::Rejected(Rejection::SendRefused(SendRefusal::MergedInto(person))) => {
+        Answer::Rejected(Rejection::SendRejected(SendRejection::MergedInto(person))) => {
             Ok(Some(Continue(person)))
         }
         Answer::Rejected(Rejection::NotNow { .. }) => Ok(None),
         Answer::Rejected(rejection) => Err(rejected(&rejection, request).into()),
         Answer::Refused(refusal) => Err(refused(&refusal, partition).into()),
     }
+}
+
+async fn submit(
+    node: &Node,
+    partition: PartitionId,
+    key: &CustomerKey,
+    request: Arc<SendRequest>,
+) -> Answer {
+    let submitted = node.submit(partition, vec![(key.clone(), Command::Send(request))], None);
+    let answer = submitted.answers(1, node.answer_max()).await.pop();
+    answer.unwrap_or(Answer::Refused(Refusal::OutcomeUnknown))
+}
+
+/// Stores the attachments, and returns the request with their chunks.
+async fn upload(
+    node: &Node,
+    customer: &CustomerState,
+    asked: &wire::SendMessageRequest,
+    request: &SendRequest,
+) -> Result<SendRequest, Status> {
+    let files: Vec<&[u8]> = asked.attachments.iter().map(|it| &*it.content).collect();
+    let content = files.concat();
+    let id = Fingerprint::of_texts(
+        node.cluster_key(),
+        &[&hex(request.id), &hex(request.request_hash)],
+    );
+    let mut request = request.clone();
+    request.envelope.chunks = node
+        .store_attachments(customer, id, &content, request.ttl)
+        .await?;
+    request.envelope.upload = Some(id);
+    Ok(request)
 }
 
 /// The status once the address is known not to be suppressed; `None` if a merge has moved it.
@@ -138,24 +173,27 @@ fn response(status: wire::GetMessageStatusResponse, duplicate: bool) -> wire::Se
         channel: status.channel,
         reason: status.reason,
         detail: status.detail,
+        warnings: Vec::new(),
     }
 }
 
 fn rejected(rejection: &Rejection, request: &SendRequest) -> ServerError {
     let reason = rejection.to_string();
-    let Rejection::SendRefused(refusal) = rejection else {
+    let Rejection::SendRejected(refusal) = rejection else {
         return match rejection_code(rejection) {
             (_, true) => ServerError::Unavailable { reason },
             (_, false) => ServerError::Precondition { reason },
         };
     };
     let field = match refusal {
-        SendRefusal::UnknownContent => return no_content(request.content.as_str()),
-        SendRefusal::MergedInto(_) => "customer_id",
-        SendRefusal::KeyReused => "idempotency_key",
-        SendRefusal::UnknownPurpose(_) => "purpose",
-        SendRefusal::NoVariant(_) => "channels",
-        SendRefusal::RenderFailed { .. } => "data",
+        SendRejection::UnknownContent => return no_content(request.content.as_str()),
+        SendRejection::MergedInto(_) => "customer_id",
+        SendRejection::KeyReused => "idempotency_key",
+        SendRejection::UnknownPurpose(_) => "purpose",
+        SendRejection::NoVariant(_) | SendRejection::NeedsEmail => "channels",
+        SendRejection::NoChannelForRecipient => "to",
+        SendRejection::NeedsUpload => "attachments",
+        SendRejection::RenderFailed { .. } => "data",
     };
     ServerError::invalid(field, reason)
 }

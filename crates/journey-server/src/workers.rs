@@ -3,7 +3,9 @@
 mod confirm;
 mod credit;
 mod dispatched;
+mod extras;
 mod remote_streams;
+mod response;
 mod settlements;
 
 use std::sync::Arc;
@@ -11,6 +13,7 @@ use std::time::{Duration, Instant};
 
 use futures::future::FutureExt as _;
 use futures::stream::BoxStream;
+use journey_customer::Envelope;
 use journey_node::convert::workspace_id;
 use journey_node::error::ServerError;
 use journey_node::layout::Layout;
@@ -34,7 +37,9 @@ use tonic::{Request, Response, Status, Streaming};
 
 use self::credit::Ledger;
 use self::dispatched::effect_to_wire;
+use self::extras::ExtrasLoader;
 use self::remote_streams::{ReceivedMessage, RemoteEvent, RemoteStreams};
+use self::response::{Answers, OutgoingResponse};
 use self::settlements::Settlements;
 use crate::limits::{
     CLAIM_SPAN, WORKER_CREDIT_DEFAULT, WORKER_CREDIT_MAX, WORKER_MESSAGES_QUEUED_MAX,
@@ -50,38 +55,6 @@ pub(crate) struct WorkerApi {
 impl WorkerApi {
     pub(crate) const fn new(node: Arc<Node>) -> Self {
         Self { node }
-    }
-}
-
-type Answers = mpsc::Sender<OutgoingResponse>;
-
-/// A response that is queued for the worker.
-struct OutgoingResponse {
-    response: Result<wire::WorkResponse, Status>,
-    /// Deadline on the monotonic clock, after which the response is dropped.
-    write_by: Option<Instant>,
-    /// Releases the effect's claim unless the response is written.
-    unsent: Option<Unsent>,
-}
-
-impl OutgoingResponse {
-    const fn at_any_time(response: Result<wire::WorkResponse, Status>) -> Self {
-        Self {
-            response,
-            write_by: None,
-            unsent: None,
-        }
-    }
-
-    /// Returns the response to write, or `None` if a slow worker has delayed it past its deadline.
-    fn written(self, now: Instant) -> Option<Result<wire::WorkResponse, Status>> {
-        if self.write_by.is_some_and(|write_by| now > write_by) {
-            return None;
-        }
-        if let Some(unsent) = self.unsent {
-            unsent.is_sent();
-        }
-        Some(self.response)
     }
 }
 
@@ -169,6 +142,7 @@ struct WorkerStream {
     is_forwarded: bool,
     remote_streams: RemoteStreams,
     settlements: Settlements,
+    extras: ExtrasLoader,
     /// Groups the outcomes into settlements. It changes only while none is in progress, so that the
     /// outcomes of one effect stay in order.
     layout: Arc<Layout>,
@@ -247,6 +221,7 @@ impl WorkerStream {
         let settlements = settlements(&node, scope);
         Ok(Self {
             layout: node.layout(),
+            extras: ExtrasLoader::new(&node, answers),
             _entry: entry,
             is_forwarded: over_another_node,
             node,
@@ -400,7 +375,8 @@ impl WorkerStream {
         }
     }
 
-    /// Prepares a local effect for dispatch. Returns `None` if it is late or cannot be composed.
+    /// Prepares a local effect for dispatch. Returns `None` if it is late, cannot be composed, or
+    /// is left to the [`ExtrasLoader`].
     fn begin(&mut self, dispatch: Dispatch) -> Option<(wire::Effect, Unsent)> {
         let now = self.node.now();
         let unsent = Unsent::of_dispatch(&self.node, &dispatch);
@@ -419,10 +395,16 @@ impl WorkerStream {
             }
         };
         self.ledger.dispatched(&dispatch, now);
+        let has_extras = dispatch.row.envelope().is_some_and(Envelope::needs_email);
+        let extras = has_extras.then(|| (dispatch.row.clone(), dispatch.dispatch_by));
         let effect = effect_to_wire(&self.node, dispatch, message);
         let (effect_id, attempt) = (&effect.effect_id, effect.attempt);
         tracing::debug_span!("deliver", effect_id, attempt, worker_id = self.worker.0)
             .in_scope(|| tracing::debug!(channel = effect.channel, "effect dispatched"));
+        if let Some((row, dispatch_by)) = extras {
+            self.extras.dispatch(row, effect, unsent, dispatch_by);
+            return None;
+        }
         Some((effect, unsent))
     }
 
@@ -505,6 +487,7 @@ async fn dispatch_to(
         response: Ok(wire::WorkResponse { response }),
         write_by: Some(write_by),
         unsent: Some(unsent),
+        _room: None,
     };
     answers.send(outgoing).await.is_ok()
 }

@@ -15,8 +15,6 @@ use journey_proto::v1::workspace_service_server::WorkspaceService;
 use journey_types::WorkspaceId;
 use tonic::{Request, Response, Status};
 
-use crate::audit::audit;
-
 /// Implements `WorkspaceService`.
 #[derive(Debug, Clone)]
 pub(crate) struct WorkspaceApi {
@@ -49,7 +47,6 @@ impl WorkspaceService for WorkspaceApi {
         &self,
         request: Request<wire::SetQuotaRequest>,
     ) -> Result<Response<wire::Quota>, Status> {
-        audit(&self.node, "SetQuota", &request).await?;
         let wire::SetQuotaRequest { workspace, quota } = request.into_inner();
         let workspace = WorkspaceId::new(&workspace)
             .map_err(|error| ServerError::invalid("workspace", error.to_string()))?;
@@ -82,7 +79,6 @@ impl WorkspaceService for WorkspaceApi {
         &self,
         request: Request<wire::DeleteWorkspaceRequest>,
     ) -> Result<Response<wire::WorkspaceDeletion>, Status> {
-        audit(&self.node, "DeleteWorkspace", &request).await?;
         let started = deletion::start(&self.node, &request.get_ref().workspace);
         Ok(Response::new(started.await?))
     }

@@ -8,8 +8,8 @@ use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 
 use journey_customer::{
-    Command, CustomerState, DecideContext, Decision, Dedupe, Fact, FactBody, Rejection,
-    StateSource, TurnFact, apply, decide,
+    Command, CustomerState, DecideContext, Decision, Dedupe, Fact, FactBody, Rejection, TurnFact,
+    apply, decide,
 };
 use journey_partition::Decide;
 use journey_types::{EventName, Timestamp};
@@ -46,11 +46,10 @@ pub(crate) fn message_of(panic: &(dyn Any + Send)) -> &str {
 
 /// Calls the product's `decide`, and pauses the turn of a [`PAUSE`] event.
 pub(crate) fn pausing(
-    source: &dyn StateSource,
+    state: &CustomerState,
     command: &Command,
     context: &DecideContext<'_>,
 ) -> Result<Decision, Rejection> {
-    let state = &source.working_copy();
     let decided = catch_unwind(AssertUnwindSafe(|| decide(state, command, context)));
     let mut decision = decided.unwrap_or_else(|panic| {
         let words = message_of(panic.as_ref());
@@ -82,11 +81,10 @@ pub(crate) fn pausing(
 
 /// Like [`pausing`], but also injects panics.
 pub(crate) fn panicking(
-    source: &dyn StateSource,
+    state: &CustomerState,
     command: &Command,
     context: &DecideContext<'_>,
 ) -> Result<Decision, Rejection> {
-    let state = &source.working_copy();
     if !state.is_person() {
         return pausing(state, command, context);
     }
@@ -153,11 +151,10 @@ pub(crate) fn flawed(flaw: Flaw) -> Option<Decide> {
 /// Decides on a copy that `forget` has modified, then applies the facts to the real state.
 fn forgetting(
     forget: fn(&mut CustomerState),
-    source: &dyn StateSource,
+    state: &CustomerState,
     command: &Command,
     context: &DecideContext<'_>,
 ) -> Result<Decision, Rejection> {
-    let state = &source.working_copy();
     let mut seen = state.clone();
     forget(&mut seen);
     let mut decision = pausing(&seen, command, context)?;

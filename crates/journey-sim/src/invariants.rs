@@ -61,8 +61,9 @@ pub(crate) fn check_all(world: &World) -> Result<(), String> {
         Some(format!("invariant {name}: {reason}"))
     });
     let violations: Vec<String> = violations.collect();
-    match violations.is_empty() {
-        true => Ok(()),
-        false => Err(violations.join("\n")),
+    if violations.is_empty() {
+        Ok(())
+    } else {
+        Err(violations.join("\n"))
     }
 }

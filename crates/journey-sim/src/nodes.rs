@@ -114,9 +114,10 @@ impl Run {
         self.drive(workload::prepare(api.clone()))?;
 
         self.machines[N_NODES - 1].runs_from = self.now + span.mul_f64(self.rng.random()) / 2;
-        match options.faults == Faults::NONE {
-            true => self.environment.report.forbid_warnings(),
-            false => (self.faults_until, self.needs_fault_in_move) = (self.now + span, true),
+        if options.faults == Faults::NONE {
+            self.environment.report.forbid_warnings()
+        } else {
+            (self.faults_until, self.needs_fault_in_move) = (self.now + span, true)
         }
         let history = self.drive(workload::run(api.clone()))?;
         self.faults_until = self.now;

@@ -38,9 +38,10 @@ impl Relay {
         self.collect(world);
         let has_faults = world.options.faults.messages;
         for _ in 0..self.in_transit.len().div_ceil(2) {
-            let idx = match has_faults {
-                true => rng.random_range(0..self.in_transit.len()),
-                false => 0,
+            let idx = if has_faults {
+                rng.random_range(0..self.in_transit.len())
+            } else {
+                0
             };
             let delivery = self.in_transit.remove(idx);
             match rng.random_range(0..12_u32) {

@@ -1,22 +1,22 @@
-//! How far a source partition was read, and what tells that it is still the same source partition.
+//! The read position of a source partition, with data to detect that the source was replaced.
 
 use journey_types::{Position, Watermark};
 
-/// A watermark with its note read.
+/// A watermark with its note parsed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Bookmark {
     pub(crate) source_partition: u64,
     pub(crate) next: Position,
-    /// What was read, such as `topic orders`.
+    /// Identifies the source's history, such as `topic orders`.
     pub(crate) history: String,
-    /// The number of the last record that was read, and one more thing of it that a record with the
-    /// same number in another history would not have: its time, its transaction.
+    /// The number of the last record read, and its time or transaction. A record with the same
+    /// number in another history would differ in the second value.
     pub(crate) witness: Option<(u64, u64)>,
 }
 
 impl Bookmark {
-    /// Goes on behind a record.
-    pub(crate) const fn pass(&mut self, serial: u64, part: u64, witness: (u64, u64)) {
+    /// Moves the bookmark to (`serial`, `part`), after the record that `witness` identifies.
+    pub(crate) const fn move_to(&mut self, serial: u64, part: u64, witness: (u64, u64)) {
         self.next = self.position_of(serial, part);
         self.witness = Some(witness);
     }

@@ -1,4 +1,4 @@
-//! Records become numbered events, by the readers of files.
+//! Decodes records into numbered events, using the event file readers.
 
 use bytes::Bytes;
 use journey_event_files::{InputFile, LineFormat, ReadError, read_events_with_defaults};
@@ -12,17 +12,17 @@ use crate::sink::NumberedEvent;
 
 type Read = Result<CustomerEvent, LineProblem>;
 
-/// One event of a record, or what stands in its place.
+/// One event of a record, or the problem that replaces it.
 #[derive(Debug, Clone)]
 pub(crate) struct Item {
     pub(crate) source_partition: u64,
     pub(crate) position: Position,
-    /// That of its record.
+    /// The location of the record.
     pub(crate) place: String,
     pub(crate) event: Result<NumberedEvent, LineProblem>,
 }
 
-/// At least one item for each record, in order, unless its envelope marks a deletion.
+/// Returns at least one item per record, in order, unless the record's envelope marks a deletion.
 pub(crate) fn decode(format: &LineFormat, records: Vec<Record>, now: Timestamp) -> Vec<Item> {
     let mut items = Vec::with_capacity(records.len());
     for record in records {
@@ -40,7 +40,7 @@ pub(crate) fn decode(format: &LineFormat, records: Vec<Record>, now: Timestamp) 
         };
         let (source_partition, mut position) = (record.source_partition, record.position);
         for read in read {
-            let event = read.and_then(|event| fit(format, event, now));
+            let event = read.and_then(|event| validate(format, event, now));
             items.push(Item {
                 source_partition,
                 position,
@@ -57,13 +57,13 @@ pub(crate) fn decode(format: &LineFormat, records: Vec<Record>, now: Timestamp) 
     items
 }
 
-/// The problem of a record that is not read for its size.
+/// The problem of a record that exceeds the size limit.
 pub(crate) fn too_large(size_bytes: usize) -> LineProblem {
     let message = format!("it has {size_bytes} bytes, at most {RECORD_SIZE_BYTES_MAX} are read");
     LineProblem::new("record_too_large", message)
 }
 
-fn fit(format: &LineFormat, event: CustomerEvent, now: Timestamp) -> Read {
+fn validate(format: &LineFormat, event: CustomerEvent, now: Timestamp) -> Read {
     let (own, named) = (&format.defaults().workspace, &event.customer.workspace);
     if own != named {
         let message = format!("the event is of `{named}`, and this source is for `{own}`");
@@ -107,7 +107,7 @@ fn events_of(
     }
 }
 
-/// One JSON value, or one on each line; `None` for what is left to the readers of files.
+/// Parses one JSON value, or one per line. Returns `None` if the record needs the file reader.
 fn json(format: &LineFormat, text: &str, id: &str, at: Timestamp) -> Option<Vec<Read>> {
     if !text.starts_with(['{', '[']) {
         return None;
@@ -122,7 +122,7 @@ fn json(format: &LineFormat, text: &str, id: &str, at: Timestamp) -> Option<Vec<
     for (line_idx, line) in lines.take(EVENTS_PER_RECORD_MAX + 1).enumerate() {
         match reader.read_record(line, &format!("{id}.{line_idx}"), at) {
             Ok(events) => read.extend(events),
-            // A row of a table may begin with a bracket too.
+            // A table row can also start with a bracket.
             Err(_) if line_idx == 0 && format.map().is_some() => return None,
             Err(_) if line_idx == 0 => return Some(vec![Err(problem)]),
             Err(problem) => read.push(Err(problem)),
@@ -131,9 +131,9 @@ fn json(format: &LineFormat, text: &str, id: &str, at: Timestamp) -> Option<Vec<
     Some(read)
 }
 
-/// Rows of a table, gzip, other encodings.
+/// Reads a record like a file, which supports tables, gzip and other encodings.
 fn as_file(format: &LineFormat, value: Bytes, id: &str, at: Timestamp) -> Vec<Read> {
-    // Equal rows of one file are told apart by counting them; those of two records by this.
+    // `{row}` only distinguishes identical rows within one file, so use the record's ID instead.
     let numbers_rows = format.map().is_some_and(MapDocument::has_row_in_ids);
     let mut read = Vec::new();
     let file = InputFile::in_memory("the record", value);

@@ -34,9 +34,10 @@ impl CloudEventHeaders {
         let content_type = attributes.get("datacontenttype").and_then(Value::as_text);
         let is_structured =
             content_type.is_some_and(|it| it.starts_with("application/cloudevents"));
-        match attributes.contains_key("specversion") && !is_structured {
-            true => Self(attributes),
-            false => Self::default(),
+        if attributes.contains_key("specversion") && !is_structured {
+            Self(attributes)
+        } else {
+            Self::default()
         }
     }
 

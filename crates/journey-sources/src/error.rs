@@ -1,33 +1,33 @@
-//! Why a source does not go on.
+//! Errors that stop a source.
 
 use std::error::Error;
 
 use journey_types::with_sources;
 
-/// Why a source does not go on. Names nothing of a record's content, and no password.
+/// An error that stops a source. It never contains record content or a password.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum SourceError {
-    /// A server, the directory or the cluster fails; it is tried again.
+    /// A server, the directory or the cluster failed. The source retries.
     #[error("{0}")]
     Failed(String),
-    /// What is there does not follow what was read; an operator must say how it goes on.
+    /// The source's history was truncated or replaced. An operator must choose where to resume.
     #[error("{0}")]
     Broken(String),
-    /// Another process reads this directory.
+    /// Another process has locked the directory.
     #[error("another node reads this directory")]
     Taken,
-    /// Something is not as it was at the beginning: it begins again at the watermarks.
+    /// The source changed since the reader connected. The reader restarts at the watermarks.
     #[error("the source changed while it was being inspected")]
     Changed,
 }
 
 impl SourceError {
-    /// The failure of an attempt, with all that is behind it.
+    /// A failed operation, with the error's chain of causes.
     pub(crate) fn of(attempt: &str, error: &dyn Error) -> Self {
-        // Libraries tell a cause in their own words and give it once more.
-        let told = with_sources(error);
+        // Some libraries repeat the cause in their own message.
+        let message = with_sources(error);
         let mut parts: Vec<&str> = Vec::new();
-        for part in told.split(": ") {
+        for part in message.split(": ") {
             if !parts.contains(&part) {
                 parts.push(part);
             }

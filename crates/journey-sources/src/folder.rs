@@ -1,8 +1,8 @@
-//! Files that are dropped into a directory: the directory is a source partition, each file gets a
-//! serial when it is taken, its lines are the parts.
+//! Reads files that are added to a directory. The directory is one source partition. Each file gets
+//! a serial when it is claimed, and its line numbers are the parts.
 //!
 //! ```text
-//!   orders.csv ─ at rest ─► reading/<serial>/ ─ watermarks have passed it ─► done/<digest>/
+//!   orders.csv ─ settled ─► reading/<serial>/ ─ watermarks have passed it ─► done/<digest>/
 //!                                                                        └─► set-aside/<serial>/
 //! ```
 
@@ -23,27 +23,29 @@ use tokio::sync::mpsc;
 use tokio::time::{sleep, timeout};
 
 use self::lines::Line;
-use self::tray::{Ending, TakenFile, Tray};
+use self::tray::{ClaimedFile, FileSummary, Tray};
 use crate::error::SourceError;
 use crate::limits::{EVENTS_AT_ONCE_MAX, POLL_WAIT};
 use crate::reader::{
-    Bookmarks, Content, Lag, Reader, Reading, Record, SourcePartitionStatus, blocking, no_place,
+    Bookmarks, Content, Lag, Reader, Reading, Record, SourcePartitionStatus, blocking,
+    invalid_position,
 };
 
-/// A directory, and the file of it that is being read.
+/// The reader of a directory.
 pub(crate) struct Folder {
     tray: Arc<Mutex<Tray>>,
     format: LineFormat,
     stage: Stage,
-    /// Files that wait, as last seen.
+    /// The files that were waiting at the last scan.
     waiting: Lag,
 }
 
 enum Stage {
     Idle,
-    Reading(TakenFile, mpsc::Receiver<Line>),
-    /// It is put away with the next read, when the watermarks have passed it.
-    Read(TakenFile, Ending),
+    Reading(ClaimedFile, mpsc::Receiver<Line>),
+    /// The file was read completely. The next read archives it, after the watermarks have passed
+    /// it.
+    Read(ClaimedFile, FileSummary),
 }
 
 impl Folder {
@@ -69,11 +71,11 @@ impl Folder {
         .await?
     }
 
-    /// Begins with the next file, if one is ready.
-    async fn take_next(&mut self, next: Position, now: Timestamp) -> Result<(), SourceError> {
-        // By the clock too: watermarks go back with a restore, and no serial may come twice.
+    /// Starts reading the next file, if one is ready.
+    async fn start_next_file(&mut self, next: Position, now: Timestamp) -> Result<(), SourceError> {
+        // Use the clock too: a restore moves watermarks back, and serials must never repeat.
         let serial = next.serial.max(now.unix_ms().unsigned_abs());
-        let (file, waiting) = self.with_tray(move |tray| tray.take(serial)).await?;
+        let (file, waiting) = self.with_tray(move |tray| tray.claim_next(serial)).await?;
         self.waiting = waiting;
         let Some(file) = file else {
             sleep(POLL_WAIT).await;
@@ -111,9 +113,9 @@ impl Reader for Folder {
         let bookmark = bookmarks.values_mut().next().ok_or(SourceError::Changed)?;
         let mut reading = Reading::default();
         match std::mem::replace(&mut self.stage, Stage::Idle) {
-            Stage::Idle => self.take_next(bookmark.next, now).await?,
-            Stage::Read(file, ending) => {
-                self.with_tray(move |tray| tray.put_away(&file, &ending))
+            Stage::Idle => self.start_next_file(bookmark.next, now).await?,
+            Stage::Read(file, summary) => {
+                self.with_tray(move |tray| tray.archive(&file, &summary))
                     .await?;
             }
             Stage::Reading(file, mut receiver) => {
@@ -141,11 +143,11 @@ impl Reader for Folder {
                                 });
                             }
                         }
-                        Line::End(ending) => {
-                            let behind = bookmark.position_of(file.serial + 1, 0);
-                            bookmark.next = bookmark.next.max(behind);
+                        Line::End(summary) => {
+                            let next_file = bookmark.position_of(file.serial + 1, 0);
+                            bookmark.next = bookmark.next.max(next_file);
                             reading.needs_advance = true;
-                            self.stage = Stage::Read(file.clone(), ending);
+                            self.stage = Stage::Read(file.clone(), summary);
                         }
                     }
                 }
@@ -158,7 +160,7 @@ impl Reader for Folder {
         Ok(reading)
     }
 
-    async fn note_rejected(&mut self) -> Result<(), SourceError> {
+    async fn on_rejected(&mut self) -> Result<(), SourceError> {
         let (Stage::Reading(file, _) | Stage::Read(file, _)) = &self.stage else {
             return Ok(());
         };
@@ -169,7 +171,7 @@ impl Reader for Folder {
     async fn find(&mut self, place: &str) -> Result<Vec<Record>, SourceError> {
         let (serial, number) = place.split_once(':').unwrap_or((place, "0"));
         let numbers = serial.parse().ok().zip(number.parse().ok());
-        let (serial, number) = numbers.ok_or_else(|| no_place("1798236000123:42"))?;
+        let (serial, number) = numbers.ok_or_else(|| invalid_position("1798236000123:42"))?;
         let Some(file) = self.with_tray(move |tray| tray.find(serial)).await? else {
             return Ok(Vec::new());
         };

@@ -1,4 +1,4 @@
-//! One record, read again from where it lies: nothing of its content is kept anywhere else.
+//! Reads one record again from the source, because its content is not stored anywhere else.
 
 use std::sync::Arc;
 
@@ -10,21 +10,21 @@ use crate::connect::connect;
 use crate::decode::decode;
 use crate::error::SourceError;
 use crate::options::SourceOptions;
-use crate::reader::{Content, blocking, in_time};
+use crate::reader::{Content, blocking, with_timeout};
 
-/// A record and what it gives.
+/// A record and its decoded events.
 #[derive(Debug, Clone)]
 pub struct Inspected {
-    /// As it lies there; of a directory, the path of the file and the line.
+    /// The raw content. For a directory source, the file path and line number.
     pub content: Bytes,
-    /// Each event, or why it is none.
+    /// Each event, or the reason why it is invalid.
     pub events: Vec<Result<CustomerEvent, LineProblem>>,
 }
 
-/// Reads the record at a place.
+/// Reads the record at `place`.
 ///
 /// # Errors
-/// When the source cannot be asked, or has nothing there.
+/// If the source is unreachable or has no such record.
 ///
 /// # Cancel safety
 /// Safe.
@@ -33,8 +33,8 @@ pub async fn inspect(
     place: &str,
     now: Timestamp,
 ) -> Result<Inspected, SourceError> {
-    let mut reader = in_time(connect(options)).await?;
-    let records = in_time(reader.find(place)).await?;
+    let mut reader = with_timeout(connect(options)).await?;
+    let records = with_timeout(reader.find(place)).await?;
     let Some(first) = records.first() else {
         let reason = format!("{} has no record at {place}", options.kind);
         return Err(SourceError::Failed(reason));

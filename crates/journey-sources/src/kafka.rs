@@ -1,4 +1,4 @@
-//! A topic of Kafka: each of its partitions is a source partition, offsets are serials.
+//! Reads a Kafka topic. Each Kafka partition is a source partition, and offsets are the serials.
 
 mod batches;
 mod broker;
@@ -21,23 +21,24 @@ use self::broker::{Broker, End, Layout};
 use crate::bookmark::Bookmark;
 use crate::error::SourceError;
 use crate::limits::{
-    HELD_BACK_TOLD_AFTER, KAFKA_DECODED_SIZE_BYTES_TARGET, POLL_WAIT, READ_SIZE_BYTES_TARGET,
+    HELD_BACK_REPORT_AFTER, KAFKA_DECODED_SIZE_BYTES_TARGET, POLL_WAIT, READ_SIZE_BYTES_TARGET,
     STATUS_POLL_INTERVAL,
 };
 use crate::options::{Connection, Sasl};
 use crate::reader::{
     Bookmarks, Content, Fault, Lag, Reader, Reading, Record, SourcePartitionStatus, blocking,
-    no_place,
+    invalid_position,
 };
 
 /// Connections to the brokers that lead the partitions of a topic.
 pub(crate) struct Topic {
     name: String,
     layout: Layout,
-    looked_at: Instant,
-    /// Each with the partitions that it leads.
+    layout_polled_at: Instant,
+    /// Each broker with the partitions that it leads.
     leaders: Vec<(Broker, Vec<u64>)>,
-    /// Whether the last read has brought something: then no broker is to keep the others waiting.
+    /// Whether the last read returned records. If so, fetches do not long-poll, so that an idle
+    /// broker does not delay the others.
     is_busy: bool,
     /// By partition: the offset of the open transaction that blocks it, and since when.
     blocked: BTreeMap<u64, (u64, Instant)>,
@@ -49,7 +50,7 @@ impl Topic {
         topic: &str,
         sasl: Sasl,
     ) -> Result<Self, SourceError> {
-        let mut first = Broker::any_of(connection, sasl).await?;
+        let mut first = Broker::connect_any(connection, sasl).await?;
         let layout = first.layout(topic).await?;
         let leaders = layout.iter().map(|(server, partitions)| async move {
             let broker = Broker::connect(server, connection, sasl).await?;
@@ -59,13 +60,13 @@ impl Topic {
             name: topic.to_owned(),
             leaders: try_join_all(leaders).await?,
             layout,
-            looked_at: Instant::now(),
+            layout_polled_at: Instant::now(),
             is_busy: true,
             blocked: BTreeMap::new(),
         })
     }
 
-    /// The message at an offset, unless it is gone.
+    /// The message at an offset, unless it was deleted.
     async fn message_at(
         &mut self,
         partition: u64,
@@ -80,15 +81,15 @@ impl Topic {
         let Some(fetched) = fetched.into_values().next() else {
             return Ok(None);
         };
-        match self.refuse(partition, &fetched) {
+        match self.check_error_code(partition, &fetched) {
             Err(SourceError::Changed) => return Ok(None),
-            refused => refused?,
+            result => result?,
         }
         let (messages, _) = blocking(move || committed(fetched, offset, &mut 1)).await??;
         Ok(messages.into_iter().find(|it| it.offset == offset))
     }
 
-    async fn fault_of(
+    async fn detect_fault(
         &mut self,
         known: &Bookmark,
         earliest: u64,
@@ -104,23 +105,23 @@ impl Topic {
             let last = earliest - 1;
             let what =
                 format!("offsets {next} to {last} of {which} were deleted before they were read");
-            return Ok(Some(Fault::Cut(what)));
+            return Ok(Some(Fault::Truncated(what)));
         }
         let Some((offset, at_ms)) = known.witness else {
             return Ok(None);
         };
-        let there = self.message_at(partition, offset).await?;
+        let current = self.message_at(partition, offset).await?;
         let what = || format!("offset {offset} of {which} is not the record that was read");
-        let other = there.filter(|it| it.at_ms.cast_unsigned() != at_ms);
+        let other = current.filter(|it| it.at_ms.cast_unsigned() != at_ms);
         Ok(other.map(|_| Fault::Replaced(what())))
     }
 
-    fn refuse(&self, partition: u64, fetched: &PartitionData) -> Result<(), SourceError> {
+    fn check_error_code(&self, partition: u64, fetched: &PartitionData) -> Result<(), SourceError> {
         match ResponseError::try_from_code(fetched.error_code) {
             None => Ok(()),
-            // The next status poll says what has happened.
+            // The next status poll determines the cause.
             Some(ResponseError::OffsetOutOfRange) => Err(SourceError::Changed),
-            Some(refusal) => Err(broker::refused(&self.name, Some(partition), refusal)),
+            Some(error) => Err(broker::broker_error(&self.name, Some(partition), error)),
         }
     }
 
@@ -136,7 +137,7 @@ impl Topic {
 
     fn held_back(&self) -> Option<(Duration, String)> {
         let (partition, (offset, since)) = self.blocked.iter().min_by_key(|(_, it)| it.1)?;
-        let age = Some(since.elapsed()).filter(|age| *age >= HELD_BACK_TOLD_AFTER)?;
+        let age = Some(since.elapsed()).filter(|age| *age >= HELD_BACK_REPORT_AFTER)?;
         let problem = format!(
             "partition {partition} waits for the transaction at offset {offset}, which has been open for {} s or more",
             age.as_secs()
@@ -162,7 +163,7 @@ impl Reader for Topic {
         let mut statuses = Vec::new();
         for ((source_partition, earliest), latest) in ends {
             let fault = match known.get(&source_partition) {
-                Some(known) => self.fault_of(known, earliest, latest).await?,
+                Some(known) => self.detect_fault(known, earliest, latest).await?,
                 None => None,
             };
             statuses.push(SourcePartitionStatus {
@@ -181,15 +182,15 @@ impl Reader for Topic {
         bookmarks: &mut Bookmarks,
         _: Timestamp,
     ) -> Result<Reading, SourceError> {
-        if self.looked_at.elapsed() >= STATUS_POLL_INTERVAL
+        if self.layout_polled_at.elapsed() >= STATUS_POLL_INTERVAL
             && let Some((broker, _)) = self.leaders.first_mut()
         {
             if broker.layout(&self.name).await? != self.layout {
                 return Err(SourceError::Changed);
             }
-            self.looked_at = Instant::now();
+            self.layout_polled_at = Instant::now();
         }
-        // A broker fills its answer in the order of the request.
+        // A broker fills its response in request order, so rotate the partitions for fairness.
         for (_, partitions) in &mut self.leaders {
             partitions.rotate_left(1);
         }
@@ -211,7 +212,7 @@ impl Reader for Topic {
         let (mut records, mut lag) = (Vec::new(), Lag::default());
         let mut budget_bytes = KAFKA_DECODED_SIZE_BYTES_TARGET;
         for (partition, fetched) in fetched {
-            self.refuse(partition, &fetched)?;
+            self.check_error_code(partition, &fetched)?;
             let Some(bookmark) = bookmarks.get_mut(&partition) else {
                 continue;
             };
@@ -246,7 +247,7 @@ impl Reader for Topic {
     async fn find(&mut self, place: &str) -> Result<Vec<Record>, SourceError> {
         let numbers = place.split_once('/');
         let numbers = numbers.and_then(|(one, other)| one.parse().ok().zip(other.parse().ok()));
-        let (partition, offset) = numbers.ok_or_else(|| no_place("3/1042"))?;
+        let (partition, offset) = numbers.ok_or_else(|| invalid_position("3/1042"))?;
         let message = self.message_at(partition, offset).await?;
         let record = message.and_then(|it| record_of(partition, Position::default(), it));
         Ok(record.into_iter().collect())
@@ -282,7 +283,7 @@ mod tests {
         let mut topic = Topic {
             name: "orders".to_owned(),
             layout: Layout::new(),
-            looked_at: Instant::now(),
+            layout_polled_at: Instant::now(),
             leaders: Vec::new(),
             is_busy: false,
             blocked: BTreeMap::new(),
@@ -293,12 +294,12 @@ mod tests {
             topic.track_blocked(partition, next, unstable);
         }
         assert_eq!(topic.held_back(), None);
-        tokio::time::advance(HELD_BACK_TOLD_AFTER).await;
+        tokio::time::advance(HELD_BACK_REPORT_AFTER).await;
         for (partition, next, unstable) in polls {
             topic.track_blocked(partition, next, unstable);
         }
         let (age, problem) = topic.held_back().unwrap();
-        assert_eq!(age, HELD_BACK_TOLD_AFTER);
+        assert_eq!(age, HELD_BACK_REPORT_AFTER);
         let expected = "partition 2 waits for the transaction at offset 7";
         assert!(problem.starts_with(expected), "{problem}");
         // That transaction has committed, and another one has begun.

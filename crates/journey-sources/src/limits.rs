@@ -21,7 +21,7 @@ pub(crate) const EVENTS_PER_RECORD_MAX: usize = 50_000;
 /// Maximum size of a Kafka response. It is large because a broker always sends a whole record
 /// batch. A larger response fails the read. A batch that is larger after decompression is rejected
 /// with `unreadable_batch`.
-pub(crate) const KAFKA_ANSWER_SIZE_BYTES_MAX: usize = 100 * 1024 * 1024;
+pub(crate) const KAFKA_RESPONSE_SIZE_BYTES_MAX: usize = 100 * 1024 * 1024;
 /// Decompressed size after which the remaining batches of a Kafka fetch are left for the next one.
 /// It bounds memory, and usual compression ratios stay below it.
 pub(crate) const KAFKA_DECODED_SIZE_BYTES_TARGET: usize = 32 * READ_SIZE_BYTES_TARGET;
@@ -34,7 +34,8 @@ pub(crate) const EVENTS_SENT_EARLY_MAX: usize = POSITIONS_TAKEN_MAX / 10;
 /// query finishes in time on any backlog. Only a transaction with more rows can hide that ID.
 pub(crate) const OUTBOX_ROWS_SEARCHED_MAX: u64 = 1_000_000;
 /// Maximum number of missing IDs that count as unused after an outbox was seen empty and then not
-/// watched. A Postgres crash skips up to 32, and each rollback a few. A larger gap stops the source.
+/// watched. A Postgres crash skips up to 32, and each rollback a few. A larger gap stops the
+/// source.
 pub(crate) const OUTBOX_GAP_MAX: u64 = 100;
 
 /// Maximum number of events and rejected records between two watermark advances. Reaching it forces
@@ -47,13 +48,13 @@ pub(crate) const ADVANCE_INTERVAL: Duration = Duration::from_secs(1);
 /// are read again and deduplicated.
 pub(crate) const LAST_ADVANCE_MAX: Duration = Duration::from_secs(1);
 /// Interval at which an idle source checks whether an operator has moved its watermarks.
-pub(crate) const WATERMARK_LOOK_INTERVAL: Duration = Duration::from_secs(3);
+pub(crate) const WATERMARK_POLL_INTERVAL: Duration = Duration::from_secs(3);
 
 /// Timeout for connecting to one server. After it, the next server is tried.
 pub(crate) const CONNECT_MAX: Duration = Duration::from_secs(5);
 /// Timeout of every reader operation, because a frozen server does not close its connections. After
 /// it, the source fails and restarts.
-pub(crate) const ANSWER_MAX: Duration = Duration::from_secs(30);
+pub(crate) const OPERATION_TIMEOUT: Duration = Duration::from_secs(30);
 /// Long-poll timeout: how long a server holds a fetch while it has no records.
 pub(crate) const POLL_WAIT: Duration = Duration::from_millis(200);
 /// Interval between polls for information that changes slowly or is expensive: a topic's partitions
@@ -67,15 +68,15 @@ pub(crate) const UNWATCHED_MAX: Duration = Duration::from_secs(5);
 pub(crate) const LAG_COUNTED_MAX: u64 = 100_000;
 /// How long an open transaction must hold back records before this is reported. Shorter delays are
 /// normal.
-pub(crate) const HELD_BACK_TOLD_AFTER: Duration = Duration::from_secs(2);
+pub(crate) const HELD_BACK_REPORT_AFTER: Duration = Duration::from_secs(2);
 
 /// Initial backoff after a source fails. It doubles with each consecutive failure.
-pub(crate) const FAILURE_PAUSE_FIRST: Duration = Duration::from_millis(100);
+pub(crate) const BACKOFF_INITIAL: Duration = Duration::from_millis(100);
 /// Maximum backoff after a failure, which is the longest that a repaired source stays idle.
-pub(crate) const FAILURE_PAUSE_MAX: Duration = Duration::from_secs(3);
+pub(crate) const BACKOFF_MAX: Duration = Duration::from_secs(3);
 /// Delay before resending a request that the cluster rejected as retryable, unless the cluster
 /// suggests a longer delay.
-pub(crate) const RESEND_PAUSE: Duration = Duration::from_millis(50);
+pub(crate) const RESEND_DELAY: Duration = Duration::from_millis(50);
 /// How long the cluster may accept nothing before the source is reported as failing: a few
 /// elections.
 pub(crate) const STALL_MAX: Duration = Duration::from_secs(10);

@@ -1,7 +1,7 @@
-//! A stream of NATS JetStream: one source partition, its sequence numbers are the serials.
+//! Reads a NATS JetStream stream. It is one source partition, and sequence numbers are the serials.
 //!
-//! Each connection makes a consumer of its own, which begins at the watermark and acknowledges
-//! nothing. It is given every subject: only so a gap tells that something is gone.
+//! Each connection creates its own consumer, which starts at the watermark and acknowledges
+//! nothing. The consumer has no subject filter, so that a gap always means deleted messages.
 
 use std::error::Error;
 use std::ops::Range;
@@ -21,11 +21,12 @@ use crate::bookmark::Bookmark;
 use crate::envelope::CloudEventHeaders;
 use crate::error::SourceError;
 use crate::limits::{
-    ANSWER_MAX, CONNECT_MAX, EVENTS_AT_ONCE_MAX, POLL_WAIT, READ_SIZE_BYTES_TARGET,
+    CONNECT_MAX, EVENTS_AT_ONCE_MAX, OPERATION_TIMEOUT, POLL_WAIT, READ_SIZE_BYTES_TARGET,
 };
 use crate::options::{Connection, address_of};
 use crate::reader::{
-    Bookmarks, Content, Fault, Lag, Reader, Reading, Record, SourcePartitionStatus, no_place,
+    Bookmarks, Content, Fault, Lag, Reader, Reading, Record, SourcePartitionStatus,
+    invalid_position,
 };
 
 /// A connection to a stream.
@@ -33,10 +34,11 @@ pub(crate) struct Stream {
     name: String,
     subjects: Vec<String>,
     stream: jetstream::stream::Stream,
-    /// Bytes that are asked for at once: the largest message fits.
+    /// The byte limit of one fetch. The largest possible message fits.
     size_bytes_max: usize,
     consumer: Option<PullConsumer>,
-    /// Messages that came from it. It numbers them too, so one that is lost on the way shows.
+    /// The number of messages received. Compared with the consumer's sequence to detect a message
+    /// lost in transit.
     n_received: u64,
     /// Gaps below this sequence number are older than the source, so they are not reported.
     first_start_at: u64,
@@ -61,7 +63,7 @@ impl Stream {
             .name("journeyd")
             .connection_timeout(CONNECT_MAX)
             .request_timeout(Some(CONNECT_MAX))
-            // Whoever begins again looks first whether it is the same stream.
+            // A new reader must first verify that the stream is still the same.
             .max_reconnects(1);
         if let Some(tls) = &connection.tls {
             options = options.tls_client_config((**tls).clone()).require_tls(true);
@@ -94,7 +96,7 @@ impl Stream {
         })
     }
 
-    /// The numbers of its oldest message and of its next one.
+    /// The sequence numbers of the oldest message and of the next one.
     async fn ends(&self) -> Result<(u64, u64), SourceError> {
         let info = self.stream.get_info().await;
         let state = info.map_err(|error| failed(&self.name, &error))?.state;
@@ -109,7 +111,7 @@ impl Stream {
         }
     }
 
-    async fn fault_of(
+    async fn detect_fault(
         &self,
         known: &Bookmark,
         earliest: u64,
@@ -126,14 +128,14 @@ impl Stream {
             let what = format!(
                 "messages {next} to {last} of stream {name} were deleted before they were read"
             );
-            return Ok(Some(Fault::Cut(what)));
+            return Ok(Some(Fault::Truncated(what)));
         }
         let Some((sequence, at_ms)) = known.witness else {
             return Ok(None);
         };
-        let there = self.message_at(sequence).await?;
+        let current = self.message_at(sequence).await?;
         let what = || format!("message {sequence} of stream {name} is not the one that was read");
-        let other = there.filter(|it| it.at_ms.cast_unsigned() != at_ms);
+        let other = current.filter(|it| it.at_ms.cast_unsigned() != at_ms);
         Ok(other.map(|_| Fault::Replaced(what())))
     }
 
@@ -142,16 +144,16 @@ impl Stream {
             description: Some("journeyd".to_owned()),
             deliver_policy: DeliverPolicy::ByStartSequence { start_sequence },
             ack_policy: AckPolicy::None,
-            inactive_threshold: ANSWER_MAX,
+            inactive_threshold: OPERATION_TIMEOUT,
             num_replicas: 1,
             memory_storage: true,
             ..pull::Config::default()
         };
-        let made = self.stream.create_consumer(config).await;
-        made.map_err(|error| failed(&self.name, &error))
+        let created = self.stream.create_consumer(config).await;
+        created.map_err(|error| failed(&self.name, &error))
     }
 
-    /// The next messages, and how many wait behind them.
+    /// Returns the next messages, and the number of messages pending after them.
     async fn fetch(&mut self, consumer: &PullConsumer) -> Result<(Vec<Message>, u64), SourceError> {
         let failed = |error: &dyn Error| failed(&self.name, error);
         let fetch = consumer.fetch().max_messages(EVENTS_AT_ONCE_MAX);
@@ -161,7 +163,8 @@ impl Stream {
         while let Some(message) = batch.next().await {
             let message = match message {
                 Ok(message) => message,
-                // So a batch ends that is full by its bytes; anything else comes again.
+                // A batch that reaches its byte limit ends with an error. Any other error recurs on
+                // the next fetch.
                 Err(_) if !messages.is_empty() => break,
                 Err(error) => return Err(failed(&*error)),
             };
@@ -188,7 +191,7 @@ impl Stream {
 
     fn wants(&self, subject: &str) -> bool {
         let mut patterns = self.subjects.iter();
-        self.subjects.is_empty() || patterns.any(|pattern| is_among(subject, pattern))
+        self.subjects.is_empty() || patterns.any(|pattern| subject_matches(subject, pattern))
     }
 }
 
@@ -200,7 +203,7 @@ impl Reader for Stream {
     ) -> Result<Vec<SourcePartitionStatus>, SourceError> {
         let (earliest, latest) = self.ends().await?;
         let fault = match known.get(&0) {
-            Some(known) => self.fault_of(known, earliest, latest).await?,
+            Some(known) => self.detect_fault(known, earliest, latest).await?,
             None => {
                 self.first_start_at = latest;
                 None
@@ -241,12 +244,12 @@ impl Reader for Stream {
             if message.sequence > next && earliest.is_none() {
                 earliest = Some(self.ends().await?.0);
             }
-            // A consumer jumps over what is gone without a word.
+            // A consumer silently skips deleted messages.
             if message.sequence > next && earliest.is_some_and(|earliest| earliest > next) {
                 if records.is_empty() {
                     return Err(SourceError::Changed);
                 }
-                // What came before the gap is gone too, and is carried first.
+                // The messages before the gap are deleted too, so deliver them first.
                 (self.consumer, self.n_received) = (None, 0);
                 break;
             }
@@ -256,7 +259,7 @@ impl Reader for Stream {
             }
             let position = bookmark.position_of(message.sequence, 0);
             let witness = (message.sequence, message.at_ms.cast_unsigned());
-            bookmark.pass(message.sequence + 1, 0, witness);
+            bookmark.move_to(message.sequence + 1, 0, witness);
             if self.wants(&message.subject) {
                 records.push(message.into_record(position));
             }
@@ -275,7 +278,7 @@ impl Reader for Stream {
         // The position of a gap is a range.
         let first = place.split_once('-').map_or(place, |(first, _)| first);
         let sequence = first.parse().ok().filter(|sequence| *sequence > 0);
-        let message = self.message_at(sequence.ok_or_else(|| no_place("1042"))?);
+        let message = self.message_at(sequence.ok_or_else(|| invalid_position("1042"))?);
         let message = message.await?.filter(|it| self.wants(&it.subject));
         let record = message.map(|it| it.into_record(Position::default()));
         Ok(record.into_iter().collect())
@@ -342,8 +345,8 @@ fn failed(stream: &str, error: &dyn Error) -> SourceError {
     SourceError::of(&format!("reading stream {stream}"), error)
 }
 
-/// `*` stands for one word of a subject, `>` for all that follow.
-fn is_among(subject: &str, pattern: &str) -> bool {
+/// `*` matches one token of a subject, and `>` matches all remaining tokens.
+fn subject_matches(subject: &str, pattern: &str) -> bool {
     let mut words = subject.split('.');
     for wanted in pattern.split('.') {
         match words.next() {

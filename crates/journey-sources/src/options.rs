@@ -1,4 +1,4 @@
-//! What a source is made of.
+//! The configuration of a source.
 
 use std::fmt;
 use std::path::PathBuf;
@@ -11,40 +11,40 @@ use journey_types::{ProducerId, WorkspaceId};
 use sha2::{Digest as _, Sha256};
 use tokio_rustls::rustls::ClientConfig;
 
-/// One source.
+/// The options of one source.
 #[derive(Debug, Clone)]
 pub struct SourceOptions {
-    /// Its name, under which its watermarks lie.
+    /// The name under which the source's watermarks are stored.
     pub name: ProducerId,
-    /// What it reads.
+    /// The system to read from.
     pub kind: SourceKind,
-    /// How records become events, and of which workspace.
+    /// The format of the records, and their workspace.
     pub format: LineFormat,
-    /// Whether its events enter and send nothing.
+    /// Whether the events are a backfill, which enters no journeys and sends no messages.
     pub is_history: bool,
-    /// Where it begins at its very first start: not [`Start::Same`].
+    /// The position of the very first start. Must not be [`Start::Same`].
     pub start: Start,
 }
 
-/// What a source reads.
+/// The system that a source reads from.
 #[derive(Debug, Clone)]
 pub enum SourceKind {
-    /// Every partition of a topic.
+    /// All partitions of a Kafka topic.
     Kafka {
         /// The brokers.
         connection: Connection,
-        /// Its name.
+        /// The topic's name.
         topic: String,
-        /// How the password is shown.
+        /// The SASL mechanism.
         sasl: Sasl,
     },
-    /// A stream of JetStream.
+    /// A NATS JetStream stream.
     Nats {
-        /// The servers; a password without a user is a token.
+        /// The servers. A password without a user is a token.
         connection: Connection,
-        /// Its name.
+        /// The stream's name.
         stream: String,
-        /// Only messages of these subjects, with `*` and `>`; empty: all.
+        /// Subject filters, with the wildcards `*` and `>`. Empty means all subjects.
         subjects: Vec<String>,
     },
     /// An outbox table with the columns `id`, `tx` and `body`.
@@ -53,39 +53,39 @@ pub enum SourceKind {
         connection: Connection,
         /// The database.
         database: String,
-        /// `table` or `schema.table`, taken letter by letter.
+        /// `table` or `schema.table`. Case-sensitive.
         table: String,
     },
-    /// Files that are dropped into a directory.
+    /// Files that are added to a directory.
     Folder {
-        /// Where.
+        /// The directory.
         path: PathBuf,
-        /// How long a file must not change before it is read.
+        /// How long a file must be unchanged before it is read.
         rest: Duration,
     },
 }
 
-/// The way to the servers of a source.
+/// The connection settings of a source.
 #[derive(Debug, Clone)]
 pub struct Connection {
-    /// Host and port of each, tried in this order.
+    /// The host and port of each server, tried in this order.
     pub servers: Vec<(String, u16)>,
-    /// `None`: in the clear.
+    /// `None` means plaintext.
     pub tls: Option<Arc<ClientConfig>>,
-    /// The name to log in with.
+    /// The user name.
     pub user: Option<String>,
-    /// Its password.
+    /// The user's password.
     pub password: Option<Password>,
 }
 
-/// A text that is never shown.
+/// A secret that `Debug` does not print.
 #[derive(Clone)]
 pub struct Password(pub String);
 
-/// How a Kafka broker is shown a password.
+/// The SASL mechanism for Kafka brokers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Sasl {
-    /// As it is.
+    /// PLAIN.
     Plain,
     /// SCRAM-SHA-256.
     ScramSha256,
@@ -93,14 +93,14 @@ pub enum Sasl {
     ScramSha512,
 }
 
-/// Where reading begins.
+/// The position at which reading starts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Start {
-    /// With the oldest record that is there.
+    /// The oldest available record.
     Earliest,
-    /// With what comes from now on.
+    /// The next new record.
     Latest,
-    /// Where it stood.
+    /// The previous position.
     Same,
 }
 
@@ -111,14 +111,14 @@ impl fmt::Debug for Password {
 }
 
 impl SourceOptions {
-    /// The one workspace that its events are of.
+    /// The workspace of all events of this source.
     #[must_use]
     pub const fn workspace(&self) -> &WorkspaceId {
         &self.format.defaults().workspace
     }
 
-    /// Equal on nodes that make the same events of the same records, by whatever way they get
-    /// there.
+    /// A hash that is equal on nodes that produce the same events from the same records. It ignores
+    /// the connection settings.
     #[must_use]
     pub fn digest(&self) -> String {
         let which = match &self.kind {
@@ -132,7 +132,7 @@ impl SourceOptions {
 }
 
 impl SourceKind {
-    /// As the configuration names it.
+    /// The name of the kind in the configuration.
     #[must_use]
     pub const fn word(&self) -> &'static str {
         match self {
@@ -143,7 +143,8 @@ impl SourceKind {
         }
     }
 
-    /// Whether it lies with the node: the same path may be another directory on each.
+    /// Whether the source is local to a node. The same path may be a different directory on each
+    /// node.
     #[must_use]
     pub const fn is_local(&self) -> bool {
         matches!(self, Self::Folder { .. })
@@ -163,7 +164,7 @@ impl fmt::Display for SourceKind {
     }
 }
 
-/// `host:port`, also of an address of IPv6.
+/// Formats `host:port`, with brackets for an IPv6 address.
 pub(crate) fn address_of((host, port): &(String, u16)) -> String {
     if host.contains(':') {
         format!("[{host}]:{port}")

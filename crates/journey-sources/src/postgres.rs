@@ -1,8 +1,8 @@
-//! An outbox table of Postgres: one source partition, read in the order of (transaction, id).
+//! Reads a Postgres outbox table. It is one source partition, ordered by (transaction, ID).
 //!
-//! Ids are drawn before the commit, so the row of a slow transaction turns up behind whoever goes by
-//! ids. Rows are read only of transactions older than the oldest that is still open: before those
-//! nothing can turn up any more. The pump then restores each customer's order by ID.
+//! IDs are assigned before the commit, so a reader that follows IDs would miss the rows of a slow
+//! transaction. This reader only reads transactions that are older than the oldest open one,
+//! because no row can appear before those. The pump then restores each customer's order by ID.
 
 mod session;
 
@@ -13,18 +13,19 @@ use async_trait::async_trait;
 use journey_types::{Position, Timestamp};
 use tokio::time::{Instant, sleep};
 
-use self::session::{LowestUnread, Place, Row, Session, Standing, id_of};
+use self::session::{LowestUnread, Place, Row, Session, TableStatus, id_of};
 use crate::bookmark::Bookmark;
 use crate::decode::too_large;
 use crate::envelope::CloudEventHeaders;
 use crate::error::SourceError;
 use crate::limits::{
-    EVENTS_AT_ONCE_MAX, HELD_BACK_TOLD_AFTER, OUTBOX_GAP_MAX, POLL_WAIT, RECORD_SIZE_BYTES_MAX,
+    EVENTS_AT_ONCE_MAX, HELD_BACK_REPORT_AFTER, OUTBOX_GAP_MAX, POLL_WAIT, RECORD_SIZE_BYTES_MAX,
     STATUS_POLL_INTERVAL, UNWATCHED_MAX,
 };
 use crate::options::Connection;
 use crate::reader::{
-    Bookmarks, Content, Fault, Lag, Reader, Reading, Record, SourcePartitionStatus, no_place,
+    Bookmarks, Content, Fault, Lag, Reader, Reading, Record, SourcePartitionStatus,
+    invalid_position,
 };
 
 /// Replaces the transaction in a bookmark's witness when the table was emptied after all of its
@@ -35,11 +36,11 @@ const EMPTIED: u64 = 0;
 pub(crate) struct Outbox {
     session: Session,
     table: String,
-    /// The number that the database has for the table: one that is made anew has another.
+    /// The table's OID, which changes if the table is recreated.
     relation: u32,
-    /// When its lag was counted.
+    /// When the lag was last counted.
     counted_at: Option<Instant>,
-    /// The open transaction that holds rows back, and since when that is seen.
+    /// The open transaction that holds rows back, and when it was first seen.
     holder: Option<(u64, Instant)>,
     is_held_back: bool,
     is_busy: bool,
@@ -58,7 +59,7 @@ impl Outbox {
     ) -> Result<Self, SourceError> {
         let session = Session::connect(connection, database, table).await?;
         Ok(Self {
-            relation: session.standing(Place::default()).await?.relation,
+            relation: session.status(Place::default()).await?.relation,
             session,
             table: table.to_owned(),
             counted_at: None,
@@ -86,7 +87,7 @@ impl Outbox {
         Ok(oldest.map(|oldest| id + 1..=oldest - 1))
     }
 
-    async fn fault_of(
+    async fn detect_fault(
         &self,
         known: &Bookmark,
         n_begun: u64,
@@ -101,8 +102,8 @@ impl Outbox {
             return Ok(None);
         };
         let id = id_of(part);
-        let there = self.session.row(id).await?;
-        if there.is_some_and(|row| tx != EMPTIED && row.place.0 != tx) {
+        let current = self.session.row(id).await?;
+        if current.is_some_and(|row| tx != EMPTIED && row.place.0 != tx) {
             let what = format!("row {id} of table {table} is not the one that was read");
             return Ok(Some(Fault::Replaced(what)));
         }
@@ -110,7 +111,7 @@ impl Outbox {
             gap.filter(|it| tx != EMPTIED || it.end().abs_diff(*it.start()) >= OUTBOX_GAP_MAX);
         Ok(gap.map(|gap| {
             let (first, last) = (gap.start(), gap.end());
-            Fault::Cut(format!(
+            Fault::Truncated(format!(
                 "rows {first} to {last} of table {table} were deleted before they were read, or never existed"
             ))
         }))
@@ -132,7 +133,11 @@ impl Outbox {
         }
         let gap = self.gap_after(known).await?;
         let unexplained = gap.as_ref().filter(|_| !was_caught_up);
-        if self.fault_of(known, u64::MAX, unexplained).await?.is_some() {
+        if self
+            .detect_fault(known, u64::MAX, unexplained)
+            .await?
+            .is_some()
+        {
             return Err(SourceError::Changed);
         }
         if let Some(ids) = gap {
@@ -142,7 +147,7 @@ impl Outbox {
         Ok(())
     }
 
-    /// Notes the unread rows whose IDs are below `last_id`, and returns whether there are any.
+    /// Records the unread rows whose IDs are below `last_id`, and returns whether there are any.
     async fn find_overtaken(
         &mut self,
         bookmark: &Bookmark,
@@ -157,13 +162,13 @@ impl Outbox {
         Ok(self.overtaken.is_some())
     }
 
-    async fn lag(&mut self, standing: &Standing) -> Result<Lag, SourceError> {
-        if standing.relation != self.relation {
+    async fn lag(&mut self, status: &TableStatus) -> Result<Lag, SourceError> {
+        if status.relation != self.relation {
             return Err(SourceError::Changed);
         }
         self.counted_at = Some(Instant::now());
-        let oldest = standing.oldest_open;
-        let is_held = standing.newest_row.is_some_and(|tx| tx >= oldest);
+        let oldest = status.oldest_open;
+        let is_held = status.newest_row.is_some_and(|tx| tx >= oldest);
         let seen = self.holder.filter(|(tx, _)| *tx == oldest);
         self.holder = is_held.then(|| seen.unwrap_or_else(|| (oldest, Instant::now())));
         let mut held_back = None;
@@ -171,15 +176,15 @@ impl Outbox {
             let (process, open_for) = self.session.holder(oldest).await?;
             let age = seen_at.elapsed().max(open_for.unwrap_or(Duration::ZERO));
             let by = process.map_or_else(String::new, |process| format!(" of process {process}"));
-            let words = format!(
+            let problem = format!(
                 "rows wait for transaction {oldest}{by}, which has been open for {} s or more",
                 age.as_secs()
             );
-            held_back = (age >= HELD_BACK_TOLD_AFTER).then_some((age, words));
+            held_back = (age >= HELD_BACK_REPORT_AFTER).then_some((age, problem));
         }
         self.is_held_back = held_back.is_some();
         Ok(Lag {
-            n_records: standing.n_waiting,
+            n_records: status.n_waiting,
             held_back,
         })
     }
@@ -191,8 +196,8 @@ impl Reader for Outbox {
         &mut self,
         known: &Bookmarks,
     ) -> Result<Vec<SourcePartitionStatus>, SourceError> {
-        let standing = self.session.standing(Place::default()).await?;
-        if let Some(tx) = standing.newest_row.filter(|tx| *tx >= standing.n_begun) {
+        let status = self.session.status(Place::default()).await?;
+        if let Some(tx) = status.newest_row.filter(|tx| *tx >= status.n_begun) {
             return Err(SourceError::Failed(format!(
                 "table {} contains rows of transaction {tx}, which this database has not reached: they come from another database; delete the rows that were read, and set `tx = DEFAULT` in the others",
                 self.table
@@ -201,7 +206,8 @@ impl Reader for Outbox {
         let fault = match known.get(&0) {
             Some(known) => {
                 let gap = self.gap_after(known).await?;
-                self.fault_of(known, standing.n_begun, gap.as_ref()).await?
+                self.detect_fault(known, status.n_begun, gap.as_ref())
+                    .await?
             }
             None => None,
         };
@@ -209,7 +215,7 @@ impl Reader for Outbox {
             source_partition: 0,
             history: format!("the table with the OID {}", self.relation),
             earliest: Place::default(),
-            latest: (standing.oldest_open, 0),
+            latest: (status.oldest_open, 0),
             fault,
         }])
     }
@@ -239,7 +245,7 @@ impl Reader for Outbox {
             let (tx, part) = row.place;
             records.push(record_of(bookmark.position_of(tx, part), row));
             let (next_tx, next_part) = part.checked_add(1).map_or((tx + 1, 0), |next| (tx, next));
-            bookmark.pass(next_tx, next_part, (part, tx));
+            bookmark.move_to(next_tx, next_part, (part, tx));
         }
         if let Some(last_id) = last_id {
             needs_reordering |= self.find_overtaken(bookmark, last_id).await?;
@@ -248,11 +254,11 @@ impl Reader for Outbox {
         let mut has_missed_nothing = was_caught_up || self.is_busy;
         let (mut lag, mut is_empty) = (None, false);
         if !self.counted_at.is_some_and(is_fresh) {
-            let standing = self.session.standing(place_of(bookmark)).await?;
-            lag = Some(self.lag(&standing).await?);
-            is_empty = standing.newest_row.is_none();
+            let status = self.session.status(place_of(bookmark)).await?;
+            lag = Some(self.lag(&status).await?);
+            is_empty = status.newest_row.is_none();
             // An empty table proves nothing: its cleanup may have deleted unread rows too.
-            has_missed_nothing |= !is_empty && standing.n_waiting == 0;
+            has_missed_nothing |= !is_empty && status.n_waiting == 0;
         }
         let is_caught_up = has_missed_nothing && is_last_page && !self.is_held_back;
         self.caught_up_at = is_caught_up.then(Instant::now);
@@ -281,7 +287,7 @@ impl Reader for Outbox {
     }
 
     async fn find(&mut self, place: &str) -> Result<Vec<Record>, SourceError> {
-        let id = place.parse().map_err(|_| no_place("1042"))?;
+        let id = place.parse().map_err(|_| invalid_position("1042"))?;
         let row = self.session.row(id).await?;
         let record = row.map(|row| record_of(Position::default(), row));
         Ok(record.into_iter().collect())

@@ -1,54 +1,54 @@
-//! How a source is doing on this node.
+//! The status of a source on this node.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
 
-/// Written by who reads the source, looked at by anybody.
+/// The status, written by the source's reader and read by other tasks.
 pub type SharedProgress = Arc<Mutex<Progress>>;
 
-/// How a source is doing; counts are since the node's start.
+/// The status of a source. Counters start at zero when the node starts.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Progress {
-    /// At a glance.
+    /// The overall state.
     pub state: State,
-    /// What stands in its way; empty: nothing.
+    /// The current problem. Empty if there is none.
     pub problem: String,
-    /// Records that are still to be read, as last seen; of a directory, files.
+    /// The last known number of unread records, or of files for a directory source.
     pub lag: u64,
     /// How long an open transaction has held back outbox rows or Kafka records.
     pub held_back: Duration,
-    /// Events that took effect.
+    /// Accepted events.
     pub n_accepted: u64,
-    /// Events that had before.
+    /// Duplicates of accepted events.
     pub n_duplicates: u64,
-    /// Records and events that were rejected.
+    /// Rejected records and events.
     pub n_rejected: u64,
-    /// Attempts that failed.
+    /// Failed attempts.
     pub n_errors: u64,
-    /// The latest of them.
+    /// The error of the last failed attempt.
     pub last_error: String,
 }
 
-/// What a source does.
+/// The state of a source.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum State {
-    /// It has neither read nor failed yet.
+    /// The source has neither read nor failed yet.
     #[default]
     Starting,
-    /// All is well.
+    /// The source is healthy.
     Reading,
-    /// Another node reads it.
+    /// Another node reads the source.
     Standby,
-    /// It tries again by itself.
+    /// The source has failed and retries automatically.
     Failing,
-    /// An operator must say how it goes on.
+    /// An operator must choose where to resume.
     Waiting,
 }
 
 impl State {
-    /// Every state.
+    /// All states.
     pub const ALL: [Self; 5] = [
         Self::Starting,
         Self::Reading,
@@ -57,7 +57,7 @@ impl State {
         Self::Waiting,
     ];
 
-    /// The word for it.
+    /// The name of the state.
     #[must_use]
     pub const fn word(self) -> &'static str {
         match self {
@@ -71,7 +71,7 @@ impl State {
 }
 
 impl Progress {
-    /// Leaves the source to another node, which tells of its lag.
+    /// Switches to standby. The node that reads the source reports its lag.
     pub fn stand_by(&mut self) {
         self.state = State::Standby;
         self.problem.clear();

@@ -1,7 +1,7 @@
-//! Carries the records of one source into the cluster, one batch after the other.
+//! Delivers the records of one source to the cluster, batch by batch.
 //!
 //! ```text
-//!   watermarks ─► survey ─► advance ─► read ─► decode ─► produce until all is answered ─┐
+//!   watermarks ─► status ─► advance ─► read ─► decode ─► produce until all are settled ─┐
 //!       ▲                      ▲         ▲──────────────────────────────────────────────┤
 //!       └── any failure        └───────────── each second, or 2,000 events ─────────────┘
 //! ```
@@ -21,37 +21,37 @@ use crate::connect::connect;
 use crate::decode::{Item, decode};
 use crate::error::SourceError;
 use crate::limits::{
-    ADVANCE_INTERVAL, FAILURE_PAUSE_FIRST, FAILURE_PAUSE_MAX, LAST_ADVANCE_MAX, RESEND_PAUSE,
-    STALL_MAX, UNWATCHED_MAX, WATERMARK_LOOK_INTERVAL,
+    ADVANCE_INTERVAL, BACKOFF_INITIAL, BACKOFF_MAX, LAST_ADVANCE_MAX, RESEND_DELAY, STALL_MAX,
+    UNWATCHED_MAX, WATERMARK_POLL_INTERVAL,
 };
 use crate::options::SourceOptions;
 use crate::progress::{SharedProgress, State};
-use crate::reader::{Bookmarks, Lag, Reader, Record, blocking, in_time};
-use crate::resume::{beginning, known};
+use crate::reader::{Bookmarks, Lag, Reader, Record, blocking, with_timeout};
+use crate::resume::{start_bookmarks, stored_bookmarks};
 use crate::sink::Sink;
 
-/// Reads a source until it is told to stop, over every failure.
+/// Reads a source until `stop` is cancelled, and retries after every failure.
 ///
 /// # Cancel safety
-/// Safe: whoever reads next sends some events again, which are known by their positions.
+/// Safe: the next reader resends some events, which are deduplicated by position.
 pub async fn run(
     options: &Arc<SourceOptions>,
     sink: &dyn Sink,
     progress: &SharedProgress,
     stop: &CancellationToken,
 ) {
-    let mut backoff = Backoff::new(FAILURE_PAUSE_FIRST, FAILURE_PAUSE_MAX);
+    let mut backoff = Backoff::new(BACKOFF_INITIAL, BACKOFF_MAX);
     loop {
         let mut pump = Pump::new(options, sink, progress);
         let ended = stop
-            .run_until_cancelled(Box::pin(pump.connect_and_carry()))
+            .run_until_cancelled(Box::pin(pump.connect_and_run()))
             .await;
         drop(timeout(LAST_ADVANCE_MAX, pump.advance()).await);
         let Some(error) = ended else { return };
-        if pump.has_carried {
+        if pump.has_delivered {
             backoff.reset();
         }
-        pump.tell_of(&error);
+        pump.report_error(&error);
         let pause = backoff.next_delay();
         if stop.run_until_cancelled(sleep(pause)).await.is_none() {
             return;
@@ -59,24 +59,24 @@ pub async fn run(
     }
 }
 
-/// One connection's worth of carrying.
+/// The delivery state for one connection to the source.
 struct Pump<'p> {
     options: &'p Arc<SourceOptions>,
     sink: &'p dyn Sink,
     progress: &'p SharedProgress,
-    /// Everything before these has its final answer.
-    answered: Bookmarks,
-    /// What the cluster was told of that.
+    /// All items before these positions have a final verdict.
+    acknowledged: Bookmarks,
+    /// The positions that were last committed to the cluster as watermarks.
     advanced: Bookmarks,
     advanced_at: Instant,
-    /// Items that lie between the two.
-    n_between: usize,
-    /// Those of them that gave no event.
+    /// The number of items between `advanced` and `acknowledged`.
+    n_uncommitted: usize,
+    /// The rejected items among them.
     rejected: Vec<RejectedRecord>,
-    /// The results of events that were sent before their turn: the reason, if one was rejected.
+    /// The results of events that were sent ahead of their position, with the reason if rejected.
     sent_early: BTreeMap<Position, Option<String>>,
-    /// Whether a read has gone all the way.
-    has_carried: bool,
+    /// Whether at least one read was completely delivered.
+    has_delivered: bool,
 }
 
 impl<'p> Pump<'p> {
@@ -89,37 +89,37 @@ impl<'p> Pump<'p> {
             options,
             sink,
             progress,
-            answered: Bookmarks::new(),
+            acknowledged: Bookmarks::new(),
             advanced: Bookmarks::new(),
             advanced_at: Instant::now(),
-            n_between: 0,
+            n_uncommitted: 0,
             rejected: Vec::new(),
             sent_early: BTreeMap::new(),
-            has_carried: false,
+            has_delivered: false,
         }
     }
 
-    async fn connect_and_carry(&mut self) -> SourceError {
-        let Err(error) = match in_time(connect(self.options)).await {
-            Ok(mut reader) => self.carry(reader.as_mut()).await,
+    async fn connect_and_run(&mut self) -> SourceError {
+        let Err(error) = match with_timeout(connect(self.options)).await {
+            Ok(mut reader) => self.run_loop(reader.as_mut()).await,
             Err(error) => Err(error),
         };
         error
     }
 
-    async fn carry(
+    async fn run_loop(
         &mut self,
         reader: &mut dyn Reader,
     ) -> Result<std::convert::Infallible, SourceError> {
-        let known = patiently(|| known(self.sink)).await?;
-        let statuses = in_time(reader.poll_status(&known)).await?;
-        self.answered = beginning(self.options, &statuses, &known)?;
-        // Also what is known: a partition may lack it.
+        let known = with_retries(|| stored_bookmarks(self.sink)).await?;
+        let statuses = with_timeout(reader.poll_status(&known)).await?;
+        self.acknowledged = start_bookmarks(self.options, &statuses, &known)?;
+        // Also commit the known watermarks, because a partition may lack them.
         self.advance().await?;
-        let mut read = self.answered.clone();
-        let mut looked_at = Instant::now();
+        let mut read = self.acknowledged.clone();
+        let mut epochs_checked_at = Instant::now();
         loop {
-            let reading = in_time(reader.read(&mut read, self.sink.now())).await?;
+            let reading = with_timeout(reader.read(&mut read, self.sink.now())).await?;
             let read_at = Instant::now();
             if !reading.records.is_empty() {
                 if let Some(lag) = &reading.lag {
@@ -127,30 +127,30 @@ impl<'p> Pump<'p> {
                 }
                 let now = self.sink.now();
                 let mut items = self.decode(reading.records, now).await?;
-                // A watermark may lie among the events of one record.
-                let answered =
-                    |source_partition| self.answered.get(&source_partition).map(|it| it.next);
-                items.retain(|item| answered(item.source_partition) <= Some(item.position));
+                // A watermark can point into the middle of a record's events.
+                let acknowledged =
+                    |source_partition| self.acknowledged.get(&source_partition).map(|it| it.next);
+                items.retain(|item| acknowledged(item.source_partition) <= Some(item.position));
                 if reading.needs_reordering {
                     self.send_early(&items, now, reader).await?;
                 }
                 self.deliver(&items, reader).await?;
-                looked_at = read_at;
+                epochs_checked_at = read_at;
             }
-            self.answered.clone_from(&read);
+            self.acknowledged.clone_from(&read);
             if reading.needs_advance || self.advanced_at.elapsed() >= ADVANCE_INTERVAL {
                 self.advance().await?;
             }
-            self.tell_of_reading(reading.lag);
+            self.report_reading(reading.lag);
             if self.options.kind.is_local() {
                 continue;
             }
             if read_at.elapsed() > UNWATCHED_MAX {
                 return Err(SourceError::Changed);
             }
-            if looked_at.elapsed() >= WATERMARK_LOOK_INTERVAL {
-                self.look_at_epochs().await?;
-                looked_at = Instant::now();
+            if epochs_checked_at.elapsed() >= WATERMARK_POLL_INTERVAL {
+                self.check_epochs().await?;
+                epochs_checked_at = Instant::now();
             }
         }
     }
@@ -160,15 +160,15 @@ impl<'p> Pump<'p> {
         blocking(move || decode(&options.format, records, now)).await
     }
 
-    /// Tells the cluster what has its final answer.
+    /// Commits the acknowledged positions to the cluster as watermarks.
     async fn advance(&mut self) -> Result<(), SourceError> {
-        let moved = self.answered.values();
+        let moved = self.acknowledged.values();
         let moved = moved.filter(|it| self.advanced.get(&it.source_partition) != Some(it));
         let moved: Vec<Watermark> = moved.map(Watermark::from).collect();
         if moved.is_empty() {
             return Ok(());
         }
-        patiently(|| async {
+        with_retries(|| async {
             let advanced = self.sink.advance(moved.clone(), self.rejected.clone());
             advanced.await.map_err(SourceError::Failed)
         })
@@ -184,27 +184,28 @@ impl<'p> Pump<'p> {
         }
         self.progress.lock().n_rejected += self.rejected.len() as u64;
         self.rejected.clear();
-        self.n_between = 0;
-        self.advanced.clone_from(&self.answered);
+        self.n_uncommitted = 0;
+        self.advanced.clone_from(&self.acknowledged);
         self.advanced_at = Instant::now();
         Ok(())
     }
 
-    /// Who sends nothing is not told by a refusal that an operator has begun another epoch.
-    async fn look_at_epochs(&self) -> Result<(), SourceError> {
-        // A cluster that cannot be asked is found out by the next event.
-        let Ok(known) = known(self.sink).await else {
+    /// Detects that an operator has started a new epoch. An idle source needs this check, because
+    /// it sends no event that could be fenced.
+    async fn check_epochs(&self) -> Result<(), SourceError> {
+        // The next event detects an unreachable cluster.
+        let Ok(known) = stored_bookmarks(self.sink).await else {
             return Ok(());
         };
-        let is_same = self.answered.values().all(|own| {
+        let is_same = self.acknowledged.values().all(|own| {
             let known = known.get(&own.source_partition);
             known.is_some_and(|known| known.next.epoch == own.next.epoch)
         });
         is_same.then_some(()).ok_or(SourceError::Changed)
     }
 
-    fn tell_of_reading(&mut self, lag: Option<Lag>) {
-        self.has_carried = true;
+    fn report_reading(&mut self, lag: Option<Lag>) {
+        self.has_delivered = true;
         let mut progress = self.progress.lock();
         if progress.state != State::Reading {
             tracing::info!(source = %self.options.name, "reading source");
@@ -217,10 +218,10 @@ impl<'p> Pump<'p> {
         }
     }
 
-    fn tell_of(&self, error: &SourceError) {
+    fn report_error(&self, error: &SourceError) {
         let mut progress = self.progress.lock();
         let state = match error {
-            SourceError::Changed if self.has_carried => return,
+            SourceError::Changed if self.has_delivered => return,
             SourceError::Taken => return progress.stand_by(),
             SourceError::Failed(_) | SourceError::Changed => State::Failing,
             SourceError::Broken(_) => State::Waiting,
@@ -241,16 +242,16 @@ impl<'p> Pump<'p> {
     }
 }
 
-/// Asks the cluster until it answers, for as long as an election may take.
-async fn patiently<T, F>(ask: impl Fn() -> F) -> Result<T, SourceError>
+/// Retries a cluster request for as long as a leader election may take.
+async fn with_retries<T, F>(request: impl Fn() -> F) -> Result<T, SourceError>
 where
     F: Future<Output = Result<T, SourceError>>,
 {
     let began = Instant::now();
     loop {
-        match ask().await {
-            Err(_) if began.elapsed() < STALL_MAX => sleep(RESEND_PAUSE).await,
-            answered => return answered,
+        match request().await {
+            Err(_) if began.elapsed() < STALL_MAX => sleep(RESEND_DELAY).await,
+            result => return result,
         }
     }
 }

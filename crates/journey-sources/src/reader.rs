@@ -1,4 +1,4 @@
-//! What every kind of source can do.
+//! The interface that every kind of source implements.
 
 use std::collections::BTreeMap;
 use std::future::Future;
@@ -12,22 +12,23 @@ use journey_types::{CustomerEvent, Position, Timestamp};
 use crate::bookmark::Bookmark;
 use crate::envelope::CloudEventHeaders;
 use crate::error::SourceError;
-use crate::limits::ANSWER_MAX;
+use crate::limits::OPERATION_TIMEOUT;
 
-/// By source partition.
+/// Bookmarks by source partition.
 pub(crate) type Bookmarks = BTreeMap<u64, Bookmark>;
 
-/// One connection to a source. After an error it is dropped.
+/// One connection to a source. It is dropped after an error.
 #[async_trait]
 pub(crate) trait Reader: Send {
-    /// Every source partition as it is now, held against what was read of it.
+    /// Returns the current status of each source partition, checked against its bookmark.
     async fn poll_status(
         &mut self,
         known: &Bookmarks,
     ) -> Result<Vec<SourcePartitionStatus>, SourceError>;
 
-    /// The records that follow the bookmarks, which it moves behind them; after a short while none.
-    /// There is one for each source partition of the status poll, and nobody else moves them.
+    /// Returns the records after the bookmarks, and advances the bookmarks past them. Returns no
+    /// records after a short wait. There is one bookmark per source partition of the status poll,
+    /// and only this method moves them.
     async fn read(
         &mut self,
         bookmarks: &mut Bookmarks,
@@ -41,95 +42,97 @@ pub(crate) trait Reader: Send {
         Ok(Vec::new())
     }
 
-    /// Something of what was read last is rejected; told before the watermarks pass it.
-    async fn note_rejected(&mut self) -> Result<(), SourceError> {
+    /// Called if the last read had a rejected item, before the watermarks pass it.
+    async fn on_rejected(&mut self) -> Result<(), SourceError> {
         Ok(())
     }
 
-    /// The record at a place, as [`Record::place`] names it; of a file, all that its line gives.
+    /// Returns the record at `place`, in the format of [`Record::place`]. For a file, returns all
+    /// records of the line.
     async fn find(&mut self, place: &str) -> Result<Vec<Record>, SourceError>;
 }
 
-/// One source partition as it is now. Places are (serial, part).
+/// The current status of one source partition. Positions are (serial, part).
 #[derive(Debug, Clone)]
 pub(crate) struct SourcePartitionStatus {
     pub(crate) source_partition: u64,
     /// See [`Bookmark::history`].
     pub(crate) history: String,
-    /// Where its oldest record is.
+    /// The position of the oldest record.
     pub(crate) earliest: (u64, u64),
-    /// Where its next one will be.
+    /// The position of the next new record.
     pub(crate) latest: (u64, u64),
     pub(crate) fault: Option<Fault>,
 }
 
-/// Why a source partition does not follow its bookmark, in words.
+/// The reason why a source partition cannot continue from its bookmark.
 #[derive(Debug, Clone)]
 pub(crate) enum Fault {
-    /// Records are gone that were not read.
-    Cut(String),
-    /// Its numbers mean other records now.
+    /// Unread records were deleted.
+    Truncated(String),
+    /// The same positions now refer to different records.
     Replaced(String),
 }
 
-/// What one read has brought.
+/// The result of one read.
 #[derive(Debug, Default)]
 pub(crate) struct Reading {
-    /// In their order within each source partition.
+    /// The records, in order within each source partition.
     pub(crate) records: Vec<Record>,
-    /// What is left behind them, where that was looked at.
+    /// The remaining backlog, if it was measured.
     pub(crate) lag: Option<Lag>,
-    /// Whether the next read counts on the watermarks being where the bookmarks are.
+    /// Whether the watermarks must reach the bookmarks before the next read.
     pub(crate) needs_advance: bool,
     /// Whether the order of the writes, which [`Position::part`] gives, differs from the order of
     /// the positions. Only for a source with one source partition.
     pub(crate) needs_reordering: bool,
 }
 
-/// What is still to be read.
+/// The backlog of unread records.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Lag {
     pub(crate) n_records: u64,
-    /// For how long it cannot be, and why.
+    /// How long the records have been blocked, and the reason.
     pub(crate) held_back: Option<(Duration, String)>,
 }
 
-/// A message, a row, or an event of a file.
+/// A message, a row, or an event from a file.
 #[derive(Debug, Clone)]
 pub(crate) struct Record {
     pub(crate) source_partition: u64,
     pub(crate) position: Position,
-    /// As people name it.
+    /// The human-readable location.
     pub(crate) place: String,
     pub(crate) content: Content,
 }
 
-/// What a record holds.
+/// The content of a record.
 #[derive(Debug, Clone)]
 pub(crate) enum Content {
-    /// As its producer wrote it.
+    /// The bytes that the producer wrote.
     Raw {
         value: Bytes,
         headers: CloudEventHeaders,
-        /// With its place, tells it from every record of any history.
+        /// Together with the location, identifies the record across all histories.
         witness: u64,
-        /// When it was written, where the source knows.
+        /// The time of the write, if the source provides it.
         at: Option<Timestamp>,
     },
-    /// An event, or a stable word, a colon and why it is none.
+    /// An already parsed event, or the reason why it is invalid.
     Read(Box<Result<CustomerEvent, LineProblem>>),
 }
 
-/// A step of a reader, which does not take for ever.
-pub(crate) async fn in_time<T>(
+/// Applies the reader timeout to an operation.
+pub(crate) async fn with_timeout<T>(
     step: impl Future<Output = Result<T, SourceError>>,
 ) -> Result<T, SourceError> {
-    let late = || SourceError::Failed(format!("no answer in {} s", ANSWER_MAX.as_secs()));
-    let answered = tokio::time::timeout(ANSWER_MAX, step).await;
-    answered.unwrap_or_else(|_| Err(late()))
+    let timed_out =
+        || SourceError::Failed(format!("no answer in {} s", OPERATION_TIMEOUT.as_secs()));
+    let result = tokio::time::timeout(OPERATION_TIMEOUT, step).await;
+    result.unwrap_or_else(|_| Err(timed_out()))
 }
 
-/// Work that would hold up other tasks.
+/// Runs blocking work on the blocking thread pool.
 pub(crate) async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> Result<T, SourceError> {
@@ -137,8 +140,8 @@ pub(crate) async fn blocking<T: Send + 'static>(
     done.map_err(|_| SourceError::Failed("reading failed with an internal error".to_owned()))
 }
 
-/// The refusal of what is no place of that source.
-pub(crate) fn no_place(example: &str) -> SourceError {
+/// The error for a position that is invalid for this source.
+pub(crate) fn invalid_position(example: &str) -> SourceError {
     SourceError::Failed(format!(
         "invalid position for this source; a position looks like `{example}`"
     ))

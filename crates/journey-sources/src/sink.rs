@@ -1,11 +1,12 @@
-//! Where the events of a source go.
+//! The destination of a source's events.
 
 use std::time::Duration;
 
 use async_trait::async_trait;
 use journey_types::{CustomerEvent, Position, RejectedRecord, Timestamp, Watermark};
 
-/// The cluster, as one source sees it. Errors are words for people; every call may be repeated.
+/// The cluster's interface for one source. Errors are human-readable messages. Every call is safe
+/// to retry.
 #[async_trait]
 pub trait Sink: Send + Sync {
     /// The node's clock.
@@ -14,11 +15,11 @@ pub trait Sink: Send + Sync {
     /// The watermarks that every partition has reached.
     async fn watermarks(&self) -> Result<Vec<Watermark>, String>;
 
-    /// One verdict for each event. Of a customer none takes effect behind one that is to come
-    /// later.
+    /// Returns one verdict per event. After an event that must be retried, no later event of the
+    /// same customer is applied.
     async fn produce(&self, events: &[&NumberedEvent]) -> Result<Vec<Verdict>, String>;
 
-    /// Returns when every partition has written it down.
+    /// Commits watermarks and rejected records. Returns when every partition has stored them.
     async fn advance(
         &self,
         watermarks: Vec<Watermark>,
@@ -26,33 +27,33 @@ pub trait Sink: Send + Sync {
     ) -> Result<(), String>;
 }
 
-/// An event with its place in the source.
+/// An event with its position in the source.
 #[derive(Debug, Clone, PartialEq)]
 pub struct NumberedEvent {
-    /// Of which source partition.
+    /// The source partition.
     pub source_partition: u64,
-    /// Where in it.
+    /// The position within the source partition.
     pub position: Position,
     /// The event.
     pub event: CustomerEvent,
 }
 
-/// What became of one event.
+/// The result of producing one event.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Verdict {
-    /// It took effect.
+    /// The event was applied.
     Accepted,
-    /// It had before.
+    /// The event was already applied.
     Duplicate,
-    /// It never will, for the reason of this stable word.
-    Refused(String),
-    /// It is to be sent again.
-    Later {
-        /// Why.
+    /// The event is permanently rejected, with a stable reason code.
+    Rejected(String),
+    /// The event must be sent again.
+    Retry {
+        /// The reason.
         reason: String,
-        /// Not before this has passed.
+        /// The minimum delay before the retry.
         after: Duration,
     },
-    /// Its watermark is not what it was: the source begins again there.
+    /// The watermark has changed. The source must restart from it.
     Fenced(String),
 }

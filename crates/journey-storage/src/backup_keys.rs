@@ -43,9 +43,10 @@ impl BackupKeys {
     /// Generates random keys for a backup in this stored format.
     #[must_use]
     pub fn draw(format: StoredFormat) -> Self {
-        let hash = match format >= StoredFormat::BLAKE3_BACKUP_KEYS {
-            true => KeyHash::Blake3,
-            false => KeyHash::Sha256,
+        let hash = if format >= StoredFormat::BLAKE3_BACKUP_KEYS {
+            KeyHash::Blake3
+        } else {
+            KeyHash::Sha256
         };
         Self {
             address_key: rand::random(),

@@ -24,7 +24,6 @@ mod frame;
 mod journal;
 mod limits;
 mod pace;
-mod page_cache;
 mod store;
 mod tree;
 mod verify;

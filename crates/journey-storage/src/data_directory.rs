@@ -23,6 +23,7 @@
 
 mod customer_files;
 mod rebuild_files;
+mod salvage_files;
 mod sled_log;
 mod sled_state;
 
@@ -36,6 +37,7 @@ use journey_types::ClusterKey;
 
 use self::customer_files::CustomerFiles;
 pub use self::rebuild_files::RebuildFiles;
+pub use self::salvage_files::SalvageFiles;
 use crate::CustomerDatabase;
 use crate::encrypted::{EncryptedEngine, EncryptionPass};
 use crate::encryption_keys::EncryptionKeys;
@@ -110,6 +112,7 @@ impl DataDirectory {
         let path = options.path;
         create_directory(&path)?;
         let lock = lock_directory(&path)?;
+        SalvageFiles::of(&path).install()?;
         let found = check_format(&path)?;
         let is_converted = found.is_none_or(|found| found < WAL_SINCE);
         if is_converted {
@@ -130,9 +133,10 @@ impl DataDirectory {
             (sled_state::open_migrated(&path, &keys)?, Some(customers))
         } else {
             let sled = sled_state::open(&path.join(STATE), options.state_cache_bytes)?;
-            match is_converted {
-                true => finish_format(&path)?,
-                false => files.discard()?,
+            if is_converted {
+                finish_format(&path)?
+            } else {
+                files.discard()?
             }
             (sled, None)
         };
@@ -346,9 +350,10 @@ fn copy_tree(name: &str, from: &dyn Engine, to: &dyn Engine) -> Result<(), Stora
 
 /// Removes a file or a directory, if it is there.
 fn remove_whole(path: &Path) -> Result<(), StorageError> {
-    let removed = match path.is_dir() {
-        true => fs::remove_dir_all(path),
-        false => fs::remove_file(path),
+    let removed = if path.is_dir() {
+        fs::remove_dir_all(path)
+    } else {
+        fs::remove_file(path)
     };
     match removed {
         Err(error) if error.kind() != io::ErrorKind::NotFound => {

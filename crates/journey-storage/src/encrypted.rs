@@ -22,8 +22,10 @@ mod read_ahead;
 mod renewal;
 mod timers;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::File;
 use std::ops::Bound;
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -65,6 +67,8 @@ pub struct EncryptedEngine {
     blocks: Option<Arc<BlocksByTree>>,
     /// Set by [`Engine::defer_slot_compaction`].
     defers_compaction: Arc<AtomicBool>,
+    /// The file that is created when a read or a write finds damage.
+    damage_marker: Option<PathBuf>,
 }
 
 type BlocksByTree = Mutex<BTreeMap<String, Arc<Blocks>>>;
@@ -95,7 +99,26 @@ impl EncryptedEngine {
             read_ahead: Arc::default(),
             blocks: None,
             defers_compaction: Arc::default(),
+            damage_marker: None,
         }
+    }
+
+    /// Creates this file as soon as any reader or writer finds damage.
+    pub(crate) fn reporting_damage_to(self, marker: PathBuf) -> Self {
+        Self {
+            damage_marker: Some(marker),
+            ..self
+        }
+    }
+
+    fn checked<T>(&self, result: Result<T, StorageError>) -> Result<T, StorageError> {
+        if let (Err(error), Some(marker)) = (&result, &self.damage_marker)
+            && error.is_damage()
+        {
+            // Best effort: the next failed read tries again.
+            drop(File::create(marker));
+        }
+        result
     }
 
     /// Uses the block layout. The engine must accept atomic batches of any size, and values of
@@ -167,7 +190,7 @@ impl Engine for EncryptedEngine {
         partition: u32,
         customers: Option<&[Vec<u8>]>,
     ) -> Result<(), StorageError> {
-        self.renew(partition, customers)
+        self.checked(self.renew(partition, customers))
     }
 
     fn defer_slot_compaction(&self) {
@@ -207,7 +230,7 @@ impl Engine for EncryptedEngine {
     }
 
     fn flush_durable(&self) -> Result<(), StorageError> {
-        self.engine.flush_durable()
+        self.checked(self.engine.flush_durable())
     }
 
     fn size_bytes(&self) -> Result<u64, StorageError> {
@@ -215,7 +238,7 @@ impl Engine for EncryptedEngine {
     }
 
     fn verify(&self) -> Result<(), StorageError> {
-        self.engine.verify()
+        self.checked(self.engine.verify())
     }
 }
 
@@ -311,7 +334,7 @@ impl EncryptedTree {
             None => write_rows(&stored),
         };
         self.within.read_ahead.written(self.name(), &stored);
-        written
+        self.within.checked(written)
     }
 
     const fn encryptor(&self) -> Encryptor<'_> {
@@ -457,14 +480,12 @@ impl Tree for EncryptedTree {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError> {
         let _shared = self.within.writing.read();
         let table = table_of(key);
-        if let Some(blocks) = self.blocks_of(table) {
-            return blocks.get(self, key);
-        }
-        if let Some(table) = table {
-            return self.get_of_customer(table, key);
-        }
-        let value = self.tree.get(key)?;
-        value.map(|value| self.open_other(key, value)).transpose()
+        self.within.checked(match (self.blocks_of(table), table) {
+            (Some(blocks), _) => blocks.get(self, key),
+            (None, Some(table)) => self.get_of_customer(table, key),
+            (None, None) => (self.tree.get(key))
+                .and_then(|value| value.map(|it| self.open_other(key, it)).transpose()),
+        })
     }
 
     fn put_ordered(&self, puts: &[Put]) -> Result<(), StorageError> {
@@ -482,12 +503,13 @@ impl Tree for EncryptedTree {
         rows_max: usize,
     ) -> Result<Vec<Row>, StorageError> {
         let _shared = self.within.writing.read();
-        self.rows_between(from, to, rows_max)
+        self.within.checked(self.rows_between(from, to, rows_max))
     }
 
-    fn prefetch(&self, keys: &mut dyn Iterator<Item = Vec<u8>>) {
-        let address_of = |key: Vec<u8>| self.blocks_of(table_of(&key))?.address_of(self, &key);
-        self.tree.prefetch_at(&mut keys.filter_map(address_of));
+    fn readable_heads(&self, slot: u16) -> BTreeSet<Vec<u8>> {
+        let _shared = self.within.writing.read();
+        let keys = self.blocks.as_ref().map(|it| it.readable_keys(self, slot));
+        keys.unwrap_or_default()
     }
 
     fn stores_blocks(&self) -> bool {
@@ -497,11 +519,13 @@ impl Tree for EncryptedTree {
     fn first_slot_from(&self, from: u16) -> Result<Option<u16>, StorageError> {
         // Blocks the migration, which could move a row between the two lookups.
         let _shared = self.within.writing.read();
-        let earlier = match self.holds_earlier() {
-            true => self.tree.first_slot_from(from)?,
-            false => None,
+        let earlier = if self.holds_earlier() {
+            self.tree.first_slot_from(from)?
+        } else {
+            None
         };
-        let hashed = first_slot_in(self.tree.as_ref(), Table::Customer.byte() | HASHED, from)?;
+        let hashed = first_slot_in(self.tree.as_ref(), Table::Customer.byte() | HASHED, from);
+        let hashed = self.within.checked(hashed)?;
         Ok(earlier.into_iter().chain(hashed).min())
     }
 }

@@ -1,6 +1,7 @@
 //! The storage engine interface: a few synchronous calls that all engines implement and one
 //! conformance suite checks.
 
+use std::collections::BTreeSet;
 use std::num::NonZeroU32;
 use std::ops::Bound;
 use std::sync::Arc;
@@ -176,12 +177,11 @@ pub trait Tree: Send + Sync + std::fmt::Debug + 'static {
         None
     }
 
-    /// Starts to load these rows from disk, without waiting. It is only a hint, and a tree that has
-    /// no use for it does not advance the iterator.
-    fn prefetch(&self, _keys: &mut dyn Iterator<Item = Vec<u8>>) {}
-
-    /// Like [`Tree::prefetch`], for values that [`Tree::locate`] found.
-    fn prefetch_at(&self, _addresses: &mut dyn Iterator<Item = ValueAddress>) {}
+    /// The keys of the head rows in a damaged slot's intact blocks. [`Tree::get`] fails for a key
+    /// whose newest row is in a damaged block.
+    fn readable_heads(&self, _slot: u16) -> BTreeSet<Vec<u8>> {
+        BTreeSet::new()
+    }
 
     /// Whether head rows are stored in blocks, which also makes every write atomic. No release
     /// before stored format 4 reads such a tree, so its rows may use newer encodings. Once true, it

@@ -67,7 +67,9 @@ mod crash_tests;
 
 pub use backup_keys::{BACKUP_ADDRESS_SIZE_BYTES, BackupAddress, BackupKeys};
 pub use customer_database::{CustomerDatabase, CustomerDatabaseOptions};
-pub use data_directory::{DataDirectory, DataDirectoryOptions, FORMAT_VERSION, RebuildFiles};
+pub use data_directory::{
+    DataDirectory, DataDirectoryOptions, FORMAT_VERSION, RebuildFiles, SalvageFiles,
+};
 pub use encrypted::{EncryptedEngine, EncryptionPass};
 pub use encryption_key::{ENCRYPTED, ENCRYPTION_OVERHEAD_BYTES, EncryptionKey};
 pub use encryption_keys::EncryptionKeys;

@@ -7,6 +7,7 @@
 //!   missing_tool        CI installs the tool    ──► fails with CI=true, otherwise like `skip`
 //!   skip                CI cannot provide it    ──► a line on stderr and in the skip report
 //!   long_tests_wanted   RUN_LONG_TESTS is off   ──► `skip`; CI always sets it
+//!   case_count          RUN_LONG_TESTS is off   ──► `skip`, and fewer random cases
 //!   slow_tests_wanted   RUN_SLOW_TESTS is off   ──► `skip`
 //!   real_data           the dataset is absent   ──► `skip`
 //! ```
@@ -64,6 +65,21 @@ pub fn long_tests_wanted() -> bool {
         skip("the long tests need RUN_LONG_TESTS=1");
     }
     is_wanted
+}
+
+/// Without the long tests, a property test tries one case in this many. That keeps each of them
+/// within a few seconds in an unoptimized build.
+const CASES_DIVISOR: u32 = 6;
+
+/// Returns how many random cases an expensive property test tries: `full` with the long tests, and
+/// otherwise a part of them, which is reported as a skip.
+#[must_use]
+pub fn case_count(full: u32) -> u32 {
+    if long_tests_wanted() {
+        full
+    } else {
+        full.div_ceil(CASES_DIVISOR)
+    }
 }
 
 fn is_set(variable: &str) -> bool {

@@ -1,4 +1,4 @@
-//! What a port does with a new connection before anybody reads it.
+//! Performs the TLS handshake on incoming connections.
 
 use std::io;
 use std::sync::Arc;
@@ -12,13 +12,13 @@ use crate::limits::HANDSHAKE_MAX;
 use crate::node_tls::{NodeTls, TlsMode};
 use crate::plain_text;
 
-/// The first byte of a TLS connection; neither HTTP begins with it.
+/// The first byte of a TLS connection. Neither HTTP/1 nor HTTP/2 starts with it.
 const HANDSHAKE: u8 = 0x16;
 
-/// Which of a node's ports.
+/// A listening port of a node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Port {
-    /// For other nodes, which have to show their certificate.
+    /// For other nodes, which must present a client certificate.
     Peers,
     /// The API.
     Api,
@@ -26,7 +26,7 @@ pub enum Port {
     Http,
 }
 
-/// Takes connections of one port, with TLS or without.
+/// Accepts the connections of one port, with or without TLS.
 #[derive(Debug, Clone, Default)]
 pub struct Acceptor {
     tls: Option<(Arc<NodeTls>, Port)>,
@@ -39,25 +39,24 @@ impl Acceptor {
         }
     }
 
-    /// Whether a connection is there without a word of its client.
+    /// Whether [`Self::accept`] returns without waiting for data from the client.
     #[must_use]
     pub const fn is_immediate(&self) -> bool {
         self.tls.is_none()
     }
 
-    /// Shakes hands, where there is TLS.
+    /// Performs the TLS handshake, if TLS is configured.
     ///
     /// # Errors
-    /// When the client speaks no TLS and has to, shows no certificate of a node and has to, or takes
-    /// too long.
+    /// If the client does not use required TLS, lacks a required node certificate, or times out.
     ///
     /// # Cancel safety
-    /// Dropping it closes the connection.
+    /// Dropping the future closes the connection.
     pub async fn accept(&self, mut stream: TcpStream) -> io::Result<NetStream> {
         let Some((tls, port)) = &self.tls else {
             return Ok(NetStream::Plain(stream));
         };
-        let shaken = async {
+        let handshake = async {
             let mut first = [0];
             if stream.peek(&mut first).await? == 0 {
                 return Err(io::ErrorKind::UnexpectedEof.into());
@@ -66,16 +65,16 @@ impl Acceptor {
                 if tls.mode() == TlsMode::Allow {
                     return Ok(NetStream::Plain(stream));
                 }
-                // Whether it stays to read that changes nothing.
-                drop(plain_text::refuse(&mut stream, first[0]).await);
+                // The connection is rejected even if the client does not read the response.
+                drop(plain_text::reject(&mut stream, first[0]).await);
                 return Err(io::Error::other("it does not use TLS"));
             }
             let acceptor = TlsAcceptor::from(tls.server_config(*port));
             let stream = acceptor.accept(stream).await?;
             if *port == Port::Peers {
-                let shown = stream.get_ref().1.peer_certificates();
-                let shown = shown.and_then(<[_]>::first);
-                if !shown.is_some_and(|certificate| tls.is_node(certificate)) {
+                let chain = stream.get_ref().1.peer_certificates();
+                let leaf = chain.and_then(<[_]>::first);
+                if !leaf.is_some_and(|certificate| tls.is_node(certificate)) {
                     return Err(io::Error::other(
                         "its certificate lacks the node name (tls.node-name)",
                     ));
@@ -83,9 +82,9 @@ impl Acceptor {
             }
             Ok(NetStream::Tls(Box::new(stream.into())))
         };
-        let late = || io::Error::new(io::ErrorKind::TimedOut, "the TLS handshake timed out");
-        timeout(HANDSHAKE_MAX, shaken)
+        let timed_out = || io::Error::new(io::ErrorKind::TimedOut, "the TLS handshake timed out");
+        timeout(HANDSHAKE_MAX, handshake)
             .await
-            .unwrap_or_else(|_| Err(late()))
+            .unwrap_or_else(|_| Err(timed_out()))
     }
 }

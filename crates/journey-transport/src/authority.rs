@@ -1,4 +1,4 @@
-//! An authority of one's own, which makes the certificates of nodes.
+//! A private certificate authority (CA) that issues node certificates.
 
 use std::path::Path;
 use std::time::{Duration, SystemTime};
@@ -10,12 +10,11 @@ use rcgen::{
 
 use crate::{TlsError, pem};
 
-/// A day.
 const DAY: Duration = Duration::from_secs(24 * 60 * 60);
-/// Clocks of machines differ: a certificate holds from a while before it was made.
+/// Certificates are backdated by this much to tolerate clock skew.
 const BACKDATED: Duration = Duration::from_secs(60 * 60);
 
-/// Makes certificates of nodes.
+/// A certificate authority that issues node certificates.
 #[derive(Debug)]
 pub struct Authority {
     issuer: Issuer<'static, KeyPair>,
@@ -26,23 +25,23 @@ pub struct Authority {
 pub struct IssuedCertificate {
     /// The certificate.
     pub certificate: String,
-    /// Its key: whoever has it is whom the certificate names.
+    /// The private key. Keep it secret: it proves the identity in the certificate.
     pub key: String,
 }
 
 impl Authority {
-    /// A new one that holds from now for so many days, with its certificate.
+    /// Creates a CA that is valid for `n_days` from `now`, and returns it with its certificate.
     ///
     /// # Errors
-    /// When no key can be made.
+    /// If key generation or signing fails.
     pub fn new(now: SystemTime, n_days: u32) -> Result<(Self, IssuedCertificate), TlsError> {
         let mut params = CertificateParams::default();
         params.distinguished_name = named("journeyd authority");
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
-        hold_for(&mut params, now, n_days);
-        let key = KeyPair::generate().map_err(not_made)?;
-        let certificate = params.self_signed(&key).map_err(not_made)?;
+        set_validity(&mut params, now, n_days);
+        let key = KeyPair::generate().map_err(creation_error)?;
+        let certificate = params.self_signed(&key).map_err(creation_error)?;
         let issued = IssuedCertificate {
             certificate: certificate.pem(),
             key: key.serialize_pem(),
@@ -51,27 +50,27 @@ impl Authority {
         Ok((Self { issuer }, issued))
     }
 
-    /// The one whose certificate and key lie in these files.
+    /// Loads a CA from its certificate and key files.
     ///
     /// # Errors
-    /// [`TlsError`] with the file that is to be looked at.
+    /// [`TlsError`] naming the file that cannot be used.
     pub fn open(certificate: &Path, key: &Path) -> Result<Self, TlsError> {
         let text = |path: &Path| {
             String::from_utf8(pem::read(path)?)
-                .map_err(|_| pem::fault(path, "is not in PEM format"))
+                .map_err(|_| pem::file_error(path, "is not in PEM format"))
         };
         let key_pair = KeyPair::from_pem(&text(key)?)
-            .map_err(|error| pem::fault(key, &format!("contains no usable key: {error}")))?;
+            .map_err(|error| pem::file_error(key, &format!("contains no usable key: {error}")))?;
         let issuer = Issuer::from_ca_cert_pem(&text(certificate)?, key_pair).map_err(|error| {
-            pem::fault(certificate, &format!("is not a CA certificate: {error}"))
+            pem::file_error(certificate, &format!("is not a CA certificate: {error}"))
         })?;
         Ok(Self { issuer })
     }
 
-    /// A certificate for a node that is reached by these names and addresses.
+    /// Issues a node certificate for the given host names and IP addresses.
     ///
     /// # Errors
-    /// When one of them is no name.
+    /// If a name is invalid, or if key generation or signing fails.
     pub fn issue(
         &self,
         names: &[String],
@@ -88,9 +87,11 @@ impl Authority {
             ExtendedKeyUsagePurpose::ClientAuth,
         ];
         params.use_authority_key_identifier_extension = true;
-        hold_for(&mut params, now, n_days);
-        let key = KeyPair::generate().map_err(not_made)?;
-        let certificate = params.signed_by(&key, &self.issuer).map_err(not_made)?;
+        set_validity(&mut params, now, n_days);
+        let key = KeyPair::generate().map_err(creation_error)?;
+        let certificate = params
+            .signed_by(&key, &self.issuer)
+            .map_err(creation_error)?;
         Ok(IssuedCertificate {
             certificate: certificate.pem(),
             key: key.serialize_pem(),
@@ -104,12 +105,12 @@ fn named(name: &str) -> DistinguishedName {
     named
 }
 
-fn hold_for(params: &mut CertificateParams, now: SystemTime, n_days: u32) {
+fn set_validity(params: &mut CertificateParams, now: SystemTime, n_days: u32) {
     params.not_before = (now - BACKDATED).into();
     params.not_after = (now + DAY * n_days).into();
 }
 
-fn not_made(error: rcgen::Error) -> TlsError {
+fn creation_error(error: rcgen::Error) -> TlsError {
     TlsError::Unusable {
         reason: format!("the certificate cannot be created: {error}"),
     }

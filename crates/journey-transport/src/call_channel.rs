@@ -1,4 +1,4 @@
-//! A connection whose calls show who makes them.
+//! A gRPC channel that adds the caller's credentials to each call.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -33,7 +33,7 @@ impl CallCounts {
     }
 }
 
-/// A channel that shows a token with every call, where there is one. Cheap to clone.
+/// A channel that sends the bearer token, if any, with every call. Cheap to clone.
 #[derive(Debug, Clone)]
 pub struct CallChannel {
     channel: Channel,

@@ -1,4 +1,4 @@
-//! Opens connections of gRPC, with TLS or without.
+//! Opens gRPC connections, with or without TLS.
 
 use std::collections::BTreeMap;
 use std::future::Future;
@@ -20,13 +20,13 @@ use crate::call_channel::CallCounts;
 use crate::node_tls::{NodeTls, TlsMode};
 use crate::{CallChannel, NetStream, Proxy, TlsError, pem, trusting};
 
-/// Opens connections. Cheap to clone; the default one knows no TLS and shows no token.
+/// Opens connections. Cheap to clone. The default uses no TLS and sends no token.
 #[derive(Debug, Clone, Default)]
 pub struct Dialer {
     tls: Option<ClientTls>,
     token: Option<HeaderValue>,
-    /// What the other side may be called instead of its address.
-    also: Option<Arc<str>>,
+    /// A name that the server's certificate may have instead of the dialed host.
+    fallback_name: Option<Arc<str>>,
     proxy: Proxy,
     /// Replaces TCP in a simulation.
     network: Option<Arc<dyn Network>>,
@@ -45,33 +45,33 @@ enum ClientTls {
     Node(Arc<NodeTls>),
     /// From a node to itself.
     Itself(Arc<NodeTls>),
-    /// Of a client that shows no certificate.
+    /// From a client without a client certificate.
     Client(Arc<ClientConfig>),
 }
 
 impl Dialer {
-    /// Of a client: it trusts the authorities of the web, or those in a file instead.
+    /// A client dialer that trusts the CAs in the file `authorities`, or else the public CAs.
     ///
     /// # Errors
-    /// [`TlsError`] with what is wrong with the file.
+    /// [`TlsError`] if the file cannot be used.
     pub fn of_client(authorities: Option<&Path>) -> Result<Self, TlsError> {
         let config = client_config(authorities)?;
-        Ok(Self::through(ClientTls::Client(Arc::new(config))))
+        Ok(Self::from_tls(ClientTls::Client(Arc::new(config))))
     }
 
     pub(crate) fn between_nodes(tls: Arc<NodeTls>) -> Self {
-        Self::through(ClientTls::Node(tls))
+        Self::from_tls(ClientTls::Node(tls))
     }
 
     pub(crate) fn to_itself(tls: Arc<NodeTls>) -> Self {
-        Self::through(ClientTls::Itself(tls))
+        Self::from_tls(ClientTls::Itself(tls))
     }
 
-    fn through(tls: ClientTls) -> Self {
+    fn from_tls(tls: ClientTls) -> Self {
         Self {
             tls: Some(tls),
             token: None,
-            also: None,
+            fallback_name: None,
             proxy: Proxy::default(),
             network: None,
             calls: None,
@@ -108,37 +108,36 @@ impl Dialer {
         self
     }
 
-    /// The same for servers that one of that name has told of: their certificates may name them as
-    /// the one that was asked, where addresses change and one certificate serves all.
+    /// Also accepts certificates for `host`, the server that advertised the dialed addresses. This
+    /// supports clusters whose addresses change and whose nodes share one certificate.
     #[must_use]
-    pub fn told_of_by(mut self, host: &str) -> Self {
-        self.also = Some(Arc::from(host));
+    pub fn with_fallback_name(mut self, host: &str) -> Self {
+        self.fallback_name = Some(Arc::from(host));
         self
     }
 
-    /// The same with a token that every call shows.
+    /// Sends a bearer token with every call.
     ///
     /// # Errors
-    /// [`TlsError::Unusable`] where it has characters that no token has.
+    /// [`TlsError::Unusable`] if the token contains invalid characters.
     pub fn with_token(mut self, token: &str) -> Result<Self, TlsError> {
         let header = HeaderValue::from_str(&format!("Bearer {}", token.trim()));
         let mut header = header.map_err(|_| TlsError::Unusable {
             reason: "the token contains invalid characters".to_owned(),
         })?;
-        // Neither printed nor kept by those on the way.
+        // Keeps the token out of debug output and header compression tables.
         header.set_sensitive(true);
         self.token = Some(header);
         Ok(self)
     }
 
-    /// Whether it speaks TLS.
+    /// Whether the dialer uses TLS.
     #[must_use]
     pub const fn has_tls(&self) -> bool {
         self.tls.is_some()
     }
 
-    /// The same with TLS, for an address that has it: unless it was told otherwise, it trusts the
-    /// authorities of the web.
+    /// Enables TLS. Trusts the public CAs unless TLS is already configured.
     ///
     /// # Errors
     /// As [`Self::of_client`].
@@ -149,17 +148,17 @@ impl Dialer {
         Ok(self)
     }
 
-    /// The same without TLS, for an address that has none.
+    /// Disables TLS.
     #[must_use]
     pub fn without_tls(mut self) -> Self {
         self.tls = None;
         self
     }
 
-    /// Connects now.
+    /// Connects immediately.
     ///
     /// # Errors
-    /// When nobody answers, or not as this dialer has to be answered.
+    /// If the server is unreachable or the handshake fails.
     ///
     /// # Cancel safety
     /// Safe.
@@ -172,7 +171,7 @@ impl Dialer {
         Ok(CallChannel::new(channel, self.token.clone()).counted_in(self.calls.as_ref()))
     }
 
-    /// Connects when the first call is made, and again when the connection is gone.
+    /// Connects on the first call, and reconnects after a disconnect.
     #[must_use]
     pub fn connect_lazy(&self, endpoint: &Endpoint) -> CallChannel {
         let channel = match (&self.network, &self.tls) {
@@ -200,21 +199,23 @@ impl Dialer {
             ClientTls::Node(tls) | ClientTls::Itself(tls) => tls.client_config(),
             ClientTls::Client(config) => Arc::clone(config),
         };
-        let name = tls.name_of(host)?;
+        let name = tls.server_name(host)?;
         let connector = TlsConnector::from(config);
         match connector.connect(name, stream).await {
             Ok(stream) => Ok(NetStream::Tls(Box::new(stream.into()))),
-            Err(error) if self.also.is_some() && is_of_another_name(&error) => {
-                let also = self.also.as_deref().unwrap_or_default();
-                let stream = connector.connect(tls.name_of(also)?, open().await?).await;
-                let stream = stream.map_err(|_| in_words(host, error))?;
+            Err(error) if self.fallback_name.is_some() && is_name_mismatch(&error) => {
+                let fallback_name = self.fallback_name.as_deref().unwrap_or_default();
+                let stream = connector
+                    .connect(tls.server_name(fallback_name)?, open().await?)
+                    .await;
+                let stream = stream.map_err(|_| explain_handshake_error(host, error))?;
                 Ok(NetStream::Tls(Box::new(stream.into())))
             }
-            // The other node has not changed over yet.
-            Err(error) if tls.may_go_without() && speaks_no_tls(&error) => {
+            // The other node has not migrated to TLS yet.
+            Err(error) if tls.allows_plaintext() && is_plaintext_server(&error) => {
                 Ok(NetStream::Plain(open().await?))
             }
-            Err(error) => Err(in_words(host, error)),
+            Err(error) => Err(explain_handshake_error(host, error)),
         }
     }
 }
@@ -225,14 +226,14 @@ fn client_config(authorities: Option<&Path>) -> Result<ClientConfig, TlsError> {
     Ok(config)
 }
 
-/// TLS for any protocol: trusts the authorities in a file, or else the public ones, and shows the
-/// certificate in the first file of `own` with the key in the second.
+/// A TLS client configuration for any protocol. Trusts the CAs in the file `authorities`, or else
+/// the public CAs. `identity` holds the paths of the client certificate and its key.
 ///
 /// # Errors
 /// [`TlsError`] naming the file that cannot be used.
 pub fn client_tls(
     authorities: Option<&Path>,
-    own: Option<(&Path, &Path)>,
+    identity: Option<(&Path, &Path)>,
 ) -> Result<ClientConfig, TlsError> {
     let config = match authorities {
         Some(path) => {
@@ -247,31 +248,32 @@ pub fn client_tls(
             trusting(RootCertStore { roots }, Vec::new())?
         }
     };
-    let Some((certificate, key)) = own else {
+    let Some((certificate, key)) = identity else {
         return Ok(config.with_no_client_auth());
     };
     let chain = pem::certificates(certificate, &pem::read(certificate)?)?;
     config
         .with_client_auth_cert(chain, pem::private_key(key, &pem::read(key)?)?)
-        .map_err(|error| pem::fault(key, &format!("does not match the certificate: {error}")))
+        .map_err(|error| pem::file_error(key, &format!("does not match the certificate: {error}")))
 }
 
 impl ClientTls {
-    /// The name that the other side's certificate must have.
-    fn name_of(&self, host: &str) -> io::Result<ServerName<'static>> {
+    /// The name that the server's certificate must have.
+    fn server_name(&self, host: &str) -> io::Result<ServerName<'static>> {
         let named = match self {
             Self::Node(tls) => tls.node_name().cloned(),
             Self::Itself(tls) => tls.own_name(),
             Self::Client(_) => None,
         };
-        let no_name = |_| io::Error::other(format!("`{host}` is not a valid certificate name"));
+        let invalid_name =
+            |_| io::Error::other(format!("`{host}` is not a valid certificate name"));
         named.map_or_else(
-            || ServerName::try_from(host.to_owned()).map_err(no_name),
+            || ServerName::try_from(host.to_owned()).map_err(invalid_name),
             Ok,
         )
     }
 
-    fn may_go_without(&self) -> bool {
+    fn allows_plaintext(&self) -> bool {
         match self {
             Self::Node(tls) | Self::Itself(tls) => tls.mode() == TlsMode::Allow,
             Self::Client(_) => false,
@@ -279,9 +281,9 @@ impl ClientTls {
     }
 }
 
-/// Whether a handshake failed since the other side does not know what it is, and not for what is
-/// wrong with a certificate.
-fn speaks_no_tls(error: &io::Error) -> bool {
+/// Whether a handshake failed because the server does not use TLS, as opposed to a certificate
+/// error.
+fn is_plaintext_server(error: &io::Error) -> bool {
     let inner = error.get_ref().and_then(|inner| inner.downcast_ref());
     match inner {
         Some(rustls::Error::InvalidMessage(_)) => true,
@@ -293,7 +295,7 @@ fn speaks_no_tls(error: &io::Error) -> bool {
     }
 }
 
-fn is_of_another_name(error: &io::Error) -> bool {
+fn is_name_mismatch(error: &io::Error) -> bool {
     use CertificateError as Fault;
     let inner = error.get_ref().and_then(|inner| inner.downcast_ref());
     matches!(
@@ -304,8 +306,8 @@ fn is_of_another_name(error: &io::Error) -> bool {
     )
 }
 
-/// What went wrong, and what helps.
-fn in_words(host: &str, error: io::Error) -> io::Error {
+/// Rewrites a handshake error to state the cause and the fix.
+fn explain_handshake_error(host: &str, error: io::Error) -> io::Error {
     use CertificateError as Fault;
     let inner = error.get_ref().and_then(|inner| inner.downcast_ref());
     let reason = match inner {

@@ -1,30 +1,30 @@
-//! Why there is no TLS.
+//! TLS configuration errors.
 
 use std::path::PathBuf;
 
-/// Why certificates cannot be used, with the file to look at.
+/// A certificate or key cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum TlsError {
     /// A file cannot be read.
     #[error("cannot read {}: {reason}", path.display())]
     Unreadable {
-        /// Which.
+        /// The path of the file.
         path: PathBuf,
-        /// Why; not also behind the error, where it would be told a second time.
+        /// The cause. Not exposed as `source`, because error chains would print it twice.
         reason: std::io::Error,
     },
-    /// A file holds something else.
+    /// A file has invalid content.
     #[error("{}: {reason}", path.display())]
     File {
-        /// Which.
+        /// The path of the file.
         path: PathBuf,
-        /// What is wrong.
+        /// The problem with the content.
         reason: String,
     },
-    /// The parts do not go together.
+    /// A setting is invalid, or a certificate cannot be created.
     #[error("{reason}")]
     Unusable {
-        /// Why.
+        /// The cause.
         reason: String,
     },
 }

@@ -1,4 +1,4 @@
-//! Gets a small document from an address of the web, such as the keys of an identity provider.
+//! Downloads a small document over HTTPS, such as the keys of an identity provider.
 
 use std::path::Path;
 use std::time::Duration;
@@ -16,13 +16,13 @@ use crate::Proxy;
 use crate::dialer::client_tls;
 use crate::limits::FILE_SIZE_BYTES_MAX;
 
-/// How long the whole of it may take.
+/// Timeout of the whole download.
 const FETCH_MAX: Duration = Duration::from_secs(10);
 
-/// Gets what lies at an `https://` address, as text; redirects are not followed.
+/// Downloads an `https://` URL as text. Does not follow redirects.
 ///
 /// # Errors
-/// Why there is none, in words.
+/// A message that describes the failure.
 ///
 /// # Cancel safety
 /// Safe.
@@ -57,23 +57,23 @@ async fn get(url: &str, authorities: Option<&Path>, proxy: &Proxy) -> Result<Str
         .header(header::ACCEPT, "application/json")
         .body(Empty::<Bytes>::new())
         .map_err(|error| error.to_string())?;
-    let answered = async {
-        let answer = sender.send_request(request).await;
-        let answer = answer.map_err(|error| error.to_string())?;
-        if answer.status() != StatusCode::OK {
-            return Err(format!("it returned {}", answer.status()));
+    let exchange = async {
+        let response = sender.send_request(request).await;
+        let response = response.map_err(|error| error.to_string())?;
+        if response.status() != StatusCode::OK {
+            return Err(format!("it returned {}", response.status()));
         }
         let size_max = usize::try_from(FILE_SIZE_BYTES_MAX).unwrap_or(usize::MAX);
-        let body = Limited::new(answer.into_body(), size_max).collect().await;
+        let body = Limited::new(response.into_body(), size_max).collect().await;
         let body = body.map_err(|error| error.to_string())?.to_bytes();
         String::from_utf8(body.to_vec()).map_err(|_| "the response is not text".to_owned())
     };
-    tokio::pin!(answered);
-    // The connection carries the answer while it is driven.
+    tokio::pin!(exchange);
+    // The response only arrives while the connection future is polled.
     tokio::select! {
-        answer = &mut answered => answer,
+        response = &mut exchange => response,
         ended = connection => match ended {
-            Ok(()) => answered.await,
+            Ok(()) => exchange.await,
             Err(error) => Err(error.to_string()),
         },
     }

@@ -1,4 +1,4 @@
-//! A node's certificate and the authority of its cluster, as the files have them now.
+//! A node's certificate and its cluster's CA, with hot reload.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -10,39 +10,41 @@ use tokio_rustls::rustls::{ClientConfig, RootCertStore, ServerConfig};
 
 use crate::acceptor::{Acceptor, Port};
 use crate::dialer::Dialer;
-use crate::pem::{self, CertificateFacts};
+use crate::pem::{self, CertificateInfo};
 use crate::{TlsError, crypto_provider};
 
 const H2: &[u8] = b"h2";
 const HTTP1: &[u8] = b"http/1.1";
 
-/// Where a node's certificate, its key and the cluster's authority lie, all in PEM.
+/// Paths of a node's certificate, its key and the cluster's CA, all in PEM format.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TlsFiles {
-    /// The node's certificate, and those between it and the authority.
+    /// The node's certificate, followed by any intermediate certificates.
     pub certificate: PathBuf,
-    /// Its private key.
+    /// The node's private key.
     pub key: PathBuf,
-    /// The authorities whose certificates nodes have.
+    /// The CAs that issue node certificates.
     pub authorities: PathBuf,
 }
 
-/// Whether connections without TLS are taken.
+/// Whether plaintext connections are accepted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum TlsMode {
-    /// They are, and nodes that know no TLS are spoken to without: while a cluster changes over.
+    /// Accepts plaintext, and falls back to it for nodes without TLS. Used while a cluster migrates
+    /// to TLS.
     Allow,
-    /// They are not.
+    /// Rejects plaintext.
     Require,
 }
 
-/// TLS of one node. What it holds is renewed while the node runs, and in effect for the next
-/// connection.
+/// The TLS configuration of a node. It can be reloaded at runtime, which affects only new
+/// connections.
 #[derive(Debug)]
 pub struct NodeTls {
     files: TlsFiles,
     mode: TlsMode,
-    /// A name that the certificate of every node has, where the authority serves others too.
+    /// A name that every node certificate must have. Needed if the CA also issues other
+    /// certificates.
     node_name: Option<ServerName<'static>>,
     current: ArcSwap<Current>,
 }
@@ -50,14 +52,14 @@ pub struct NodeTls {
 #[derive(Debug)]
 struct Current {
     read: Contents,
-    facts: CertificateFacts,
+    info: CertificateInfo,
     peers: Arc<ServerConfig>,
     api: Arc<ServerConfig>,
     http: Arc<ServerConfig>,
     client: Arc<ClientConfig>,
 }
 
-/// What the files hold.
+/// The raw contents of the files.
 #[derive(Debug, PartialEq, Eq)]
 struct Contents {
     certificate: Vec<u8>,
@@ -66,11 +68,11 @@ struct Contents {
 }
 
 impl NodeTls {
-    /// Reads the files. `node_name` is a name that every node's certificate must have; without one,
-    /// any certificate of the authorities makes its owner a node.
+    /// Reads the files. `node_name` is a name that every node certificate must have. Without it,
+    /// any certificate from the CAs identifies a node.
     ///
     /// # Errors
-    /// [`TlsError`] with the file that is to be looked at.
+    /// [`TlsError`] naming the file that cannot be used.
     pub fn load(
         files: TlsFiles,
         mode: TlsMode,
@@ -92,8 +94,8 @@ impl NodeTls {
         }))
     }
 
-    /// Reads the files again; answers whether something is new. What is wrong leaves everything as
-    /// it was.
+    /// Reads the files again and returns whether they changed. On error, the previous configuration
+    /// stays active.
     ///
     /// # Errors
     /// As [`Self::load`].
@@ -107,25 +109,25 @@ impl NodeTls {
         Ok(true)
     }
 
-    /// Until when the node's certificate holds, in seconds since 1970.
+    /// The expiry time of the node's certificate, in Unix seconds.
     #[must_use]
     pub fn expires_at_s(&self) -> i64 {
-        self.current.load().facts.expires_at_s
+        self.current.load().info.expires_at_s
     }
 
-    /// What takes connections of one of the node's ports.
+    /// An acceptor for one of the node's ports.
     #[must_use]
     pub fn acceptor(self: &Arc<Self>, port: Port) -> Acceptor {
         Acceptor::new(Arc::clone(self), port)
     }
 
-    /// What opens connections to other nodes.
+    /// A dialer for connections to other nodes.
     #[must_use]
     pub fn dialer(self: &Arc<Self>) -> Dialer {
         Dialer::between_nodes(Arc::clone(self))
     }
 
-    /// What opens connections to this node itself, at whatever address.
+    /// A dialer for connections to this node itself, at any address.
     #[must_use]
     pub fn dialer_to_itself(self: &Arc<Self>) -> Dialer {
         Dialer::to_itself(Arc::clone(self))
@@ -140,7 +142,7 @@ impl NodeTls {
     }
 
     pub(crate) fn own_name(&self) -> Option<ServerName<'static>> {
-        self.current.load().facts.name.clone()
+        self.current.load().info.name.clone()
     }
 
     pub(crate) fn client_config(&self) -> Arc<ClientConfig> {
@@ -156,7 +158,7 @@ impl NodeTls {
         })
     }
 
-    /// Whether a client that proved to have this certificate is a node.
+    /// Whether a verified client certificate belongs to a node.
     pub(crate) fn is_node(&self, certificate: &CertificateDer<'_>) -> bool {
         let Some(name) = &self.node_name else {
             return true;
@@ -181,20 +183,20 @@ impl Contents {
 impl Current {
     fn new(files: &TlsFiles, read: Contents) -> Result<Self, TlsError> {
         let chain = pem::certificates(&files.certificate, &read.certificate)?;
-        let facts = pem::facts_of(&files.certificate, &chain[0])?;
+        let info = pem::certificate_info(&files.certificate, &chain[0])?;
         let key = || pem::private_key(&files.key, &read.key);
         let roots = Arc::new(pem::authorities(&files.authorities, &read.authorities)?);
         let unusable = |error: tokio_rustls::rustls::Error| {
-            pem::fault(
+            pem::file_error(
                 &files.certificate,
                 &format!("does not match the key in {}: {error}", files.key.display()),
             )
         };
-        let server = |asks_for_node: bool, protocol: &[u8]| {
+        let server = |requires_client_cert: bool, protocol: &[u8]| {
             let builder = ServerConfig::builder_with_provider(crypto_provider())
                 .with_safe_default_protocol_versions()
                 .map_err(&unusable)?;
-            let builder = if asks_for_node {
+            let builder = if requires_client_cert {
                 builder.with_client_cert_verifier(node_verifier(&roots)?)
             } else {
                 builder.with_no_client_auth()
@@ -213,7 +215,7 @@ impl Current {
             .map_err(&unusable)?;
         client.alpn_protocols = vec![H2.to_vec()];
         Ok(Self {
-            facts,
+            info,
             peers: server(true, H2)?,
             api: server(false, H2)?,
             http: server(false, HTTP1)?,

@@ -1,4 +1,4 @@
-//! Reads certificates and keys out of files, and says what a certificate says of itself.
+//! Reads certificates and keys from PEM files.
 
 use std::io::Read as _;
 use std::path::Path;
@@ -11,7 +11,7 @@ use x509_parser::prelude::{FromDer as _, GeneralName, X509Certificate};
 use crate::TlsError;
 use crate::limits::FILE_SIZE_BYTES_MAX;
 
-/// The whole of a small file.
+/// Reads a whole file of at most `FILE_SIZE_BYTES_MAX` bytes.
 pub(crate) fn read(path: &Path) -> Result<Vec<u8>, TlsError> {
     let unreadable = |reason| TlsError::Unreadable {
         path: path.to_owned(),
@@ -22,7 +22,7 @@ pub(crate) fn read(path: &Path) -> Result<Vec<u8>, TlsError> {
     let mut bounded = file.take(FILE_SIZE_BYTES_MAX + 1);
     bounded.read_to_end(&mut bytes).map_err(unreadable)?;
     if bytes.len() as u64 > FILE_SIZE_BYTES_MAX {
-        return Err(fault(
+        return Err(file_error(
             path,
             "is not a certificate file: it is larger than 1 MiB",
         ));
@@ -30,20 +30,20 @@ pub(crate) fn read(path: &Path) -> Result<Vec<u8>, TlsError> {
     Ok(bytes)
 }
 
-/// The certificates in a file, at least one.
+/// Parses the certificates in a file. Fails if there are none.
 pub(crate) fn certificates(
     path: &Path,
     pem: &[u8],
 ) -> Result<Vec<CertificateDer<'static>>, TlsError> {
     let found: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem).collect();
     let found = found.map_err(|error| {
-        fault(
+        file_error(
             path,
             &format!("a certificate in it cannot be read: {error}"),
         )
     })?;
     if found.is_empty() {
-        return Err(fault(
+        return Err(file_error(
             path,
             "contains no PEM certificate (`-----BEGIN CERTIFICATE-----`)",
         ));
@@ -51,43 +51,41 @@ pub(crate) fn certificates(
     Ok(found)
 }
 
-/// The private key in a file.
 pub(crate) fn private_key(path: &Path, pem: &[u8]) -> Result<PrivateKeyDer<'static>, TlsError> {
     PrivateKeyDer::from_pem_slice(pem).map_err(|_| {
-        fault(
+        file_error(
             path,
             "contains no unencrypted PEM private key (`-----BEGIN PRIVATE KEY-----`)",
         )
     })
 }
 
-/// The authorities in a file.
+/// Parses the CA certificates in a file.
 pub(crate) fn authorities(path: &Path, pem: &[u8]) -> Result<RootCertStore, TlsError> {
     let mut roots = RootCertStore::empty();
     for certificate in certificates(path, pem)? {
-        roots
-            .add(certificate)
-            .map_err(|error| fault(path, &format!("a certificate cannot be trusted: {error}")))?;
+        roots.add(certificate).map_err(|error| {
+            file_error(path, &format!("a certificate cannot be trusted: {error}"))
+        })?;
     }
     Ok(roots)
 }
 
-/// What a certificate says of itself.
+/// Fields parsed from a certificate.
 #[derive(Debug, Clone)]
-pub(crate) struct CertificateFacts {
-    /// Until when it holds, in seconds since 1970.
+pub(crate) struct CertificateInfo {
+    /// The expiry time in Unix seconds.
     pub(crate) expires_at_s: i64,
-    /// A name or address that it is made out to.
+    /// One of the certificate's subject alternative names.
     pub(crate) name: Option<ServerName<'static>>,
 }
 
-/// Reads what a certificate says of itself.
-pub(crate) fn facts_of(
+pub(crate) fn certificate_info(
     path: &Path,
     certificate: &CertificateDer<'_>,
-) -> Result<CertificateFacts, TlsError> {
+) -> Result<CertificateInfo, TlsError> {
     let (_, parsed) = X509Certificate::from_der(certificate)
-        .map_err(|error| fault(path, &format!("its certificate cannot be read: {error}")))?;
+        .map_err(|error| file_error(path, &format!("its certificate cannot be read: {error}")))?;
     let names = parsed.subject_alternative_name().ok().flatten();
     let mut names = names.iter().flat_map(|names| &names.value.general_names);
     let name = names.find_map(|name| {
@@ -97,10 +95,10 @@ pub(crate) fn facts_of(
         let GeneralName::DNSName(name) = name else {
             return None;
         };
-        // Any name that a wildcard stands for will do.
+        // Any name that matches the wildcard works.
         ServerName::try_from(name.replacen('*', "node", 1)).ok()
     });
-    Ok(CertificateFacts {
+    Ok(CertificateInfo {
         expires_at_s: parsed.validity().not_after.timestamp(),
         name,
     })
@@ -114,7 +112,7 @@ fn address_of(bytes: &[u8]) -> Option<ServerName<'static>> {
     Some(ServerName::IpAddress(address.into()))
 }
 
-pub(crate) fn fault(path: &Path, reason: &str) -> TlsError {
+pub(crate) fn file_error(path: &Path, reason: &str) -> TlsError {
     TlsError::File {
         path: path.to_owned(),
         reason: reason.to_owned(),

@@ -1,5 +1,5 @@
-//! Tells whoever speaks without TLS where it is needed: a bare end of the connection would leave
-//! them guessing.
+//! Sends an error response to plaintext clients of a TLS port. Just closing the connection would
+//! not show them the cause.
 
 use std::io;
 
@@ -9,32 +9,32 @@ use tokio::time::timeout;
 
 use crate::limits::{UNREAD_MAX, UNREAD_SIZE_BYTES_MAX};
 
-/// What both kinds of clients read.
+/// The message for both HTTP/1 and HTTP/2 clients.
 const REASON: &str = "this port speaks TLS: use https:// in the address";
 
-/// Answers in the protocol that begins with this byte, and closes.
-pub(crate) async fn refuse(stream: &mut TcpStream, first: u8) -> io::Result<()> {
-    // Of the methods of HTTP/1 that a client begins with, `PRI` is HTTP/2.
+/// Responds in the protocol that starts with the byte `first`, and closes the connection.
+pub(crate) async fn reject(stream: &mut TcpStream, first: u8) -> io::Result<()> {
+    // The HTTP/2 preface starts with `PRI`, in the position of an HTTP/1 method.
     let mut start = [0; 3];
     let is_http2 = first == b'P' && stream.peek(&mut start).await? == 3 && start == *b"PRI";
-    let answer = if is_http2 {
+    let response = if is_http2 {
         http2_goaway()
     } else {
-        http1_answer()
+        http1_response()
     };
-    stream.write_all(&answer).await?;
+    stream.write_all(&response).await?;
     stream.shutdown().await?;
-    // Closed with something unread, the connection would be reset, and the answer lost on its way.
+    // Closing with unread data would reset the connection and lose the response.
     let mut unread = stream.take(UNREAD_SIZE_BYTES_MAX);
-    let mut nowhere = tokio::io::sink();
-    let left = tokio::io::copy(&mut unread, &mut nowhere);
-    match timeout(UNREAD_MAX, left).await {
+    let mut sink = tokio::io::sink();
+    let drain = tokio::io::copy(&mut unread, &mut sink);
+    match timeout(UNREAD_MAX, drain).await {
         Ok(read) => read.map(|_| ()),
         Err(_) => Ok(()),
     }
 }
 
-fn http1_answer() -> Vec<u8> {
+fn http1_response() -> Vec<u8> {
     let size_bytes = REASON.len() + 1;
     format!(
         "HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain\r\nContent-Length: {size_bytes}\r\nConnection: close\r\n\r\n{REASON}\n"
@@ -42,7 +42,7 @@ fn http1_answer() -> Vec<u8> {
     .into_bytes()
 }
 
-/// Empty settings, then the end of the connection with a reason (RFC 9113, 6.5 and 6.8).
+/// An empty `SETTINGS` frame, then `GOAWAY` with the reason (RFC 9113, 6.5 and 6.8).
 fn http2_goaway() -> Vec<u8> {
     const SETTINGS: u8 = 4;
     const GOAWAY: u8 = 7;

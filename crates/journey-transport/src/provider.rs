@@ -1,10 +1,10 @@
-//! What does the cryptography.
+//! The rustls cryptography provider.
 
 use std::sync::Arc;
 
 use tokio_rustls::rustls::crypto::{CryptoProvider, ring};
 
-/// What does the cryptography of every TLS connection of the product.
+/// The cryptography provider for all TLS connections of the product.
 #[must_use]
 pub fn crypto_provider() -> Arc<CryptoProvider> {
     #[expect(

@@ -104,9 +104,10 @@ impl Proxy {
 
 impl Server {
     fn parse(url: &str) -> Option<Self> {
-        let uri: Uri = match url.contains("://") {
-            true => url.parse().ok()?,
-            false => format!("http://{url}").parse().ok()?,
+        let uri: Uri = if url.contains("://") {
+            url.parse().ok()?
+        } else {
+            format!("http://{url}").parse().ok()?
         };
         let authority = uri.authority()?;
         // A path usually means that the password contains an unescaped `/`.
@@ -184,9 +185,10 @@ fn is_loopback(host: &str) -> bool {
 }
 
 fn authority(host: &str, port: u16) -> String {
-    match host.contains(':') {
-        true => format!("[{host}]:{port}"),
-        false => format!("{host}:{port}"),
+    if host.contains(':') {
+        format!("[{host}]:{port}")
+    } else {
+        format!("{host}:{port}")
     }
 }
 

@@ -1,4 +1,4 @@
-//! A connection with TLS or without.
+//! A plaintext or TLS connection.
 
 use std::io::{self, IoSlice};
 use std::pin::Pin;
@@ -8,24 +8,24 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsStream;
 
-/// A connection, whichever side opened it.
+/// An incoming or outgoing connection.
 #[derive(Debug)]
 pub enum NetStream {
-    /// Without TLS.
+    /// Plaintext.
     Plain(TcpStream),
-    /// With it.
+    /// TLS.
     Tls(Box<TlsStream<TcpStream>>),
 }
 
-/// What both kinds can do.
+/// The I/O traits that both variants implement.
 trait Duplex: AsyncRead + AsyncWrite + Unpin {}
 impl<S: AsyncRead + AsyncWrite + Unpin> Duplex for S {}
 
 impl NetStream {
-    /// Sends small messages at once.
+    /// Sets `TCP_NODELAY`, so that small messages are sent immediately.
     ///
     /// # Errors
-    /// When the socket is gone.
+    /// If the socket is closed.
     pub fn set_nodelay(&self) -> io::Result<()> {
         let socket = match self {
             Self::Plain(stream) => stream,
@@ -34,7 +34,7 @@ impl NetStream {
         socket.set_nodelay(true)
     }
 
-    fn either(self: Pin<&mut Self>) -> Pin<&mut dyn Duplex> {
+    fn as_duplex(self: Pin<&mut Self>) -> Pin<&mut dyn Duplex> {
         match self.get_mut() {
             Self::Plain(stream) => Pin::new(stream),
             Self::Tls(stream) => Pin::new(stream.as_mut()),
@@ -48,7 +48,7 @@ impl AsyncRead for NetStream {
         context: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        self.either().poll_read(context, buffer)
+        self.as_duplex().poll_read(context, buffer)
     }
 }
 
@@ -58,7 +58,7 @@ impl AsyncWrite for NetStream {
         context: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
-        self.either().poll_write(context, bytes)
+        self.as_duplex().poll_write(context, bytes)
     }
 
     fn poll_write_vectored(
@@ -66,7 +66,7 @@ impl AsyncWrite for NetStream {
         context: &mut Context<'_>,
         slices: &[IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
-        self.either().poll_write_vectored(context, slices)
+        self.as_duplex().poll_write_vectored(context, slices)
     }
 
     fn is_write_vectored(&self) -> bool {
@@ -77,10 +77,10 @@ impl AsyncWrite for NetStream {
     }
 
     fn poll_flush(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        self.either().poll_flush(context)
+        self.as_duplex().poll_flush(context)
     }
 
     fn poll_shutdown(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        self.either().poll_shutdown(context)
+        self.as_duplex().poll_shutdown(context)
     }
 }

@@ -72,9 +72,10 @@ fn verify_pinned(
     let is_named = (parsed.subject().iter_common_name())
         .filter_map(|common| common.as_str().ok())
         .any(|common| common.eq_ignore_ascii_case(&name));
-    match is_named {
-        true => Ok(()),
-        false => Err(CertificateError::NotValidForName.into()),
+    if is_named {
+        Ok(())
+    } else {
+        Err(CertificateError::NotValidForName.into())
     }
 }
 

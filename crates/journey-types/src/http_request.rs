@@ -82,9 +82,10 @@ pub fn check_path(path_and_query: &str) -> Result<(), UnsafePath> {
             path.replace(from, to)
         });
     let mut segments = decoded.split(['/', '\\']);
-    match segments.any(|it| matches!(it.split(';').next(), Some("." | ".."))) {
-        true => Err(UnsafePath::DotSegment),
-        false => Ok(()),
+    if segments.any(|it| matches!(it.split(';').next(), Some("." | ".."))) {
+        Err(UnsafePath::DotSegment)
+    } else {
+        Ok(())
     }
 }
 

@@ -256,6 +256,9 @@ impl JourneyId {
     /// cannot use it.
     pub const TRANSACTIONAL_PREFIX: &str = "transactional:";
 
+    /// The start of the id of every broadcast.
+    pub const BROADCAST_PREFIX: &str = "broadcast/";
+
     /// The id for the transactional messages of a content. `purpose` is `None` for `service`.
     #[must_use]
     pub fn transactional(content: &ContentId, purpose: Option<&str>) -> Self {

@@ -13,6 +13,7 @@
 mod address_id;
 mod amount;
 mod backoff;
+mod channel_kind;
 mod customer_event;
 mod decimal;
 mod destination;
@@ -20,7 +21,9 @@ mod device;
 mod directive_text;
 mod draw;
 mod effect_id;
+pub mod email;
 mod error;
+mod formatting;
 mod histogram;
 pub mod http_request;
 mod identifiers;
@@ -54,6 +57,7 @@ mod with_sources;
 pub use address_id::{ADDRESS_ID_SIZE_BYTES, AddressId};
 pub use amount::Amount;
 pub use backoff::Backoff;
+pub use channel_kind::{ChannelKind, ResolvedChannel};
 pub use customer_event::{CustomerEvent, DEFAULT_SOURCE, EventRefused};
 pub use decimal::Decimal;
 pub use destination::{Destination, NO_ANSWER_PREFIX};
@@ -62,6 +66,9 @@ pub use directive_text::DirectiveText;
 pub use draw::draw;
 pub use effect_id::{ClusterIncarnations, EffectId, EffectKey, EffectOrigin, FormerIncarnation};
 pub use error::InvalidId;
+pub use formatting::{
+    DurationStyle, PercentStyle, duration_text, percent_text, share_text, terminal_text,
+};
 pub use histogram::{COUNT_BOUNDS, DURATION_BOUNDS_US, Histogram, HistogramCounts};
 pub use identifiers::{
     ALIAS, ANONYMOUS_ID, ID_PROPERTIES, IDENTIFY, IdentifierKind, JOINING_EVENTS, LOGIN,

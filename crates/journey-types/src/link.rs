@@ -1,4 +1,5 @@
-//! The signed links in messages: unsubscribe, preferences, confirmation, open and click.
+//! The signed links in messages: unsubscribe, preferences, confirmation, browser view, open and
+//! click.
 //!
 //! ```text
 //!   /m/KIND/MESSAGE_TOKEN.PAYLOAD.MAC
@@ -27,6 +28,8 @@ pub enum LinkKind {
     Preferences,
     /// Confirms a double opt-in.
     Confirm,
+    /// Shows the message in a browser.
+    Browser,
     /// Reports that the message was opened.
     Open,
     /// Reports a click and redirects.
@@ -34,10 +37,11 @@ pub enum LinkKind {
 }
 
 impl LinkKind {
-    const ALL: [Self; 5] = [
+    const ALL: [Self; 6] = [
         Self::Unsubscribe,
         Self::Preferences,
         Self::Confirm,
+        Self::Browser,
         Self::Open,
         Self::Click,
     ];
@@ -47,6 +51,7 @@ impl LinkKind {
             Self::Unsubscribe => "u",
             Self::Preferences => "p",
             Self::Confirm => "y",
+            Self::Browser => "b",
             Self::Open => "o",
             Self::Click => "c",
         }

@@ -25,9 +25,10 @@ const UCS_2_SIZES: (usize, usize) = (70, 67);
 #[must_use]
 pub fn text_of(fields: &BTreeMap<String, String>) -> String {
     let [body, link] = ["body", "link"].map(|name| fields.get(name).map_or("", |it| it.trim()));
-    match body.contains(link) {
-        true => body.to_owned(),
-        false => format!("{body}\n{link}").trim_start().to_owned(),
+    if body.contains(link) {
+        body.to_owned()
+    } else {
+        format!("{body}\n{link}").trim_start().to_owned()
     }
 }
 

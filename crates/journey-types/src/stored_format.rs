@@ -100,8 +100,12 @@ impl StoredFormat {
     /// A backup derives the keys of customers with BLAKE3.
     pub const BLAKE3_BACKUP_KEYS: Self = Self(4);
 
+    /// Adds the safe defaults of new clusters, channel kinds, the recipients and attachments of
+    /// transactional messages, and the outcome of audited calls.
+    pub const SAFEGUARDS: Self = Self(5);
+
     /// The newest format that this release reads.
-    pub const NEWEST: Self = Self(4);
+    pub const NEWEST: Self = Self(5);
 
     /// The format of that number.
     #[must_use]

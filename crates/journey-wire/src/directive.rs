@@ -144,6 +144,8 @@ pub fn add_effect(sum: &mut wire::OperationEffect, more: wire::OperationEffect) 
     sum.customers += more.customers;
     sum.people += more.people;
     sum.next_page_token = more.next_page_token;
+    sum.risks = more.risks;
+    sum.warnings = more.warnings;
     for line in more.changes {
         match sum.changes.binary_search_by_key(&key(&line), key) {
             Ok(at) => sum.changes[at].instances += line.instances,

@@ -18,8 +18,37 @@ pub enum FindingSubject {
     Restore,
     /// A consumer of the outbound stream.
     Stream,
+    /// Messages or calls that no worker or connector can take.
+    Delivery,
+    /// A channel whose messages do not leave.
+    Channel,
+    /// Backups and the restore log.
+    Backup,
     /// A component that this version does not know.
     Unknown,
+}
+
+/// Whether the findings leave the cluster itself healthy, so that at most deliveries or backups
+/// fail. A deployment waits for this, because it may start its workers afterwards.
+#[must_use]
+pub fn are_nodes_healthy(findings: &[wire::Finding]) -> bool {
+    findings.iter().all(|it| {
+        it.severity() == wire::ClusterHealth::Healthy
+            || matches!(
+                FindingSubject::of(it),
+                FindingSubject::Delivery | FindingSubject::Channel | FindingSubject::Backup
+            )
+    })
+}
+
+/// Names the source of a held cluster's data. After a recovery, `backup` is empty.
+#[must_use]
+pub fn restore_source(backup: &str) -> String {
+    if backup.is_empty() {
+        "a surviving replica".to_owned()
+    } else {
+        format!("backup {backup}")
+    }
 }
 
 impl FindingSubject {
@@ -33,6 +62,9 @@ impl FindingSubject {
             Ok(Component::Partitions) => Self::Partitions,
             Ok(Component::Restore) => Self::Restore,
             Ok(Component::Stream) => Self::Stream,
+            Ok(Component::Delivery) => Self::Delivery,
+            Ok(Component::Channel) => Self::Channel,
+            Ok(Component::Backup) => Self::Backup,
             Ok(Component::Unspecified) => Self::of_untyped(finding),
             Err(_) => Self::Unknown,
         }
@@ -67,6 +99,9 @@ impl FindingSubject {
             Self::Partitions => (Component::Partitions, 0),
             Self::Restore => (Component::Restore, 0),
             Self::Stream => (Component::Stream, 0),
+            Self::Delivery => (Component::Delivery, 0),
+            Self::Channel => (Component::Channel, 0),
+            Self::Backup => (Component::Backup, 0),
             Self::Unknown => (Component::Unspecified, 0),
         };
         wire::Finding {

@@ -10,6 +10,7 @@
 //!
 //! Entry points: [`event_to_wire`] and [`map_from_struct`].
 
+mod audience;
 mod directive;
 mod event;
 mod exact;
@@ -21,10 +22,11 @@ mod slots;
 mod stream;
 mod value;
 
+pub use audience::deduplicate_audience;
 pub use directive::{add_effect, directive_from_wire, directive_to_wire, n_entered};
 pub use event::{EventUnreadable, customer_of, event_from_archive, event_to_wire};
 pub use exact::{ExactFault, exact_map, exact_value, read_map, read_value};
-pub use finding::FindingSubject;
+pub use finding::{FindingSubject, are_nodes_healthy, restore_source};
 pub use instant::{timestamp_from_wire, timestamp_to_wire};
 pub use message_status::{message_status_name, message_status_to_wire};
 pub use report::{

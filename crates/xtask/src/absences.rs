@@ -1,4 +1,4 @@
-//! Searches the source text for violations of the rules A1, A3, A4 and A10 in `ARCHITECTURE.md`.
+//! Searches the source text for violations of the rules A1, A3, A4 and A10 in `CONTRIBUTING.md`.
 
 use crate::shapes::{Source, is_test};
 
@@ -15,6 +15,8 @@ struct Absence {
 
 const PURE: &[&str] = &[
     "crates/journey-types/",
+    "crates/journey-expression/",
+    "crates/journey-content/",
     "crates/journey-model/",
     "crates/journey-customer/",
     "crates/journey-edit/",
@@ -38,7 +40,7 @@ const ABSENCES: &[Absence] = &[
         ],
         within: PURE,
         except: &[],
-        rule: "A1: layers 0 to 2 do no IO, read no clock, draw nothing",
+        rule: "A1: layers 0 to 4 do no IO, read no clock, draw nothing",
     },
     Absence {
         words: &["sled::", "lsm_tree::"],
@@ -62,7 +64,7 @@ const ABSENCES: &[Absence] = &[
         words: &["journey_proto"],
         within: PURE,
         except: &[],
-        rule: "A4: layers 0 to 2 name no generated type",
+        rule: "A4: layers 0 to 4 name no generated type",
     },
     Absence {
         words: &["unbounded_channel", "mpsc::channel()", "channel::unbounded"],

@@ -1,9 +1,14 @@
-//! The whole check, step by step, each announced with the command that repeats it.
+//! Runs all checks. Each step is announced with the command that repeats it.
+
+mod install;
+mod test_times;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::{OsStr, OsString};
+use std::io::{BufRead as _, BufReader};
 use std::path::Path;
-use std::process::Command;
+use std::process::{Command, Stdio};
+use std::time::Instant;
 
 use anyhow::Context as _;
 use journey_test_env::{SEED_VARIABLE, SKIP_REPORT_VARIABLE, configured_seed};
@@ -14,8 +19,44 @@ pub(crate) const TEST_COMMAND: &str = "cargo test --workspace --locked";
 /// The modules of the connector kinds.
 const PROVIDERS: &str = "crates/journey-delivery/src/providers";
 
-/// Checks formatting, lints and structure, runs the tests, and lists the skipped checks.
+/// How many of the slowest tests are listed: few enough to read after every run.
+const SLOWEST_TESTS_LISTED: usize = 10;
+
+type Phase = fn(&Path) -> anyhow::Result<()>;
+
+/// The phases of a run, the fast ones first.
+const PHASES: [(&str, Phase); 7] = [
+    ("formatting", check_formatting),
+    ("Python and JavaScript linters", crate::lint::run),
+    ("tidy", crate::tidy),
+    ("install command", install::check),
+    ("clippy", run_clippy),
+    ("compiling the tests", |root| {
+        step(root, &format!("{TEST_COMMAND} --no-run"))
+    }),
+    ("running the tests", run_tests),
+];
+
+/// Runs the phases, and prints the minutes of each. After a failure, the output ends with its cause.
 pub(crate) fn run(root: &Path) -> anyhow::Result<()> {
+    let mut summary = String::from("Minutes of each phase:\n");
+    for (name, phase) in PHASES {
+        let start = now();
+        phase(root)?;
+        let minutes = start.elapsed().as_secs_f64() / 60.0;
+        eprintln!("==> {name}: {minutes:.1} minutes");
+        summary.push_str(&format!("{minutes:8.1}  {name}\n"));
+    }
+    eprint!("{summary}");
+    Ok(())
+}
+
+#[expect(clippy::disallowed_methods, reason = "this crate has no node's clock")]
+fn now() -> Instant {
+    Instant::now()
+}
+
+fn check_formatting(root: &Path) -> anyhow::Result<()> {
     step(root, "cargo fmt --all --check")?;
     // `cargo fmt` does not find modules that a macro declares.
     for entry in std::fs::read_dir(root.join(PROVIDERS))? {
@@ -28,30 +69,50 @@ pub(crate) fn run(root: &Path) -> anyhow::Result<()> {
             step(root, &command)?;
         }
     }
-    let missing_linters = crate::lint::run(root)?;
-    step(
-        root,
-        "cargo clippy --workspace --all-targets --locked -- -D warnings",
-    )?;
-    eprintln!("==> cargo xtask tidy");
-    crate::tidy(root)?;
+    Ok(())
+}
 
+fn run_clippy(root: &Path) -> anyhow::Result<()> {
+    // The variable selects the modules of the end-to-end tests, and both selections must compile.
+    for long_tests in ["1", "0"] {
+        let line = "cargo clippy --workspace --all-targets --locked -- -D warnings";
+        step_with(root, line, &[("RUN_LONG_TESTS", long_tests.into())])?;
+    }
+    Ok(())
+}
+
+/// Runs the README's test command, and lists the skipped checks and the slowest tests.
+fn run_tests(root: &Path) -> anyhow::Result<()> {
     let report = root.join("target/skipped-tests.tsv");
-    std::fs::create_dir_all(root.join("target"))?;
-    let line = |linter| format!("{linter} is not installed\tcargo xtask lint\n");
-    let lines: String = missing_linters.into_iter().map(line).collect();
-    std::fs::write(&report, lines)?;
+    std::fs::write(&report, "")?;
     let seed = configured_seed().unwrap_or_else(|| commit_seed(root));
-    let environment = [
-        (SEED_VARIABLE, seed.to_string().into()),
-        (SKIP_REPORT_VARIABLE, report.clone().into()),
-    ];
     let repeat = format!("{SEED_VARIABLE}={seed} {TEST_COMMAND}");
     eprintln!("Seeds start at {seed}. To repeat this run: {repeat}");
-    // After a failure, the output must end with the failed tests.
-    step_with(root, TEST_COMMAND, &environment)
-        .with_context(|| format!("to repeat with the same seeds, run `{repeat}`"))?;
+    let n_threads = match std::env::var_os("RUST_TEST_THREADS") {
+        Some(number) => number.to_string_lossy().parse()?,
+        None => std::thread::available_parallelism()?.get(),
+    };
+    let mut tests = command(root, TEST_COMMAND)?
+        .env(SEED_VARIABLE, seed.to_string())
+        .env(SKIP_REPORT_VARIABLE, &report)
+        .stdout(Stdio::piped())
+        .spawn()?;
+    let (start, mut lines) = (now(), Vec::new());
+    for line in BufReader::new(tests.stdout.take().context("no output")?).split(b'\n') {
+        let line = String::from_utf8_lossy(&line?).into_owned();
+        eprintln!("{line}");
+        lines.push((start.elapsed(), line));
+    }
+    anyhow::ensure!(
+        tests.wait()?.success(),
+        "tests failed; to repeat them with the same seeds, run `{repeat}`"
+    );
     eprint!("{}", skip_summary(&std::fs::read_to_string(report)?));
+    eprintln!("Seconds of the slowest tests:");
+    let durations = test_times::slowest_first(&lines, n_threads);
+    for (duration, name) in durations.iter().take(SLOWEST_TESTS_LISTED) {
+        eprintln!("{:8}  {name}", duration.as_secs());
+    }
     Ok(())
 }
 
@@ -111,17 +172,8 @@ pub(crate) fn step_with(
     line: &str,
     environment: &[(&str, OsString)],
 ) -> anyhow::Result<()> {
-    eprintln!("==> {line}");
-    let mut words = line.split_whitespace();
-    let program = words.next().context("an empty command line")?;
-    let mut command = Command::new(program);
-    for (name, _) in std::env::vars_os().filter(|(name, _)| describes_this_package(name)) {
-        command.env_remove(name);
-    }
-    let status = command
-        .args(words)
+    let status = command(root, line)?
         .envs(environment.iter().cloned())
-        .current_dir(root)
         .status()
         .with_context(|| format!("starting `{line}`"))?;
     anyhow::ensure!(
@@ -129,6 +181,18 @@ pub(crate) fn step_with(
         "`{line}` failed ({status}); run it alone to see why"
     );
     Ok(())
+}
+
+/// Announces a command line and prepares its process.
+fn command(root: &Path, line: &str) -> anyhow::Result<Command> {
+    eprintln!("==> {line}");
+    let mut words = line.split_whitespace();
+    let mut command = Command::new(words.next().context("an empty command line")?);
+    for (name, _) in std::env::vars_os().filter(|(name, _)| describes_this_package(name)) {
+        command.env_remove(name);
+    }
+    command.args(words).current_dir(root);
+    Ok(command)
 }
 
 /// Cargo sets these for the program that it runs. The build script of `ring` watches them: handed

@@ -1,10 +1,12 @@
 //! Limits import cycles between the files of a crate.
 //!
 //! Imports are read from the source text: `use` declarations, and paths that start with `crate` or
-//! `super`. Tests are ignored, and so are imports from a module's own ancestors.
+//! `super`. Tests are ignored, and so are imports from a module's own ancestors. An import
+//! from the root of an area of `journey-customer` counts as an import of the file behind the name.
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::areas;
 use crate::shapes::{Source, is_test};
 
 /// Maximum number of files in a cycle. The files of a cycle can only be understood together.
@@ -43,9 +45,7 @@ fn graph(sources: &[Source]) -> Graph<'_> {
         .collect();
     let mut graph = Graph::new();
     for (&module, text) in &modules {
-        let lines = text.lines().filter_map(|line| line.split("//").next());
-        let code = lines.collect::<Vec<_>>().join(" ");
-        let imports = paths(&code)
+        let imports = paths(&code_of(text))
             .iter()
             .filter_map(|path| resolve(module, path, &modules))
             .collect();
@@ -54,8 +54,14 @@ fn graph(sources: &[Source]) -> Graph<'_> {
     graph
 }
 
+/// Returns the text on one line, without comments.
+pub(crate) fn code_of(text: &str) -> String {
+    let lines = text.lines().filter_map(|line| line.split("//").next());
+    lines.collect::<Vec<_>>().join(" ")
+}
+
 /// Returns the segments of each imported path in code without comments.
-fn paths(code: &str) -> Vec<Vec<&str>> {
+pub(crate) fn paths(code: &str) -> Vec<Vec<&str>> {
     let is_name = |c: char| c.is_alphanumeric() || c == '_';
     let mut paths = Vec::new();
     for statement in code.split(';') {
@@ -111,6 +117,12 @@ fn resolve<'a>(module: &str, path: &[&str], modules: &BTreeMap<&'a str, &str>) -
     }
     let mut candidates = (1..=target.len()).rev().map(|len| target[..len].join("/"));
     let (&found, _) = candidates.find_map(|it| modules.get_key_value(it.as_str()))?;
+    if found != module && areas::is_root(found) {
+        let (code, name) = (code_of(modules[found]), target.get(root_len + 1));
+        if let Some(export) = paths(&code).iter().find(|it| it.last() == name) {
+            return resolve(found, export, modules);
+        }
+    }
     let is_ancestor = format!("{module}/").starts_with(&format!("{found}/"));
     (!is_ancestor).then_some(found)
 }

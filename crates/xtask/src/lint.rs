@@ -19,17 +19,15 @@ const LINTERS: [(&str, &str, &str); 3] = [
     ("node_modules/.bin", "oxlint", "--deny-warnings"),
 ];
 
-/// Runs each installed linter on the whole repository. Returns the names of the missing linters.
-pub(crate) fn run(root: &Path) -> anyhow::Result<Vec<&'static str>> {
-    let mut missing = Vec::new();
+/// Runs each installed linter on the whole repository. A missing one is reported.
+pub(crate) fn run(root: &Path) -> anyhow::Result<()> {
     for (directory, name, arguments) in LINTERS {
         let program = format!("{TOOLS}/{directory}/{name}");
         if root.join(&program).exists() {
             step(root, &format!("{program} {arguments}"))?;
         } else {
             missing_tool(name);
-            missing.push(name);
         }
     }
-    Ok(missing)
+    Ok(())
 }

@@ -12,9 +12,11 @@
 //! ```
 
 mod absences;
+mod areas;
 mod async_traits;
 mod ci;
 mod cycles;
+mod features;
 mod guided;
 mod layers;
 mod lint;
@@ -59,18 +61,25 @@ enum Chore {
     /// Runs the load tests for a profile, and builds `journeyd` and `loadtest` optimised by it into
     /// target/guided. Needs `rustup component add llvm-tools`.
     Guided,
-    /// Builds the release and makes what a node is deployed by in target/package: a Debian package,
-    /// a container image and the manifests of Kubernetes; and the libraries for Python and TypeScript.
+    /// Builds the files of a release in target/package: an archive of the programs and SHA256SUMS.
+    /// On Linux also a Debian package, a container image, Compose and Kubernetes files, and the
+    /// client libraries.
     Package {
-        /// Take `journeyd` and `journeyctl` of this folder instead of building them.
-        #[arg(long, value_name = "FOLDER")]
+        /// Use `journeyd` and `journeyctl` from this directory instead of building them.
+        #[arg(long, value_name = "DIRECTORY", group = "mode")]
         binaries: Option<PathBuf>,
-        /// Take the `journeyd` of a profile-guided build, as `guided` makes it.
-        #[arg(long, conflicts_with = "binaries")]
+        /// Use a profile-guided build of `journeyd`.
+        #[arg(long, group = "mode")]
         guided: bool,
-        /// Check what lies there already, with the tools that are installed.
-        #[arg(long, conflicts_with_all = ["binaries", "guided"])]
+        /// Check the existing files with the tools that are installed.
+        #[arg(long, group = "mode")]
         check: bool,
+        /// Only write SHA256SUMS, after collecting the files of several platforms.
+        #[arg(long, group = "mode")]
+        checksums: bool,
+        /// Fail before building unless this Git tag is `v` followed by the version.
+        #[arg(long, conflicts_with_all = ["check", "checksums"])]
+        tag: Option<String>,
     },
     /// Runs the demo and writes screenshots of its console to docs/images.
     Screenshots {
@@ -87,14 +96,27 @@ fn main() -> ExitCode {
     let arguments = Arguments::parse();
     let result = match arguments.chore {
         Chore::Ci => ci::run(&root()),
-        Chore::Lint => lint::run(&root()).map(drop),
+        Chore::Lint => lint::run(&root()),
         Chore::Tidy => tidy(&root()),
         Chore::Sim { arguments } => ci::sim(&root(), &arguments),
         Chore::Fuzz { arguments } => ci::fuzz(&root(), &arguments),
         Chore::Guided => guided::build(&root()).map(drop),
         Chore::Package { check: true, .. } => package::check(&root()),
-        Chore::Package { guided: true, .. } => package::make_guided(&root()),
-        Chore::Package { binaries, .. } => package::make(&root(), binaries),
+        Chore::Package {
+            checksums: true, ..
+        } => package::write_checksums(&root()),
+        Chore::Package {
+            binaries,
+            guided,
+            tag,
+            ..
+        } => package::check_tag(tag.as_deref()).and_then(|()| {
+            if guided {
+                package::make_guided(&root())
+            } else {
+                package::make(&root(), binaries)
+            }
+        }),
         Chore::Screenshots { binaries, browser } => screenshots::take(&root(), binaries, browser),
     };
     match result {
@@ -121,8 +143,10 @@ fn tidy(root: &Path) -> anyhow::Result<()> {
     let sources = shapes::rust_sources(root)?;
     findings.extend(absences::check(&sources));
     findings.extend(cycles::check(&sources));
+    findings.extend(areas::check(&sources));
     findings.extend(async_traits::check(&sources));
     findings.extend(shapes::check(root, &sources));
+    findings.extend(features::check(root)?);
     findings.extend(manual::check(root)?);
     if findings.is_empty() {
         eprintln!("tidy: fine");

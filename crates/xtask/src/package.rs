@@ -1,26 +1,37 @@
-//! What a node is deployed by, made without other tools than the toolchain: the same input gives the
-//! same bytes. Beside it the client libraries, each made by the tools of its language.
+//! Builds the files of a release in `target/package`. On macOS, only the archive and its checksum.
 //!
 //! ```text
-//!   release build ─┬─► journeyd_<release>_<machine>.deb      with the unit, its user, its configuration
-//!   cluster/deploy ┴─► journeyd-<release>-<machine>.oci.tar  the programs and the libraries that they are linked with
-//!                  └─► kubernetes/                            the manifests
+//!   release build ─┬─► journeyd-<release>-<os>-<arch>.tar.gz  the two programs
+//!   cluster/deploy ┼─► journeyd_<release>_<arch>.deb          with the unit, its user and its configuration
+//!                  ├─► journeyd-<release>-<arch>.oci.tar      with the shared libraries of the programs
+//!                  └─► compose.yaml, kubernetes/
 //!   proto/clients ───► journeyd-<release>-py3-none-any.whl, journeyd-<release>.tgz
+//!   all these files ─► SHA256SUMS
 //! ```
+//!
+//! The client libraries are built by the tools of their languages. The other files need only the
+//! Rust toolchain, and the same input gives the same bytes.
 
 mod archive;
 mod check;
+mod checksums;
 mod clients;
 mod debian;
 mod image;
 mod libraries;
 
+use std::env::consts::{ARCH, OS};
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 
+use self::archive::{Archive, gzip};
 pub(crate) use self::check::check;
 
+/// The version of the workspace, such as `0.1.0`.
+const RELEASE: &str = env!("CARGO_PKG_VERSION");
+/// Whether to build more than the archive. The Debian package and the image contain Linux programs.
+const IS_LINUX: bool = cfg!(target_os = "linux");
 /// The programs that are deployed.
 const PROGRAMS: [&str; 2] = ["journeyd", "journeyctl"];
 
@@ -30,8 +41,6 @@ struct Sources<'a> {
     root: &'a Path,
     /// Where the programs lie.
     binaries: PathBuf,
-    /// Such as `0.1.0`.
-    release: &'static str,
 }
 
 impl Sources<'_> {
@@ -49,32 +58,58 @@ fn read(path: &Path) -> anyhow::Result<Vec<u8>> {
     std::fs::read(path).with_context(|| format!("reading {}", path.display()))
 }
 
-/// Makes everything anew.
+/// Rejects a Git tag that does not name the version being built.
+pub(crate) fn check_tag(tag: Option<&str>) -> anyhow::Result<()> {
+    match tag {
+        Some(tag) if tag.strip_prefix('v') != Some(RELEASE) => anyhow::bail!(
+            "the tag `{tag}` differs from the version in Cargo.toml: use the tag `v{RELEASE}`, or \
+             change the version"
+        ),
+        Some(_) | None => Ok(()),
+    }
+}
+
+/// Replaces `target/package` with the files for this platform.
 pub(crate) fn make(root: &Path, binaries: Option<PathBuf>) -> anyhow::Result<()> {
+    let arch = architecture()?;
     let binaries = match binaries {
         Some(binaries) => binaries,
         None => build_of(root, "--package journeyd --package journey-cli")?,
     };
-    let sources = Sources {
-        root,
-        binaries,
-        release: env!("CARGO_PKG_VERSION"),
-    };
+    let sources = Sources { root, binaries };
     let directory = directory(root);
     if directory.exists() {
-        std::fs::remove_dir_all(&directory).context("removing what was made before")?;
+        std::fs::remove_dir_all(&directory).context("removing the previous packages")?;
     }
     std::fs::create_dir_all(&directory)?;
-    let machine = Machine::here()?;
-    let package = format!("journeyd_{}_{}.deb", sources.release, machine.debian);
-    write(
-        &directory.join(package),
-        &debian::package(&sources, machine)?,
-    )?;
-    let image = format!("journeyd-{}-{}.oci.tar", sources.release, machine.oci);
-    write(&directory.join(image), &image::archive(&sources, machine)?)?;
-    manifests(root, &directory.join("kubernetes"))?;
-    clients::make(root, &directory)
+    let archive = directory.join(format!("journeyd-{RELEASE}-{OS}-{arch}.tar.gz"));
+    write(&archive, &program_archive(&sources)?)?;
+    if IS_LINUX {
+        let package = directory.join(format!("journeyd_{RELEASE}_{arch}.deb"));
+        write(&package, &debian::package(&sources, arch)?)?;
+        let image = directory.join(format!("journeyd-{RELEASE}-{arch}.oci.tar"));
+        write(&image, &image::archive(&sources, arch)?)?;
+        let compose = sources.file("cluster/deploy/compose.yaml")?;
+        write(&directory.join("compose.yaml"), &compose)?;
+        manifests(root, &directory.join("kubernetes"))?;
+        clients::make(root, &directory)?;
+    }
+    write_checksums(root)
+}
+
+/// Writes `SHA256SUMS` for the files that are in `target/package` now.
+pub(crate) fn write_checksums(root: &Path) -> anyhow::Result<()> {
+    checksums::create(&directory(root))
+}
+
+/// The two programs and their license, without a parent directory.
+fn program_archive(sources: &Sources<'_>) -> anyhow::Result<Vec<u8>> {
+    let mut archive = Archive::new("");
+    for name in PROGRAMS {
+        archive.file(name, 0o755, &sources.program(name)?)?;
+    }
+    archive.file("LICENSE", 0o644, &sources.file("LICENSE")?)?;
+    gzip(&archive.finish()?)
 }
 
 /// The same with the node of a guided build. No load test runs `journeyctl`, which would be made
@@ -122,29 +157,14 @@ fn manifests(root: &Path, to: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// The kind of machine that this is, as others call it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-struct Machine {
-    debian: &'static str,
-    oci: &'static str,
-}
-
-impl Machine {
-    fn here() -> anyhow::Result<Self> {
-        anyhow::ensure!(
-            cfg!(target_os = "linux"),
-            "packages hold programs for Linux: make them there"
-        );
-        match std::env::consts::ARCH {
-            "x86_64" => Ok(Self {
-                debian: "amd64",
-                oci: "amd64",
-            }),
-            "aarch64" => Ok(Self {
-                debian: "arm64",
-                oci: "arm64",
-            }),
-            other => anyhow::bail!("no package is made for {other}, only for x86_64 and aarch64"),
-        }
+/// The name that Debian and OCI use for this machine's architecture.
+fn architecture() -> anyhow::Result<&'static str> {
+    match ARCH {
+        "x86_64" => Ok("amd64"),
+        "aarch64" => Ok("arm64"),
+        other => anyhow::bail!("cannot package for {other}: use an x86_64 or aarch64 machine"),
     }
 }
+
+#[cfg(test)]
+mod tests;

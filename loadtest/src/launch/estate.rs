@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use journey_client::wire::directive::Verb;
-use journey_client::{Client, wire};
+use journey_client::{Client, Pages, wire};
 use tempfile::TempDir;
 use tokio::time::sleep;
 
@@ -86,19 +86,13 @@ impl Estate {
 
     /// Returns the number of instances that the directive would change.
     pub(super) async fn preview(&self, directive: &wire::Directive) -> anyhow::Result<u64> {
-        let mut sum = 0;
-        let mut request = wire::PreviewOperationRequest {
+        let request = wire::PreviewOperationRequest {
             directives: vec![directive.clone()],
             ..Default::default()
         };
-        loop {
-            let page = self.client.preview_operation(request.clone()).await?;
-            sum += page.changes.iter().map(|it| it.instances).sum::<u64>();
-            if page.next_page_token.is_empty() {
-                return Ok(sum);
-            }
-            request.page_token = page.next_page_token;
-        }
+        let pages = Pages::new(request, |it| self.client.preview_operation(it));
+        let effect = pages.all().await?;
+        Ok(effect.changes.iter().map(|it| it.instances).sum())
     }
 
     /// Starts an operation, and returns its number once it is in effect.

@@ -83,7 +83,11 @@ class Node:
     def wait_healthy(self):
         def is_healthy():
             assert self.process.poll() is None, (self.folder / "log").read_text()
-            return self.run("cluster", "health").returncode == 0
+            # A case may have messages that wait for its worker.
+            health = self.run("cluster", "health", "-o", "json")
+            report = json.loads(health.stdout or "{}")
+            subjects = {finding["subject"] for finding in report.get("findings", [])}
+            return health.returncode == 0 or subjects == {"delivery"}
 
         wait_until("a healthy cluster", is_healthy)
 

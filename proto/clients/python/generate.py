@@ -26,12 +26,15 @@ def compile_messages() -> list[FileDescriptorProto]:
         text = re.sub(r"(?m)^from journey\.", "from journeyd._generated.journey.", module.read_text())
         # A field that is called like a keyword, such as `from`, is given as `**{"from": …}`, and has no type.
         text = text.replace("**kwargs)", "**kwargs: object)")
+        # protoc declares the field number of an extension as a class variable, also outside a class.
+        text = re.sub(r"(?m)^(\w+): _ClassVar\[int\]$", r"\1: int", text)
         module.write_text(re.sub(r"(DESCRIPTOR, ')(?=[\w.]+_pb2')", r"\1journeyd._generated.", text))
     for folder in [GENERATED, *filter(Path.is_dir, GENERATED.rglob("*"))]:
         (folder / "__init__.py").touch()
     described = FileDescriptorSet.FromString(descriptors.read_bytes())
     descriptors.unlink()
-    return [file for file in described.file if file.package == "journey.v1"]
+    # The method options are for the server.
+    return [file for file in described.file if file.package == "journey.v1" and file.name != "journey/v1/options.proto"]
 
 
 def method_line(service: str, method: MethodDescriptorProto) -> str:

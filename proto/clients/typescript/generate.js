@@ -16,6 +16,7 @@ const paths = ['--path=journey/v1', '--path=clients/refusal.proto'];
 const flags = [`--config=${JSON.stringify(config)}`, `--template=${JSON.stringify(template)}`];
 execFileSync('buf', ['generate', ...flags, ...paths], { cwd: '../..', stdio: 'inherit' });
 
-const modules = readdirSync('src/generated/journey/v1').toSorted();
+// The method options are for the server.
+const modules = readdirSync('src/generated/journey/v1').filter((name) => name !== 'options_pb.ts').toSorted();
 const exported = modules.map((name) => `export * from './journey/v1/${name.replace(/ts$/, 'js')}';\n`);
 writeFileSync('src/generated/api.ts', exported.join(''));

@@ -14,7 +14,7 @@ import jwt
 import requests
 from cases import FALLBACK
 from customer import Customer, ingest, wait_for
-from kind_fcm import MALFORMED
+from kind_fcm import FOREIGN, MALFORMED
 from kind_web_push import public_part
 from kit import Reply
 
@@ -24,6 +24,7 @@ CONNECTORS: list[tuple[str, str, dict]] = [
     ("devices_fcm", "fcm", {"workspace": WORKSPACE}),
     ("devices_web", "web-push", {"workspace": WORKSPACE}),
     ("fragile", "web-push", {"breaker.failures": 2, "breaker.open-for": "10m"}),
+    ("foreign", "fcm", {"breaker.failures": 2, "breaker.open-for": "10m"}),
     ("guarded", "web-push", {"allow-private": False}),
 ]
 
@@ -44,6 +45,7 @@ class DeviceCases:
             self.public_key_alone,
             self.private_address,
             self.broken_subscription,
+            self.foreign_tokens,
             self.worker,
             self.connector_test,
         ]
@@ -149,6 +151,17 @@ class DeviceCases:
         kai.send()
         kai.expect("web_push sent", "web_push sent")
         assert len(self.web.attempts["kai"]) == 9
+
+    def foreign_tokens(self) -> None:
+        """The tokens of another project must not open the breaker for all other customers."""
+        names = [f"{FOREIGN}{number}" for number in range(3)]
+        for name in names:
+            Customer(name, "foreign", "send_fcm", self.fcm).send()
+        wait_for(lambda: min(self.n_requests(*names)) >= 2, True)
+        lea = Customer("lea", "foreign", "send_fcm", self.fcm)
+        lea.send()
+        lea.expect("push sent")
+        assert self.platforms(names[0], "foreign") == ["android"]
 
     def worker(self) -> None:
         """The workspace `own` has no connector."""

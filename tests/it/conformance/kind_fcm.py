@@ -24,16 +24,18 @@ ERRORS = {
     Reply.RETRY: (429, "RESOURCE_EXHAUSTED", "QUOTA_EXCEEDED", messaging.QuotaExceededError),
     Reply.DEAD_ADDRESS: (404, "NOT_FOUND", "UNREGISTERED", messaging.UnregisteredError),
     Reply.BAD_MESSAGE: (400, "INVALID_ARGUMENT", "INVALID_ARGUMENT", None),
-    Reply.ACCOUNT_TROUBLE: (403, "PERMISSION_DENIED", "SENDER_ID_MISMATCH", messaging.SenderIdMismatchError),
+    Reply.ACCOUNT_TROUBLE: (403, "PERMISSION_DENIED", "UNSPECIFIED_ERROR", None),
 }
+# A token with this prefix belongs to another Firebase project.
+FOREIGN = "foreign"
+FOREIGN_ERROR = (403, "PERMISSION_DENIED", "SENDER_ID_MISMATCH", messaging.SenderIdMismatchError)
 
 
 def json_response(status: int, body: dict) -> Response:
     return Response(status, json.dumps(body).encode(), {"Content-Type": "application/json"})
 
 
-def error_response(reply: Reply) -> Response:
-    code, status, fcm_code, exception = ERRORS[reply]
+def error_response(code: int, status: str, fcm_code: str, exception: type | None) -> Response:
     details = [{"@type": "type.googleapis.com/google.firebase.fcm.v1.FcmError", "errorCode": fcm_code}]
     error = {"code": code, "message": "Rejected", "status": status, "details": details}
     assert messaging._MessagingService._build_fcm_error(error) is exception
@@ -98,10 +100,12 @@ class KindFixture(HttpFixture):
         if "message_token" in body["message"].get("data", {}):
             check_message(body["message"])
         if body["message"]["token"].startswith(MALFORMED):
-            return error_response(Reply.BAD_MESSAGE)
+            return error_response(*ERRORS[Reply.BAD_MESSAGE])
+        if body["message"]["token"].startswith(FOREIGN):
+            return error_response(*FOREIGN_ERROR)
         if reply is Reply.ACCEPT:
             return json_response(200, {"name": "projects/corner-shop/messages/1"})
-        return error_response(reply)
+        return error_response(*ERRORS[reply])
 
     def issue_token(self, form: dict[str, str]) -> Response:
         assert form["grant_type"] == "urn:ietf:params:oauth:grant-type:jwt-bearer"

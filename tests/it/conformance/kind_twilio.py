@@ -36,7 +36,7 @@ ERRORS = {
 }
 STATUSES = {
     Receipt.DELIVERED: {"MessageStatus": "delivered"},
-    Receipt.DEAD_ADDRESS: {"MessageStatus": "undelivered", "ErrorCode": "30006"},
+    Receipt.DEAD_ADDRESS: {"MessageStatus": "undelivered", "ErrorCode": "30005"},
     Receipt.UNDELIVERED: {"MessageStatus": "undelivered", "ErrorCode": "30003"},
 }
 

@@ -15,14 +15,13 @@ from kit import Request, phone_of
 WORKSPACE = "texts"
 HELP = "Tom & Jerry's <shop>"
 KEYS = {"workspace": WORKSPACE, "channels": ["sms", "whatsapp"], "whatsapp-replies": {"help": HELP}}
-REGIONAL_KEYS = {"workspace": WORKSPACE, "channels": ["sms_us", "sms_eu"]}
+REGIONAL_KEYS = {"workspace": WORKSPACE, "channels": ["regional", "sms_eu"]}
 TEMPLATE = "HX" + "ab" * 16
 DOCUMENTS = """
 policy: texts
 workspace: texts
 purposes: { texts_news: { default: granted } }
 channels:
-  sms_eu: { address: customer.traits.phone }
   whatsapp: { address: "customer.traits.phone.contains('+') ? customer.traits.phone : '+1' + customer.traits.phone" }
 ---
 journey: texts_news
@@ -53,11 +52,11 @@ journey: texts_regional
 workspace: texts
 entry: [ { event: texts_regional } ]
 policy: { purpose: service }
-steps: { send: { message: { content: texts_regional, channels: [sms_us, sms_eu, backup] } } }
+steps: { send: { message: { content: texts_regional, channels: [regional, sms_eu, backup] } } }
 ---
 content: texts_regional
 workspace: texts
-variants: [ { channel: sms_us, body: Hi }, { channel: sms_eu, body: Hi }, { channel: backup, body: Hi } ]
+variants: [ { channel: regional, body: Hi }, { channel: sms_eu, body: Hi }, { channel: backup, body: Hi } ]
 ---
 journey: texts_ask
 workspace: texts
@@ -97,6 +96,7 @@ class TextCases:
             self.other_channel_names,
             self.unregistered_sender,
             self.signatures,
+            self.other_spellings,
             self.connector_test,
         ]
 
@@ -227,6 +227,18 @@ class TextCases:
         self.ctl("suppression", "remove", number, "--reason", "opted_out")
         assert self.opt_outs(number) == []
 
+    def other_spellings(self) -> None:
+        """WhatsApp names a Mexican sender with an additional digit."""
+        stored, reported = "+52 55 5555 0123 ext. 7", "whatsapp:+5215555550123"
+        self.customer("lupe", "texts_note", stored)
+        wait_for(lambda: self.entry_of(reported).get("customerIds"), ["lupe"])
+        self.receive(inbound_form(reported, "STOP"))
+        assert "opted_out" in self.ctl("customer", "timeline", "lupe")
+        assert self.opt_outs(stored) == ["whatsapp"]
+        self.ctl("suppression", "add", stored, "--channel", "whatsapp", "--reason", "opted_out")
+        self.receive(inbound_form(reported, "START"))
+        assert self.opt_outs(stored) == []
+
     def missed_stop(self) -> None:
         max_ = self.customer("max", "texts_note")
         max_.send()
@@ -242,16 +254,16 @@ class TextCases:
         wait_for(lambda: self.opt_outs(phone_of("mia")), ["sms"])
 
     def other_channel_names(self) -> None:
-        """Only `sms_eu` has an address in the policy."""
+        """`sms_eu` is SMS by its name, and thus has an address. `regional` has neither."""
         eli = self.customer("eli", "texts_regional")
         eli.send()
-        eli.expect("sms_us failed", "sms_eu sent")
+        eli.expect("regional failed", "sms_eu sent")
         explained = self.ctl("customer", "explain", "eli", "--journey", "texts_regional")
-        assert "set `address` for this channel" in explained, explained
+        assert "set `kind` or `address` for this channel" in explained, explained
         url = self.url.replace("/texts/", "/texts_regional/")
         assert post_signed(url, inbound_form(phone_of("eli"), "STOP")).status_code == 200
         eli.send()
-        eli.expect("sms_us failed", "sms_eu sent", "backup queued")
+        eli.expect("regional failed", "sms_eu sent", "backup queued")
         assert len(self.twilio.attempts["eli"]) == 1
 
     def unregistered_sender(self) -> None:

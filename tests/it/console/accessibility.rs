@@ -8,7 +8,7 @@ use tests::Browser;
 const LINKS: &str = "[...document.querySelectorAll('a[href^=\"/console/\"]:not([download])')]
     .map((link) => new URL(link.getAttribute('href').split('#')[0], location.href).href)";
 /// The path segments that are followed by an id, and how many segments the id has.
-const COLLECTIONS: [(&str, usize); 13] = [
+const COLLECTIONS: [(&str, usize); 14] = [
     ("journeys", 1),
     ("steps", 1),
     ("customers", 2),
@@ -22,8 +22,9 @@ const COLLECTIONS: [(&str, usize); 13] = [
     ("rejected", 3),
     ("nodes", 1),
     ("partitions", 1),
+    ("docs", 2),
 ];
-/// The sidebar alone has 21 pages. A crawl that finds few more has failed.
+/// The sidebar alone has 23 pages. A crawl that finds few more has failed.
 const KINDS_MIN: usize = 35;
 
 /// The route of an address, without its ids and its query.

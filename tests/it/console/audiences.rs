@@ -43,6 +43,7 @@ async fn import_a_list() -> anyhow::Result<()> {
     let path = std::path::PathBuf::from(world.file("Messe.csv", "")?);
     std::fs::write(&path, LIST)?;
     let tab = open(&browser, &world).await?;
+    tab.click("Customers").await?;
     tab.click("Import").await?;
     let workbook = world.file("Messe.xlsx", "PK\x03\x04")?;
     tab.upload("CSV file", workbook.as_ref()).await?;
@@ -102,7 +103,42 @@ async fn import_a_list() -> anyhow::Result<()> {
     tab.click("Create segment from list").await?;
     tab.wait_for_text("Jürgen").await?;
     publish_draft(&tab).await?;
-    wait_for_members(&world, "spring_fair", 3).await
+    wait_for_members(&world, "spring_fair", 3).await?;
+    import_an_export_and_suppressions(&tab, &world).await
+}
+
+async fn import_an_export_and_suppressions(tab: &Tab<'_>, world: &World) -> anyhow::Result<()> {
+    let shop = "Customer ID,Email,Accepts Email Marketing,Phone,Accepts SMS Marketing\n\
+                7001,dee@example.org,yes,'+14155550131,no\n";
+    tab.click("Customers").await?;
+    tab.click("Import").await?;
+    tab.upload("CSV file", world.file("shop.csv", shop)?.as_ref())
+        .await?;
+    tab.click("Upload").await?;
+    tab.wait_for_text("is a Shopify export").await?;
+    tab.click("Review import").await?;
+    tab.click("Start import").await?;
+    tab.wait_for_text("1 of 1 row imported").await?;
+    for (channel, is_allowed) in [("email", true), ("sms", false)] {
+        let check = ["contact", "check", "7001", "--purpose", "marketing"];
+        let checked = world
+            .ctl
+            .run(&[&check[..], &["--channel", channel][..]].concat())?;
+        assert_eq!(checked.code == 0, is_allowed, "{checked:?}");
+    }
+
+    tab.click("Import another file").await?;
+    let blocked = world.file("blocked.txt", "eve@example.org\nnobody\n")?;
+    tab.upload("CSV file", blocked.as_ref()).await?;
+    tab.click("Upload").await?;
+    tab.select("Everyone in this file", "Suppression list: complained")
+        .await?;
+    tab.click("Review import").await?;
+    tab.click("Suppress addresses").await?;
+    tab.wait_for_text("1 of 2 rows imported").await?;
+    let listed = world.ctl.run(&["suppression", "list", "eve@example.org"])?;
+    assert!(listed.stdout.contains("complained"), "{listed:?}");
+    Ok(())
 }
 
 #[tokio::test]
@@ -124,7 +160,7 @@ async fn build_a_segment() -> anyhow::Result<()> {
     let tab = open(&browser, &world).await?;
     tab.click("Segments").await?;
     tab.click("New segment").await?;
-    tab.fill("Segment name", "Quiet teams").await?;
+    tab.fill("Segment name", "Quiet Teams!").await?;
     tab.click("Create segment").await?;
     let size = async |text: &str| {
         let shown = format!("document.querySelector('#estimate .size')?.innerText === '{text}'");
@@ -162,7 +198,7 @@ async fn build_a_segment() -> anyhow::Result<()> {
     tab.click("Segments").await?;
     let words = "seats is greater than 10 and order placed did not happen in the last 30 days";
     tab.wait_for_text(words).await?;
-    tab.click("quiet_teams").await?;
+    tab.click("Quiet Teams!").await?;
     tab.click("Edit").await?;
     size("2 customers").await?;
     // A longer period than the published one is counted from the archive.

@@ -10,6 +10,7 @@ use crate::world::{accept, event, publish};
 async fn open_backups<'b>(browser: &'b Browser, client: &Client) -> anyhow::Result<Tab<'b>> {
     let url = client.open_console(wire::OpenConsoleRequest {}).await?.url;
     let tab = browser.tab(&url).await?;
+    super::unfold_tools(&tab).await?;
     tab.click("Backups").await?;
     Ok(tab)
 }

@@ -64,6 +64,7 @@ async fn the_page_shows_who_delivers_on_every_node() -> anyhow::Result<()> {
     let url = client.open_console(wire::OpenConsoleRequest {}).await?.url;
     let tab = browser.tab(&url).await?;
     tab.wait_for_text("takes the channel “push”").await?;
+    super::unfold_tools(&tab).await?;
     tab.click("Delivery").await?;
     tab.wait_for_text("No worker takes the queue “scoring”")
         .await?;

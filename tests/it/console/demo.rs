@@ -151,7 +151,7 @@ async fn every_journey_has_results(client: &Client) -> anyhow::Result<u64> {
     let journeys = listed.await?.journeys;
     let empty = journeys.iter().filter(|journey| journey.entered == 0);
     let empty: Vec<&str> = empty.map(|journey| journey.id.as_str()).collect();
-    assert_eq!((journeys.len(), empty), (14, vec![SCHEDULED_BROADCAST]));
+    assert_eq!((journeys.len(), empty), (15, vec![SCHEDULED_BROADCAST]));
 
     let segments = client.list_segments(wire::ListSegmentsRequest::default());
     let segments = segments.await?.segments;
@@ -263,7 +263,7 @@ async fn see_why_no_mail_came(tab: &Tab<'_>) -> anyhow::Result<()> {
     super::find(tab, "tom.becker@example.com").await?;
     assert_eq!(tab.text("h1").await?, "Tom Becker");
     let rows = "[...document.querySelectorAll('main tr')].map((row) => row.innerText)
-        .find((text) => text.includes('cart_reminder'))";
+        .find((text) => text.includes('Your cart is waiting'))";
     let row: String = serde_json::from_value(tab.evaluate(rows)?)?;
     for part in ["Bring back abandoned carts", "suppressed", "no consent"] {
         assert!(row.contains(part), "{row}");

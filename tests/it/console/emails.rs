@@ -180,6 +180,55 @@ async fn a_test_message_counts_nowhere() -> anyhow::Result<()> {
 }
 
 #[tokio::test]
+async fn a_test_message_respects_the_suppression_list_and_a_rate_limit() -> anyhow::Result<()> {
+    let world = world().await?;
+    let client = &world.client;
+    world
+        .ctl
+        .json(&["suppression", "add", "gone@example.org"])?;
+    let message = |address: &str| wire::SendTestMessageRequest {
+        channel: "email".to_owned(),
+        address: address.to_owned(),
+        content: "offer".to_owned(),
+        rendered: [("body".to_owned(), "Buy".to_owned())].into(),
+        ..Default::default()
+    };
+    let errors_for = async |address: &str| {
+        let test = wire::TestConnectorRequest {
+            name: "dev_inbox".to_owned(),
+            to: address.to_owned(),
+            node: 0,
+        };
+        let of_message = client
+            .send_test_message(message(address))
+            .await
+            .unwrap_err();
+        let of_connector = client.test_connector(test).await.unwrap_err();
+        [of_message.to_string(), of_connector.to_string()]
+    };
+    for error in errors_for("Gone <GONE@example.org>").await {
+        assert!(error.contains("suppression list"), "{error}");
+    }
+    for n in 2..60 {
+        client
+            .send_test_message(message(&format!("p{n}@example.org")))
+            .await?;
+    }
+    let email = email_to(&world, "p59@example.org").await?;
+    assert_eq!(email.subject.trim(), "[Test]");
+
+    let audit = || anyhow::Ok(world.ctl.json(&["audit", "list"])?.to_string());
+    let before = audit()?;
+    assert_eq!(before.matches(", to recipient ").count(), 60, "{before}");
+    assert!(!before.contains("example.org"), "{before}");
+    for error in errors_for("late@example.org").await {
+        assert!(error.contains("60 test messages per hour"), "{error}");
+    }
+    assert_eq!(audit()?, before);
+    Ok(())
+}
+
+#[tokio::test]
 async fn the_inbox_yields_to_a_subscribed_worker() -> anyhow::Result<()> {
     let world = world().await?;
     let mut worker = world.client.work(wire::Subscribe::default()).await?;
@@ -231,5 +280,34 @@ async fn the_inbox_shows_emails_with_working_links_until_an_erasure() -> anyhow:
     let is_removed = async || inbox(&world, "ann@").await.is_empty().then_some(());
     wait_until("the erased customer's email to be removed", is_removed).await?;
     assert_eq!(inbox(&world, "ben@").await.len(), 1);
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_second_email_channel_is_email() -> anyhow::Result<()> {
+    let world = world().await?;
+    let documents = "
+policy: relays
+channels: { relay: { kind: email } }
+---
+journey: tips
+policy: { purpose: news }
+entry: [ { event: tip_due } ]
+steps: { send: { message: { content: tip, channels: [relay] } } }
+---
+content: tip
+variants: [ { channel: relay, subject: A tip, markdown: Try the **reports**. } ]
+";
+    publish(&world.client, documents).await?;
+    accept(&world.client, event("ann", "2", "tip_due")).await?;
+    let has_arrived = async || inbox(&world, "ann@").await.pop();
+    wait_until("the email to arrive", has_arrived).await?;
+    let email = email_to(&world, "ann@").await?;
+    assert!(email.html.contains("<strong>reports</strong>"), "{email:?}");
+    assert!(email.text.contains("Try the reports."), "{email:?}");
+    assert!(
+        email.html.contains("/m/") && email.text.contains("/m/"),
+        "{email:?}"
+    );
     Ok(())
 }

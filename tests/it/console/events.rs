@@ -19,6 +19,7 @@ async fn watch_an_event_fail_then_fix_the_schema_and_replay_it() -> anyhow::Resu
     let track =
         |body: &str| http_request(world.node.http(), "POST /v1/track", &[], body.as_bytes());
     let tab = open(&browser, &world).await?;
+    super::unfold_tools(&tab).await?;
     follow(&tab, "Events", "Waiting for events").await?;
     track(r#"{"userId":"ann","event":"signed_up","properties":{"plan":1}}"#)?;
     track(r#"{"userId":"bob","event":"signed_up","properties":{"plan":"<b>pro</b>"}}"#)?;
@@ -58,6 +59,7 @@ async fn discard_all_keeps_an_event_that_the_list_did_not_show() -> anyhow::Resu
     let track =
         |body: &str| http_request(world.node.http(), "POST /v1/track", &[], body.as_bytes());
     let tab = open(&browser, &world).await?;
+    super::unfold_tools(&tab).await?;
     follow(&tab, "Events", "Waiting for events").await?;
     track(r#"{"userId":"ann"}"#)?;
     tab.wait_for_text("missing_field").await?;

@@ -68,7 +68,7 @@ async fn read_a_map_and_forecast_changes() -> anyhow::Result<()> {
     accept(&world.client, rating).await?;
     let tab = open(&browser, &world).await?;
 
-    tab.click("Atlas").await?;
+    tab.click("Reports").await?;
     expect(&tab, "table.atlas", &["1 of 2 steps"]).await?;
     tab.click("The first week").await?;
     expect(&tab, ".persona", &["Nora <b>", "2 members"]).await?;
@@ -92,7 +92,7 @@ async fn read_a_map_and_forecast_changes() -> anyhow::Result<()> {
 }
 
 async fn reviews(tab: &Tab<'_>) -> anyhow::Result<()> {
-    tab.click("Atlas").await?;
+    tab.click("Reports").await?;
     tab.click("Accelerate: Say hello").await?;
     expect_change(
         tab,

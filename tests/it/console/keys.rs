@@ -72,6 +72,7 @@ async fn a_token_is_created_used_revoked_and_audited() -> anyhow::Result<()> {
     let call = async || mia.get_caller(wire::GetCallerRequest {}).await.err();
     tests::wait_until("the token to be rejected", call).await?;
 
+    super::unfold_tools(&tab).await?;
     tab.click("Audit log").await?;
     tab.wait_for_text("The hash chain is intact").await?;
     tab.select("Area", "Access").await?;

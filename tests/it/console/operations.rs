@@ -84,6 +84,7 @@ async fn pause_accelerate_launch_and_revert() -> anyhow::Result<()> {
     accelerate_and_revert(&tab, &world.client).await?;
     reschedule_and_skip(&tab, &world.client).await?;
     launch_and_revert(&tab, &world.client).await?;
+    super::unfold_tools(&tab).await?;
     tab.click("Operations").await?;
     tab.wait_for_text("“storm”").await?;
     tab.wait_for_text("Reverted by operation 4").await?;
@@ -100,7 +101,7 @@ async fn pause_and_resume(tab: &Tab<'_>, client: &Client) -> anyhow::Result<()> 
     let pause = operations(client).await?.remove(0);
     assert!(matches!(pause.directives[0].verb, Some(Verb::Pause(_))));
     assert_eq!(pause.reason, "Wrong link");
-    tab.click("Atlas").await?;
+    tab.click("Reports").await?;
     tab.click("Resume: Say hello").await?;
     tab.click("Resume now").await?;
     tab.wait_for_text("The journey is running").await
@@ -109,7 +110,7 @@ async fn pause_and_resume(tab: &Tab<'_>, client: &Client) -> anyhow::Result<()> 
 async fn accelerate_and_revert(tab: &Tab<'_>, client: &Client) -> anyhow::Result<()> {
     let entered_at = wire_to_timestamp(&ann(client).await?.entered_at.unwrap());
     let after = |days| entered_at.plus(TimeSpan::from_days(days));
-    tab.click("Atlas").await?;
+    tab.click("Reports").await?;
     tab.check_accessibility().await?;
     tab.click("Accelerate: Say hello").await?;
     tab.wait_for_text("3 customers would be affected").await?;
@@ -163,7 +164,7 @@ async fn reschedule_and_skip(tab: &Tab<'_>, client: &Client) -> anyhow::Result<(
 }
 
 async fn launch_and_revert(tab: &Tab<'_>, client: &Client) -> anyhow::Result<()> {
-    tab.click("Atlas").await?;
+    tab.click("Reports").await?;
     tab.click("Launch: Offer help").await?;
     tab.wait_for_text("3 customers would be affected").await?;
     tab.click("Change options").await?;

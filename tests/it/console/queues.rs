@@ -33,7 +33,8 @@ async fn an_agent_takes_over_a_task_and_reports_its_result() -> anyhow::Result<(
     accept(&world.client, event("c-17", "2", "cancelled")).await?;
 
     let tab = open(&browser, &world).await?;
-    tab.click("Queues").await?;
+    tab.click("Customers").await?;
+    tab.click("Support tasks").await?;
     tab.fill("Your name", "Mia").await?;
     tab.click("Save name").await?;
     tab.wait_for_text("Sign out").await?;

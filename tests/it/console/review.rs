@@ -174,6 +174,9 @@ async fn two_authors_never_overwrite_each_other() -> anyhow::Result<()> {
     assert_eq!(first.evaluate(has_input)?, true);
     first.click("Load the latest version").await?;
     first.wait_for_text("Wait 3 days").await?;
+    assert_eq!(first.text("#kept-input pre").await?, "4");
+    first.check_accessibility().await?;
+    first.click("Dismiss").await?;
 
     // A review is out of date when the draft changes.
     second.click("Review and publish").await?;

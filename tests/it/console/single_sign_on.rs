@@ -93,6 +93,7 @@ async fn users_sign_in_stay_signed_in_and_sign_out() -> anyhow::Result<()> {
     assert_eq!(tab.evaluate("location.href")?, asked);
     let workspace = tab.evaluate("document.querySelector('[name=workspace]').value")?;
     assert_eq!(workspace, "shop");
+    super::unfold_tools(&tab).await?;
     tab.click("Keys").await?;
     tab.wait_for_text("Only an admin").await?;
 
@@ -144,6 +145,7 @@ async fn sign_in_again_without_a_refresh_token(site: &Site, tab: &Tab<'_>) -> an
     let status = "fetch('/console/keys').then((response) => response.status)";
     let has_expired = async || (tab.evaluate(status).ok()? == 401).then_some(());
     wait_until("the token to expire", has_expired).await?;
+    super::unfold_tools(tab).await?;
     tab.click("Keys").await?;
     tab.wait_for_text("Only an admin").await
 }

@@ -181,6 +181,7 @@ async fn see_what_policies_held_back_today() -> anyhow::Result<()> {
         accept(&world.client, event(customer, "1", "cart_left")).await?;
     }
     let tab = open(&browser, &world).await?;
+    super::unfold_tools(&tab).await?;
     follow(&tab, "Policies", NO_CONSENT).await?;
     tab.wait_for("document.querySelectorAll('.card b')[1].innerText === '2'")
         .await?;
@@ -196,7 +197,8 @@ async fn take_down_that_a_customer_agrees() -> anyhow::Result<()> {
     accept(&world.client, event("ann", "1", "seen")).await?;
     let tab = open(&browser, &world).await?;
     find(&tab, "ann").await?;
-    tab.focus_on("Purpose")?;
+    tab.click("Another topic or channel").await?;
+    tab.focus_on("Topic")?;
     tab.type_text("marketing")?;
     follow(&tab, "Opt in", "Saved: the customer opted in").await?;
     let request = wire::GetCustomerRequest {
@@ -243,6 +245,7 @@ async fn replay_a_dead_letter() -> anyhow::Result<()> {
     wait_until("the dead letter", is_there).await?;
 
     let tab = open(&browser, &world).await?;
+    super::unfold_tools(&tab).await?;
     follow(&tab, "Dead letters", "the provider is down").await?;
     tab.focus_on("Select row for ann")?;
     tab.press("Space")?;
@@ -260,6 +263,7 @@ async fn say_that_the_call_centre_is_busy() -> anyhow::Result<()> {
     let declared = "context: { call_centre_wait: { type: text, default: short } }\n";
     let world = World::with_journeys(declared).await?;
     let tab = open(&browser, &world).await?;
+    super::unfold_tools(&tab).await?;
     follow(&tab, "Policies", "Global variables").await?;
     tab.focus_on("call_centre_wait: value")?;
     tab.type_text("long")?;
@@ -309,7 +313,8 @@ async fn work_off_a_queue_and_see_how_she_feels() -> anyhow::Result<()> {
     let world = World::with_journeys(crate::care::BANK).await?;
     crate::care::struggle(&world).await?;
     let tab = open(&browser, &world).await?;
-    follow(&tab, "Queues", "managers").await?;
+    tab.click("Customers").await?;
+    follow(&tab, "Support tasks", "managers").await?;
     tab.click("care 1 0 claimed").await?;
     tab.wait_for_text("the same thing failed again").await?;
     tab.click("Complete without claiming").await?;

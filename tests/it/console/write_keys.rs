@@ -13,6 +13,7 @@ async fn create_and_revoke_a_write_key() -> anyhow::Result<()> {
     };
     let world = World::start().await?;
     let tab = open(&browser, &world).await?;
+    super::unfold_tools(&tab).await?;
     follow(&tab, "Keys", "No API tokens").await?;
     follow(&tab, "Write keys", "No write keys").await?;
     for (field, text) in [("Name", "web"), ("Origins", "https://shop.example")] {

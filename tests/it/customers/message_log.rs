@@ -172,25 +172,3 @@ async fn the_log_shows_what_was_sent_without_working_links() -> anyhow::Result<(
     );
     Ok(())
 }
-
-#[tokio::test]
-async fn no_export_shows_the_other_customer_after_a_split() -> anyhow::Result<()> {
-    let world = world().await?;
-    accept(&world.client, event("zoe", "1", "seen")).await?;
-    world.ctl.json(&["customer", "merge", "ann", "zoe"])?;
-    accept(&world.client, event("zoe", "5", "published")).await?;
-    let sent = || wire::ListMessagesRequest {
-        statuses: vec![wire::MessageStatus::Sent.into()],
-        ..of_ann()
-    };
-    let is_sent = || async { (listed(&world, sent()).await.len() == 3).then_some(()) };
-    wait_until("Zoe's message with Ann's name", is_sent).await?;
-    let merged = world.ctl.json(&["customer", "export", "zoe"])?.to_string();
-    assert_eq!(merged.matches("News for Ann").count(), 2, "{merged}");
-    world.ctl.json(&["customer", "split", "ann"])?;
-    let export = world.ctl.json(&["customer", "export", "zoe"])?.to_string();
-    for text in ["News for Ann", "ann@example.org"] {
-        assert!(!export.contains(text), "{text}: {export}");
-    }
-    Ok(())
-}

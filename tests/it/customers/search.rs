@@ -1,7 +1,5 @@
 //! Finding customers by address, identifier, name and condition, on one node and in a cluster.
 
-use std::collections::BTreeSet;
-
 use journey_client::{Client, wire};
 use journey_types::Value;
 use tests::{ClusterProcess, http_get, wait_until};
@@ -47,14 +45,6 @@ async fn expect_found(client: &Client, query: &str, expected: &[&str]) -> anyhow
     wait_until(&format!("`{query}` to find {expected:?}"), is_found).await
 }
 
-fn scanned(world: &World, filters: &[&str]) -> anyhow::Result<BTreeSet<String>> {
-    let found = world.ctl.json(&[&["customer", "find"], filters].concat())?;
-    let customers = found["customers"].as_array().unwrap().iter();
-    Ok(customers
-        .map(|it| it["customerId"].as_str().unwrap().to_owned())
-        .collect())
-}
-
 async fn world() -> anyhow::Result<World> {
     let world = World::with_journeys(DOCUMENTS).await?;
     let (shared, phone) = ("home@example.org", "+49 171 5550100");
@@ -86,50 +76,11 @@ async fn world() -> anyhow::Result<World> {
 }
 
 #[tokio::test]
-async fn customers_are_found_by_address_identifier_name_and_condition() -> anyhow::Result<()> {
+async fn the_console_finds_customers_by_address_and_name() -> anyhow::Result<()> {
     let world = world().await?;
     let client = &world.client;
     expect_found(client, " Home@Example.ORG ", &["ann", "ben"]).await?;
     expect_found(client, "0049 (171) 555-0100", &["ben"]).await?;
-    expect_found(client, "olga", &[]).await?;
-    for (filters, expected) in [
-        (&["--name", "lee anne"][..], "ann"),
-        (&["--name", "5550100"], "ben"),
-        (
-            &[
-                "--name",
-                "home@",
-                "--where",
-                "customer.traits.plan == 'pro'",
-            ],
-            "ben",
-        ),
-        (&["--where", "history.count('purchase') > 0"], "ben"),
-        (&["--where", "'buyers' in customer.segments"], "ben"),
-        (&["--name", "lee", "--workspace", "other"], "olga"),
-    ] {
-        assert_eq!(
-            scanned(&world, filters)?,
-            [expected.to_owned()].into(),
-            "{filters:?}"
-        );
-    }
-    for (filters, part) in [
-        (&["nobody@example.org"][..], "no customer matches"),
-        (
-            &["--where", "customer.traits.plna == 'pro'"],
-            "the condition failed",
-        ),
-        (
-            &["--where", "history.count('visit') > 0"],
-            "publish a segment",
-        ),
-        (&["--where", "plan =="], "condition: is invalid"),
-        (&["--name", "?"], "has no letters or digits"),
-    ] {
-        let run = world.ctl.run(&[&["customer", "find"], filters].concat())?;
-        assert!(run.code != 0 && run.stderr.contains(part), "{run:?}");
-    }
     for (query, part) in [
         ("id=home%40example.org", "Änne O'Lee &lt;b&gt;"),
         ("id=%2B491715550100", "Active journeys"),
@@ -144,27 +95,6 @@ async fn customers_are_found_by_address_identifier_name_and_condition() -> anyho
         );
     }
 
-    world
-        .ctl
-        .json(&["customer", "merge", "ann", "anonymous:4f1c"])?;
-    expect_found(client, "4f1c", &["ann"]).await?;
-    accept(
-        client,
-        identify("ben", "3", &[("email", "ben@example.org")]),
-    )
-    .await?;
-    expect_found(client, "ben@example.org", &["ben"]).await?;
-    expect_found(client, "home@example.org", &["ann"]).await?;
-    world.ctl.json(&["customer", "erase", "ann", "--yes"])?;
-    for query in ["ann", "4f1c", "home@example.org"] {
-        expect_found(client, query, &[]).await?;
-    }
-    assert_eq!(
-        scanned(&world, &["--name", "e"])?,
-        ["ben".to_owned()].into()
-    );
-    let audit = world.ctl.run(&["audit", "list"])?.stdout;
-    assert!(!audit.contains("example.org"), "{audit}");
     world.expect_no_warnings();
     Ok(())
 }

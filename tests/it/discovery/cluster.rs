@@ -2,11 +2,10 @@
 
 use journey_client::{Client, ClusterClient, timestamp_to_wire, wire};
 use journey_types::{TimeSpan, Timestamp};
-use serde_json::json;
 use tests::{Browser, ClusterProcess, Ctl, http_get, wait_until};
 
-use super::{expect_all, line, shoppers, words};
-use crate::world::{World, event, programs, publish};
+use super::{expect_all, shoppers, words};
+use crate::world::{World, event, programs};
 
 const DESIGN: &str = "
 journey: checkout
@@ -20,66 +19,6 @@ steps:
 segment: callers
 when: history.count(\"support\") > 0
 ";
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_archive_is_mapped_compared_and_erased_from() -> anyhow::Result<()> {
-    let world = World::with_journeys(DESIGN).await?;
-    let mut lines = line("late", 59, "cart", &json!({}));
-    for (name, n_people, did) in [
-        ("buyer", 18, "cart shipping purchase"),
-        ("leaver", 2, "cart shipping cancelled"),
-        ("lost", 11, "cart"),
-        ("ann", 1, "cart support"),
-    ] {
-        for n in 0..n_people {
-            let did = did.split(' ').enumerate();
-            lines.extend(did.map(|(at, it)| line(&format!("{name}{n}"), at, it, &json!({}))));
-        }
-    }
-    let (ctl, file) = (&world.ctl, world.file("events.jsonl", &lines)?);
-    ctl.json(&["ingest", &file])?;
-    let asked = ["discover", "--goal", "purchase", "--examples", "2"];
-    assert_eq!(
-        ctl.json(&asked)?,
-        ctl.json(&[&asked[..], &[&file]].concat())?
-    );
-    let callers = ctl.json(&["discover", "--segment", "callers"])?;
-    assert_eq!(
-        (&callers["cases"], &callers["events"]),
-        (&json!(1), &json!(2))
-    );
-
-    let lived = words(ctl, &["discover", "journey", "checkout"])?;
-    let told = [
-        "checkout: 33 entered, 14 (42%) left the design, 18 (55%) reached `bought`",
-        "address 33 12 (36%) 1 (3%) 1m 0.7 33",
-        "! instead: nothing 11 (33%) lost0, lost1, lost10 ! instead: support 1 (3%) ann0",
-        "! exit cancelled → end 2 (10%) leaver0, leaver1",
-        "Moment of truth `address`: with",
-        "90% of 20 reach the goal, otherwise 0% of 12: +90 points",
-    ];
-    expect_all(&lived, &told);
-
-    publish(&world.client, &DESIGN.replace("10m", "2h")).await?;
-    let of_version = |version| {
-        words(
-            ctl,
-            &["discover", "journey", "checkout", "--version", version],
-        )
-    };
-    assert_eq!(of_version("1")?, lived);
-    expect_all(&of_version("2")?, &["33 entered, 2 (6.1%) left the design"]);
-
-    ctl.json(&["customer", "erase", "ann0", "--yes"])?;
-    ctl.json(&["customer", "erasures", "--wait"])?;
-    let left = words(ctl, &["discover", "--examples", "100"])?;
-    assert!(
-        left.contains("in 32 cases") && !left.contains("ann0"),
-        "{left}"
-    );
-    assert!(!left.contains("support"), "{left}");
-    Ok(())
-}
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn sliders_thin_the_map_and_numbers_open_to_their_cases() -> anyhow::Result<()> {

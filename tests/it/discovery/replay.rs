@@ -3,7 +3,7 @@
 use rand::rngs::SmallRng;
 use rand::{Rng as _, SeedableRng as _};
 use serde_json::{Value, json};
-use tests::{ClusterProcess, Ctl, NodeProcess};
+use tests::{ClusterProcess, Ctl};
 
 use crate::world::{programs, write_file};
 
@@ -51,51 +51,6 @@ fn run(ctl: &Ctl, command: &[&str], more: &[&str]) -> anyhow::Result<(Value, boo
     anyhow::ensure!(output.code == 0, "{command:?} {more:?}: {output:?}");
     let report = serde_json::from_str(&output.stdout)?;
     Ok((report, output.stderr.contains(" on the nodes;")))
-}
-
-#[test]
-fn a_draft_can_refer_to_published_documents() -> anyhow::Result<()> {
-    let directory = tempfile::tempdir()?;
-    let data = directory.path().join("data");
-    let node = NodeProcess::start(&programs(), &data, &["--partitions", "2"])?;
-    let ctl = Ctl::new(&programs(), node.address());
-    let file = |name: &str, text: &str| write_file(directory.path(), name, text);
-    let events = file("events.jsonl", &events())?;
-    ctl.json(&["journey", "publish", &file("live.yaml", LIVE)?])?;
-    ctl.json(&["ingest", &events])?;
-    let draft = file("draft.yaml", LIVE.split("---").next().unwrap_or_default())?;
-    let simulate = ["simulate", "--journeys", &draft];
-
-    let offline = ctl.run(&[&simulate[..], &["--events", &events]].concat())?;
-    assert!(offline.stderr.contains("add --online"), "{offline:?}");
-    for source in [&["--archive", "1d"][..], &["--online", "--events", &events]] {
-        let (report, _) = run(&ctl, &simulate, source)?;
-        assert_eq!(report["journeys"]["cart"]["entered"], 50);
-    }
-    Ok(())
-}
-
-#[test]
-fn a_recurring_schedule_without_an_end_gets_a_notice() -> anyhow::Result<()> {
-    // The command needs no node, so nothing answers on this port.
-    let unused = std::net::TcpListener::bind("127.0.0.1:0")?;
-    let ctl = Ctl::new(&programs(), &format!("http://{}", unused.local_addr()?));
-    let directory = tempfile::tempdir()?;
-    let events = write_file(directory.path(), "events.jsonl", &events())?;
-    for (schedule, until, has_notice) in [
-        ("0 9 1 * *", &[][..], true),
-        ("0 9 1 * *", &["--until", "2025-01-07T00:00:00Z"][..], false),
-        ("2025-02-01 09:00", &[][..], false),
-    ] {
-        let yaml = LIVE.replace("{ event: cart }", &format!("{{ schedule: '{schedule}' }}"));
-        let yaml = write_file(directory.path(), "scheduled.yaml", &yaml)?;
-        let simulate = ["simulate", "--journeys", &yaml, "--events", &events];
-        let output = ctl.run(&[&simulate[..], until].concat())?;
-        assert_eq!(output.code, 0, "{output:?}");
-        let is_printed = output.stderr.contains("`cart` has a recurring schedule");
-        assert_eq!(is_printed, has_notice, "{output:?}");
-    }
-    Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -1,4 +1,4 @@
-//! The programs in the gRPC client guide equal the files in `tests/documents`, and they run if their
+//! The programs in the API guide equal the files in `tests/documents`, and they run if their
 //! packages are installed.
 
 use tests::{has_tool, tool};
@@ -6,7 +6,7 @@ use tests::{has_tool, tool};
 use super::{Block, blocks, page};
 use crate::world::World;
 
-const PAGE: &str = "docs/guides/grpc-client.md";
+const PAGE: &str = "docs/data/api.md";
 
 /// A client with what runs it.
 struct Client {

@@ -7,7 +7,7 @@ use crate::world::{World, programs, write_file};
 
 use super::{Block, all_blocks, blocks, page};
 
-const EXPRESSIONS_PAGE: &str = "docs/reference/expressions.md";
+const EXPRESSIONS_PAGE: &str = "docs/language/expressions.md";
 
 /// What the examples look at, beside the customer and her events.
 const WELCOME: &str = "\

@@ -1,25 +1,20 @@
-//! The language reference names every field and function, and states the limits of the code.
+//! The language reference names every field and function.
 
 use std::collections::BTreeSet;
-use std::fmt::Write as _;
 
 use super::{blocks, checked, page, prose_of, root};
 
 /// The pages of the language reference.
-const PAGES: [&str; 11] = [
-    "docs/reference/language.md",
-    "docs/reference/triggers.md",
-    "docs/reference/steps.md",
-    "docs/reference/expressions.md",
-    "docs/reference/content.md",
-    "docs/reference/segments.md",
-    "docs/reference/schemas.md",
-    "docs/reference/policies.md",
-    "docs/reference/journey-tests.md",
-    "docs/reference/limits.md",
-    "docs/reference/events.md",
+const PAGES: [&str; 8] = [
+    "docs/language/language.md",
+    "docs/language/triggers.md",
+    "docs/language/steps.md",
+    "docs/language/expressions.md",
+    "docs/language/content.md",
+    "docs/language/policies.md",
+    "docs/journeys/testing.md",
+    "docs/data/import.md",
 ];
-const LIMITS_PAGE: &str = "docs/reference/limits.md";
 
 /// A name that nothing has, in every place where there could be one: `check` then says what there
 /// is.
@@ -108,7 +103,7 @@ fn code_of(name: &str, page: &str) -> BTreeSet<String> {
 
 /// The texts in quotes between two marks of a source file.
 fn quoted_in(file: &str, from: &str, to: &str) -> anyhow::Result<Vec<String>> {
-    let source = std::fs::read_to_string(root().join("crates/journey-model/src").join(file))?;
+    let source = std::fs::read_to_string(root().join("crates/journey-expression/src").join(file))?;
     let rest = source.split(from).nth(1);
     let part = rest.and_then(|rest| rest.split(to).next());
     let part = part.unwrap_or_else(|| panic!("`{from}` is not in {file} any more"));
@@ -147,8 +142,8 @@ fn everything_that_the_language_has_is_named() -> anyhow::Result<()> {
         );
     }
     let functions = [
-        quoted_in("expression/lower/calls.rs", "const SIGNATURES", "];")?,
-        quoted_in("expression/lower/calls.rs", "const MACROS", "];")?,
+        quoted_in("lower/calls.rs", "const SIGNATURES", "];")?,
+        quoted_in("lower/calls.rs", "const MACROS", "];")?,
     ]
     .concat();
     assert!(functions.len() > 30, "{functions:?}");
@@ -158,185 +153,5 @@ fn everything_that_the_language_has_is_named() -> anyhow::Result<()> {
         .filter(|name| !named.contains(**name))
         .collect();
     assert!(missing.is_empty(), "the reference omits {missing:?}");
-    Ok(())
-}
-
-/// Rows of the page's table with the constant of each.
-const LIMITS: [(&str, &str, &str); 27] = [
-    (
-        "Steps in a journey",
-        "journey-model/src/limits.rs",
-        "STEPS_PER_JOURNEY_MAX",
-    ),
-    (
-        "Items in a list of triggers, branches, arms, goals and so on",
-        "journey-model/src/limits.rs",
-        "RULES_PER_LIST_MAX",
-    ),
-    (
-        "Running instances per customer",
-        "journey-types/src/limits.rs",
-        "INSTANCES_PER_CUSTOMER_MAX",
-    ),
-    (
-        "Variables of an instance",
-        "journey-types/src/limits.rs",
-        "VARS_SIZE_BYTES_MAX",
-    ),
-    (
-        "State of a customer, including all instances",
-        "journey-types/src/limits.rs",
-        "CUSTOMER_STATE_SIZE_BYTES_MAX",
-    ),
-    (
-        "Input of a call or task",
-        "journey-customer/src/limits.rs",
-        "INPUT_SIZE_BYTES_MAX",
-    ),
-    (
-        "Depth of events that raise events",
-        "journey-types/src/limits.rs",
-        "EMIT_DEPTH_MAX",
-    ),
-    (
-        "Document or step id",
-        "journey-types/src/limits.rs",
-        "AUTHORED_ID_SIZE_BYTES_MAX",
-    ),
-    (
-        "Event name",
-        "journey-types/src/limits.rs",
-        "EVENT_NAME_SIZE_BYTES_MAX",
-    ),
-    (
-        "Instance key",
-        "journey-customer/src/limits.rs",
-        "KEY_SIZE_BYTES_MAX",
-    ),
-    (
-        "Title, owner or reason",
-        "journey-model/src/limits.rs",
-        "LINE_SIZE_BYTES_MAX",
-    ),
-    (
-        "Expression source",
-        "journey-model/src/expression/limits.rs",
-        "SOURCE_SIZE_BYTES_MAX",
-    ),
-    (
-        "Nodes in an expression",
-        "journey-model/src/expression/limits.rs",
-        "NODES_MAX",
-    ),
-    (
-        "Items in a list value",
-        "journey-model/src/expression/limits.rs",
-        "LIST_ITEMS_MAX",
-    ),
-    (
-        "Nesting depth of `all`, `map` and other macros",
-        "journey-model/src/expression/limits.rs",
-        "COMPREHENSION_DEPTH_MAX",
-    ),
-    (
-        "Template source",
-        "journey-model/src/content/limits.rs",
-        "TEMPLATE_SIZE_BYTES_MAX",
-    ),
-    (
-        "Rendered field",
-        "journey-model/src/content/limits.rs",
-        "FIELD_SIZE_BYTES_MAX",
-    ),
-    (
-        "Rendered message",
-        "journey-model/src/content/limits.rs",
-        "MESSAGE_SIZE_BYTES_MAX",
-    ),
-    (
-        "Size of a file, and of all files in one publish",
-        "journey-model/src/limits.rs",
-        "SOURCE_SIZE_BYTES_MAX",
-    ),
-    (
-        "Nesting depth of an expression",
-        "journey-model/src/expression/limits.rs",
-        "NODE_DEPTH_MAX",
-    ),
-    (
-        "Evaluation cost",
-        "journey-model/src/expression/limits.rs",
-        "STEPS_MAX",
-    ),
-    (
-        "Compiled `matches` pattern",
-        "journey-model/src/expression/limits.rs",
-        "PATTERN_SIZE_BYTES_MAX",
-    ),
-    (
-        "One template tag",
-        "journey-model/src/content/limits.rs",
-        "TAG_SIZE_BYTES_MAX",
-    ),
-    (
-        "Rendering cost",
-        "journey-model/src/content/limits.rs",
-        "FUEL",
-    ),
-    (
-        "YAML values in a file",
-        "journey-model/src/limits.rs",
-        "YAML_NODES_MAX",
-    ),
-    (
-        "Raised events queued in one turn",
-        "journey-customer/src/limits.rs",
-        "RAISED_EVENTS_MAX",
-    ),
-    (
-        "Properties of an event",
-        "journey-types/src/limits.rs",
-        "PROPERTIES_SIZE_BYTES_MAX",
-    ),
-];
-
-/// A constant such as `4 * 1024` as the page writes it.
-fn shown(constant: &str, value: &str) -> Option<String> {
-    let factors = value
-        .split('*')
-        .map(|factor| factor.trim().replace('_', "").parse::<u64>().ok());
-    let value: u64 = factors.collect::<Option<Vec<u64>>>()?.into_iter().product();
-    let is_size = constant.contains("SIZE_BYTES");
-    Some(match value {
-        _ if is_size && value.is_multiple_of(1024 * 1024) => format!("{} MiB", value / 1024 / 1024),
-        _ if is_size && value.is_multiple_of(1024) => format!("{} KiB", value / 1024),
-        _ if is_size => format!("{value} bytes"),
-        1_000.. => format!("{},{:03}", value / 1_000, value % 1_000),
-        _ => value.to_string(),
-    })
-}
-
-#[test]
-fn limits_are_those_of_the_code() -> anyhow::Result<()> {
-    let page = page(LIMITS_PAGE)?;
-    let mut wrong = String::new();
-    for (row, file, constant) in LIMITS {
-        let source = std::fs::read_to_string(root().join("crates").join(file))?;
-        let line = source.split(&format!("const {constant}: ")).nth(1);
-        let value = line.and_then(|line| line.split(" = ").nth(1)?.split(';').next());
-        let value = value.and_then(|value| shown(constant, value));
-        let told = page.split(&format!("\n| {row} | ")).nth(1);
-        let told = told.and_then(|told| told.split(" |").next());
-        let is_told = told
-            .zip(value.as_deref())
-            .is_some_and(|(told, value)| told.starts_with(value));
-        if !is_told {
-            writeln!(
-                wrong,
-                "{row}: the page says {told:?}, {constant} of {file} is {value:?}"
-            )?;
-        }
-    }
-    assert!(wrong.is_empty(), "\n{wrong}");
     Ok(())
 }

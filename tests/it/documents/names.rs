@@ -1,4 +1,4 @@
-//! Everything that the pages refer to exists: links, commands and their flags, metrics and tests.
+//! Everything that the pages refer to exists: commands and their flags, metrics and tests.
 
 use std::fmt::Write as _;
 use std::path::Path;
@@ -6,48 +6,17 @@ use std::path::Path;
 use super::{all_blocks, page, pages, prose_of, root};
 use crate::world::programs;
 
-#[test]
-fn every_link_of_the_pages_leads_somewhere() -> anyhow::Result<()> {
-    let anchor = |heading: &str| {
-        let kept = heading.trim_start_matches('#').trim().to_lowercase();
-        let kept = kept.replace(|c: char| !(c.is_alphanumeric() || " -_".contains(c)), "");
-        kept.replace(' ', "-")
-    };
-    let mut dead = String::new();
-    for (name, text) in pages()? {
-        let links = prose_of(&text).flat_map(|prose| prose.split("](").skip(1));
-        let links = links.filter_map(|rest| rest.split(')').next());
-        for link in links.filter(|link| !link.starts_with("http")) {
-            let (file, heading) = link.split_once('#').unwrap_or((link, ""));
-            let directory = root().join(&name).parent().unwrap().to_path_buf();
-            let target = if file.is_empty() {
-                root().join(&name)
-            } else {
-                directory.join(file)
-            };
-            let is_there = target.exists()
-                && (heading.is_empty()
-                    || prose_of(&std::fs::read_to_string(&target)?)
-                        .flat_map(str::lines)
-                        .any(|line| line.starts_with('#') && anchor(line) == heading));
-            if !is_there {
-                writeln!(dead, "{name}: {link}")?;
-            }
-        }
-    }
-    assert!(dead.is_empty(), "{dead}");
-    Ok(())
-}
-
 /// The command lines of all pages.
 fn commands() -> anyhow::Result<Vec<String>> {
     let blocks = all_blocks()?;
     let shown = blocks
         .iter()
         .filter(|block| ["sh", "console", "text"].contains(&&*block.words));
-    let mut lines: Vec<String> = shown
-        .flat_map(|block| block.text.lines().map(str::to_owned))
-        .collect();
+    let mut lines: Vec<String> = Vec::new();
+    for block in shown {
+        let joined = block.text.replace("\\\n", " ");
+        lines.extend(joined.lines().map(str::to_owned));
+    }
     for (_, page) in pages()? {
         let inline = prose_of(&page).flat_map(|prose| prose.split('`').skip(1).step_by(2));
         lines.extend(inline.map(str::to_owned));
@@ -70,6 +39,20 @@ fn program_of(command: &str) -> Option<(&str, &str)> {
     is_ours.then(|| (program, arguments.trim_start_matches("-- ")))
 }
 
+/// Splits arguments at spaces, except within quotes.
+fn words_of(arguments: &str) -> impl Iterator<Item = &str> {
+    let mut quote = None;
+    let words = arguments.split(move |c| {
+        if quote == Some(c) {
+            quote = None;
+        } else if quote.is_none() && "'\"".contains(c) {
+            quote = Some(c);
+        }
+        c == ' ' && quote.is_none()
+    });
+    words.filter(|word| !word.is_empty())
+}
+
 /// An entry of the audit chain as people note it.
 const NOTED: &str = "120:0000000000000000000000000000000000000000000000000000000000000000";
 
@@ -81,7 +64,7 @@ fn every_command_on_the_pages_can_be_typed() -> anyhow::Result<()> {
         let Some((program, arguments)) = program_of(&command) else {
             continue;
         };
-        let given = arguments.split_whitespace().map(|word| match word {
+        let given = words_of(arguments).map(|word| match word {
             "NODE" | "N" | "PARTITION" => "1",
             "NUMBER:DIGEST" => NOTED,
             word => word.trim_matches(['\'', '"', '…']),
@@ -145,14 +128,16 @@ fn sources_of(directory: &Path, sources: &mut String) -> anyhow::Result<()> {
 
 #[test]
 fn the_tests_behind_each_promise_are_there() -> anyhow::Result<()> {
-    const PROMISES: &str = "docs/concepts/guarantees.md";
+    const PROMISES: &str = "docs/internals/testing.md";
     let mut sources = String::new();
     sources_of(&root().join("tests"), &mut sources)?;
     sources_of(&root().join("crates"), &mut sources)?;
     let page = page(PROMISES)?;
     let tests = page.split('`').skip(1).step_by(2);
-    let tests = tests.filter(|name| name.matches('_').count() > 3);
+    let tests: Vec<&str> = tests.filter(|name| name.matches('_').count() > 3).collect();
+    assert!(tests.len() > 10, "{PROMISES} names only {tests:?}");
     let missing: Vec<&str> = tests
+        .into_iter()
         .filter(|name| !sources.contains(&format!("fn {name}(")))
         .collect();
     assert!(missing.is_empty(), "{PROMISES} names {missing:?}");

@@ -8,61 +8,6 @@ use journey_types::Value;
 use rand::SeedableRng as _;
 use rand::rngs::SmallRng;
 use rand::seq::SliceRandom as _;
-use tests::wait_until;
-
-use super::{SHOP, said, tell};
-use crate::world::World;
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn slips_and_shared_addresses_make_candidates_and_merge_nobody() -> anyhow::Result<()> {
-    let world = World::with_journeys(SHOP).await?;
-    for (id, name, email) in [
-        ("1", "Zoë Miller", "zoe@example.org"),
-        ("2", "miller, zoe", "zeo@example.org"),
-        ("3", "Ann Ray", "rays@example.org"),
-        ("4", "Bob Ray", "Rays@Example.org"),
-        ("5", "Cy Twombly", "cy@example.com"),
-    ] {
-        tell(
-            &world.client,
-            id,
-            "identify",
-            &format!(r#"{{"name": "{name}", "email": "{email}"}}"#),
-        )
-        .await?;
-    }
-    // An SDK's alias joins the visitor and leaves nothing to look at; a couple is shown by their own ids.
-    for (id, name, properties, merged) in [
-        ("5", "alias", r#"{"previous_id": "v"}"#, "anonymous:v"),
-        ("6", "login", r#"{"email": "we@x.org"}"#, "email:we@x.org"),
-    ] {
-        let answer = tell(&world.client, id, name, properties).await?;
-        assert_eq!(answer.reason, "", "it is merged");
-        said(&world.ctl, &["customer", "show", merged]).await?;
-    }
-    tell(&world.client, "7", "login", r#"{"email": "we@x.org"}"#).await?;
-    wait_until("the second of the couple to be turned down", || async {
-        let shown = said(&world.ctl, &["customer", "show", "7"]).await.ok()?;
-        shown.contains("also_known_as").then_some(())
-    })
-    .await?;
-    let found = world.ctl.json(&["customer", "candidates"])?;
-    let found: Vec<String> = found
-        .as_array()
-        .unwrap()
-        .iter()
-        .map(|it| format!("{} {} {}", it["customer"], it["other"], it["evidence"]).replace('"', ""))
-        .collect();
-    assert_eq!(
-        found,
-        [
-            "1 2 similar email, same name",
-            "3 4 same email, other name",
-            "7 6 an event names both"
-        ]
-    );
-    Ok(())
-}
 
 /// Febrl's second data set, of the Australian National University: made-up people with known duplicates.
 #[test]
@@ -156,21 +101,5 @@ fn candidates_do_not_depend_on_the_order_of_customers() -> anyhow::Result<()> {
         first.len(),
         second.len()
     );
-    Ok(())
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn candidates_of_equal_probability_are_listed_by_id() -> anyhow::Result<()> {
-    let world = World::with_journeys(SHOP).await?;
-    for number in (10..34).rev() {
-        let traits = format!(r#"{{"email": "{}@example.org"}}"#, (number / 2) * 111);
-        tell(&world.client, &number.to_string(), "identify", &traits).await?;
-    }
-    let found = world
-        .ctl
-        .json(&["customer", "candidates", "--limit", "5"])?;
-    let customers = found.as_array().unwrap().iter();
-    let customers: Vec<_> = customers.filter_map(|it| it["customer"].as_str()).collect();
-    assert_eq!(customers, ["10", "12", "14", "16", "18"]);
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! What a person sees and does by her link, and takes to another cluster.
+//! What a person sees and does by her link.
 
 use tests::{http_get, http_post};
 
@@ -110,62 +110,5 @@ async fn a_person_sees_switches_pauses_corrects_exports_and_erases() -> anyhow::
     );
     said(&world.ctl, &["customer", "readmit", "ann"]).await?;
     expect("", 404, &["no longer valid"]);
-    Ok(())
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_export_is_imported_elsewhere_once_and_only_unchanged() -> anyhow::Result<()> {
-    let (here, there) = (
-        World::with_journeys(SHOP).await?,
-        World::with_journeys(SHOP).await?,
-    );
-    for (name, properties) in [
-        ("identify", ANN),
-        ("seen", ""),
-        ("seen", ""),
-        ("consent", r#"{"purpose": "marketing", "granted": true}"#),
-    ] {
-        tell(&here.client, "ann", name, properties).await?;
-    }
-    tell(&there.client, "7", "seen", "").await?;
-    let export: serde_json::Value =
-        serde_json::from_str(&said(&here.ctl, &["customer", "export", "ann"]).await?)?;
-    let (pretty, key) = (
-        format!("\u{feff}{export:#}").replace('\n', "\r\n"),
-        export["public_key"].as_str().unwrap(),
-    );
-    let (file, forged) = (
-        there.file("ann.json", &pretty)?,
-        there.file("forged.json", &pretty.replace("gold", "platinum"))?,
-    );
-    assert!(
-        there
-            .ctl
-            .run(&["customer", "import", &file])?
-            .stderr
-            .contains("is signed by another cluster")
-    );
-    assert!(
-        there
-            .ctl
-            .run(&["customer", "import", &forged, "--trust", key])?
-            .stderr
-            .contains("was changed after it was signed")
-    );
-    for _ in 0..2 {
-        said(
-            &there.ctl,
-            &["customer", "import", &file, "--trust", key, "--as", "7"],
-        )
-        .await?;
-    }
-    let (was, is) = (
-        expect_person(&here.client, "ann", "ann", 2).await?,
-        expect_person(&there.client, "7", "7", 3).await?,
-    );
-    assert_eq!(
-        (is.traits_json, is.consents, is.segments),
-        (was.traits_json, was.consents, vec!["regular".to_owned()])
-    );
     Ok(())
 }

@@ -36,6 +36,7 @@ HARMLESS = {
     "journey.v1.ReportRange.from",
     "journey.v1.ReportRange.to",
     # These are recipients. The node under test has no connector that could send to them.
+    "journey.v1.SendMessageRequest.to",
     "journey.v1.SendTestMessageRequest.address",
     "journey.v1.TestConnectorRequest.to",
 }

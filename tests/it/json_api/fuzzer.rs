@@ -72,9 +72,10 @@ async fn no_route_answers_a_fuzzer_with_a_server_error() -> anyhow::Result<()> {
     let server = create_key(&admin, "backend", WriteKeyScope::Server).await?;
     let browser = create_key(&admin, "web", WriteKeyScope::Browser).await?;
 
-    let n_examples = match slow_tests_wanted() {
-        true => EXAMPLES_SLOW,
-        false => EXAMPLES,
+    let n_examples = if slow_tests_wanted() {
+        EXAMPLES_SLOW
+    } else {
+        EXAMPLES
     };
     let seed = test_seed();
     let output = tool("python3")

@@ -197,6 +197,49 @@ fn form(page: &str, toggled: &[&str]) -> String {
 }
 
 #[tokio::test]
+async fn a_browser_link_shows_the_email_until_an_erasure() -> anyhow::Result<()> {
+    let (_world, shop) = Shop::start().await?;
+    let mut paths = Vec::new();
+    // The first email is rendered again, and the second one is stored.
+    for (value, expected) in [
+        ("customer.traits.name", "&lt;Ann&gt;"),
+        ("entry.name", "news_due"),
+    ] {
+        let html = format!("<p>Hi {{{{ {value} }}}}</p>");
+        let variant =
+            format!("{{ channel: email, subject: '{{{{ browser_url }}}}', html: '{html}' }}");
+        publish(
+            &shop.client,
+            &format!("content: plain\nvariants: [ {variant} ]"),
+        )
+        .await?;
+        shop.identify("ann", json!({ "name": "<Ann>" })).await?;
+        tell(&shop.client, "ann", "news_due", "").await?;
+        let message = shop.next_message()?;
+        let url = message["rendered"]["subject"].as_str().unwrap();
+        let path = url.strip_prefix(URL).unwrap().to_owned();
+        let page = http_get(&shop.http, &path)?;
+        assert!(page.head.contains("sandbox"), "{page:?}");
+        assert_eq!(page.body, message["rendered"]["html"]);
+        assert!(page.body.contains(expected), "{page:?}");
+        assert_eq!(
+            http_get(&shop.http, &path.replace("/m/b/", "/m/u/"))?.code,
+            404
+        );
+        paths.push(path);
+    }
+    assert!(
+        shop.get(&paths[0])?.contains("Hi &lt;Ann&gt;"),
+        "its version was replaced"
+    );
+    said(&shop.ctl, &["customer", "erase", "ann", "--yes"]).await?;
+    for path in paths {
+        assert!(shop.get(&path)?.contains("no longer active"));
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn only_a_post_to_a_signed_link_unsubscribes() -> anyhow::Result<()> {
     let (world, shop) = Shop::start().await?;
     let traits = json!({ "email": "zelda@mail.example", "locale": "de-CH" });
@@ -322,6 +365,39 @@ async fn a_customer_confirms_and_chooses_by_purpose_and_channel() -> anyhow::Res
     assert!(checked(&page).is_empty(), "{page}");
     shop.post(&confirm, "")?;
     assert_eq!(checked(&shop.get(&preferences)?), ["Offers Email"]);
+    world.expect_no_warnings();
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_links_of_a_second_email_channel_are_about_all_email() -> anyhow::Result<()> {
+    let (world, shop) = Shop::start().await?;
+    let bulk = "
+journey: bulk
+entry: [ { event: bulk_due } ]
+policy: { purpose: news }
+steps: { send: { message: { content: bulk, channels: [bulk_email] } } }
+---
+content: bulk
+variants: [ { channel: bulk_email, subject: Hello, body: Hello } ]
+";
+    publish(&shop.client, bulk).await?;
+    shop.identify("ann", json!({ "email": "ann@mail.example" }))
+        .await?;
+    let [_, preferences, _] = shop.send_links("ann").await?;
+    let unsubscribe = shop.send("ann", "bulk_due").await?;
+    let subscribed = shop.get(&preferences)?;
+    assert!(!subscribed.contains("Bulk") && !shop.get(&unsubscribe)?.contains("Bulk"));
+    shop.post(&unsubscribe, ONE_CLICK)?;
+    assert_eq!(shop.consents("ann").await?, "-news/email");
+
+    // The checkbox also undoes an opt-out that names the second channel.
+    let own = r#"{ "purpose": "news", "channel": "bulk_email" }"#;
+    tell(&shop.client, "ann", "unsubscribed", own).await?;
+    let page = shop.get(&preferences)?;
+    let page = shop.post(&preferences, &form(&page, &["News Email"]))?;
+    assert_eq!(checked(&page), checked(&subscribed));
+    shop.send("ann", "bulk_due").await?;
     world.expect_no_warnings();
     Ok(())
 }

@@ -12,15 +12,15 @@ use super::{sign_up, wait_shown, world};
 use crate::world::write_file;
 
 /// The server as a process of its own. Dropping it ends it.
-pub(super) struct RealServer {
+pub(crate) struct RealServer {
     child: Child,
-    pub(super) port: u16,
+    pub(crate) port: u16,
     received: PathBuf,
 }
 
 impl RealServer {
     /// `None` where the package is missing; with a certificate it takes mail only after STARTTLS.
-    pub(super) fn start(directory: &Path, certificate: &[&str]) -> anyhow::Result<Option<Self>> {
+    pub(crate) fn start(directory: &Path, certificate: &[&str]) -> anyhow::Result<Option<Self>> {
         if !has_tool("aiosmtpd", "python3", &["-c", "import aiosmtpd"]) {
             return Ok(None);
         }
@@ -43,7 +43,7 @@ impl RealServer {
         }))
     }
 
-    pub(super) async fn received(&self, n: usize) -> anyhow::Result<Vec<Value>> {
+    pub(crate) async fn received(&self, n: usize) -> anyhow::Result<Vec<Value>> {
         let look = || async {
             let text = std::fs::read_to_string(&self.received).ok()?;
             let mails = text

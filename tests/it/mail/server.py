@@ -1,7 +1,7 @@
 """A real mail server for tests: aiosmtpd on a free port.
 
 Arguments: a file that gets each mail as a line of JSON, and, for STARTTLS, a certificate and its key.
-Prints the port. `busy…` is refused with 452 once, `gone…` with 550 always.
+Accepts any login after STARTTLS. Prints the port. `busy…` is refused with 452 once, `gone…` with 550 always.
 """
 import asyncio
 import email
@@ -10,7 +10,7 @@ import json
 import ssl
 import sys
 
-from aiosmtpd.smtp import SMTP
+from aiosmtpd.smtp import SMTP, AuthResult
 
 
 class Handler:
@@ -54,7 +54,13 @@ async def main(path, *certificate):
     handler = Handler(path)
 
     def session():
-        return SMTP(handler, enable_SMTPUTF8=True, tls_context=context, require_starttls=bool(certificate))
+        return SMTP(
+            handler,
+            enable_SMTPUTF8=True,
+            tls_context=context,
+            require_starttls=bool(certificate),
+            authenticator=lambda *_: AuthResult(success=True),
+        )
 
     server = await asyncio.get_running_loop().create_server(session, "127.0.0.1", 0)
     print(server.sockets[0].getsockname()[1], flush=True)

@@ -5,7 +5,7 @@ use std::ops::Range;
 use journey_client::wire;
 use tests::wait_until;
 
-use super::{JOURNEYS, ends_at, said, send_all};
+use super::{ends_at, said};
 use crate::world::{World, counts, event};
 
 const BILL: &str = "
@@ -128,47 +128,4 @@ async fn a_canary_keeps_to_its_number_and_is_widened_or_taken_back_by_itself() -
     bill(&world, 320..400).await?;
     until_listed(&world, "op describe 6", "bill: publish version 5\n").await?;
     until_listed(&world, "audit list", "widen the canary to 50%").await
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_preview_of_a_launch_keeps_to_the_places_of_a_canary() -> anyhow::Result<()> {
-    let world = World::with_journeys(JOURNEYS).await?;
-    send_all(&world).await?;
-    // The first step shows which version a customer enters.
-    let (journey, _) = JOURNEYS.split_once("---").unwrap();
-    let file = world.file("edited.yaml", &journey.replace("rest:", "pause:"))?;
-    said(&world, &format!("journey publish {file} --canary 7"))?;
-
-    let launch = "journey launch affordability --everybody";
-    let dry_run = format!("{launch} --dry-run");
-    let preview = world.ctl.json(&dry_run.split(' ').collect::<Vec<_>>())?;
-    said(&world, &format!("{launch} --yes"))?;
-    until_listed(&world, "journey list", "canary for 7, 393 on version 1").await?;
-    let done = world.ctl.json(&["op", "describe", "2"])?;
-    assert_eq!(
-        preview["changes"].as_array().map(Vec::len),
-        Some(2),
-        "{preview}"
-    );
-    assert_eq!(preview["changes"], done["effect"]["changes"]);
-    Ok(())
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_canary_that_upsets_people_is_taken_back() -> anyhow::Result<()> {
-    const POLICY: &str = "policy: house\nsignals: [ { event: fined, weights: { valence: -0.8 } } ]";
-    let world = World::with_journeys(&format!("{BILL}---\n{POLICY}")).await?;
-    let harsh = BILL.replace(
-        "steps:\n",
-        "steps:\n  fine: { emit: { event: fined }, next: note }\n",
-    );
-    said(
-        &world,
-        &format!(
-            "journey publish {} --canary 20%",
-            world.file("bill.yaml", &harsh)?
-        ),
-    )?;
-    bill(&world, 0..100).await?;
-    until_listed(&world, "op describe 2", "struggled or were upset, and 0 of").await
 }

@@ -48,7 +48,7 @@ fn damage_rows(data_dir: &Path) -> anyhow::Result<()> {
 
 /// Flips a bit of one block of customers in the customer database. The start verifies the journal,
 /// so filler rows first make the database move the block to another file.
-fn damage_block(data_dir: &Path) -> anyhow::Result<()> {
+pub(crate) fn damage_block(data_dir: &Path) -> anyhow::Result<()> {
     let (engine, path) = (open_customers(data_dir)?, data_dir.join("customers"));
     let (_, rows) = customer_rows(&engine)?;
     // The byte after the slot is 1 for a block.
@@ -73,9 +73,10 @@ fn files_in(directory: &Path) -> anyhow::Result<Vec<PathBuf>> {
     let mut files = Vec::new();
     for entry in std::fs::read_dir(directory)? {
         let path = entry?.path();
-        match path.is_dir() {
-            true => files.extend(files_in(&path)?),
-            false => files.push(path),
+        if path.is_dir() {
+            files.extend(files_in(&path)?)
+        } else {
+            files.push(path)
         }
     }
     Ok(files)

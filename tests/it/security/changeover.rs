@@ -45,7 +45,7 @@ async fn change(
                 client.get_status(wire::GetStatusRequest::default()).await
             });
             let status = status.await.ok()?;
-            (status.health() == wire::ClusterHealth::Healthy).then_some(())
+            journey_client::are_nodes_healthy(&status.findings).then_some(())
         })
         .await?;
     }

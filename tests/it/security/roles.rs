@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use journey_client::{ClientError, wire};
+use journey_proto::rpc::{AuditRule, METHODS};
 use journey_proto::v1::Role;
 use journey_server::{Reach, calls};
 use tests::{Ctl, http_get, wait_until};
@@ -13,15 +14,17 @@ use tonic::{Code, Request};
 use tonic_prost::ProstCodec;
 
 use super::{ADMIN, ClosedNode, client};
+use crate::generated_docs::templates::{check_template, role_rows};
 use crate::world::{event, programs, write_file};
 
-const ROLES: [Role; 6] = [
+const ROLES: [Role; 7] = [
     Role::Ingest,
     Role::Worker,
     Role::Author,
     Role::Operator,
     Role::Care,
     Role::Admin,
+    Role::Viewer,
 ];
 /// A stream that was let in waits for more: after so long nobody refuses it.
 const ADMITTED_AFTER: Duration = Duration::from_millis(300);
@@ -97,6 +100,28 @@ async fn each_role_makes_its_calls_and_no_others() -> anyhow::Result<()> {
     // Probes have no token.
     assert!(closed.admin.is_serving().await?);
     assert_eq!(http_get(closed.node.http(), "/readyz")?.code, 200);
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_call_that_is_audited_before_its_handler_is_recorded_once() -> anyhow::Result<()> {
+    let closed = ClosedNode::start().await?;
+    let (_, admin) = closed.caller(&[Role::Admin], &[]).await?;
+    let mut expected = vec!["CreateToken"];
+    for method in METHODS {
+        if method.audit == Some(AuditRule::BeforeHandler) {
+            let call = method.path.trim_start_matches("/journey.v1.");
+            refusal(closed.node.address(), Some(&admin.text), call, true).await?;
+            expected.push(method.name);
+        }
+    }
+    // An empty request for a review changes nothing.
+    expected.retain(|name| *name != "ReviewRestore");
+    let request = wire::ListAuditRequest::default();
+    let entries = closed.admin.list_audit(request).await?.entries;
+    let calls = entries.iter().map(|it| it.call.as_str());
+    let recorded: Vec<&str> = calls.filter(|it| *it != "CallFailed").collect();
+    assert_eq!(recorded, expected);
     Ok(())
 }
 
@@ -334,13 +359,9 @@ fn rows() -> Vec<String> {
 }
 
 #[test]
-fn the_manual_says_who_may_make_which_call() {
-    let page =
-        std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/operations/security.md");
-    let page = std::fs::read_to_string(page).unwrap();
-    let rows = rows().join("\n");
-    assert!(
-        page.contains(&rows),
-        "the table in docs/operations/security.md is to be:\n{rows}"
-    );
+fn generated_docs_list_the_calls_of_each_role() -> anyhow::Result<()> {
+    check_template("permissions.md", "Permissions", |table| match table {
+        "roles" => role_rows(&ROLES),
+        _ => Ok(rows().join("\n")),
+    })
 }

@@ -24,10 +24,12 @@ content: hi
 variants: [ { channel: push, body: Hello } ]
 ";
 /// Calls that answer only about the caller, the cluster, and what is the caller's.
-const OF_NO_WORKSPACE: [&str; 5] = [
+const OF_NO_WORKSPACE: [&str; 7] = [
     "AccessService/GetCaller",
     "ClusterService/GetTable",
     "ClusterService/OpenConsole",
+    "UserService/SignOut",
+    "UserService/UpdateAccount",
     "WorkspaceService/ListWorkspaces",
     "WorkspaceService/PreviewRetention",
 ];

@@ -104,8 +104,6 @@ async fn a_suppression_survives_an_erasure_and_a_restore_as_a_hash() -> anyhow::
     let after = back_up()?;
     node.kill()?;
     assert!(!is_readable(&data)?, "in the node's data directory");
-    node.restart()?;
-    expect_hashed_suppression(&node).await?;
 
     for (backup, name) in [(before, "before"), (after, "after")] {
         let data = restore(&backup, name)?;
@@ -115,5 +113,7 @@ async fn a_suppression_survives_an_erasure_and_a_restore_as_a_hash() -> anyhow::
         );
         expect_hashed_suppression(&NodeProcess::start(&programs(), &data, &[])?).await?;
     }
-    Ok(())
+    // Last, because the new customer's address enters the restore log.
+    node.restart()?;
+    expect_hashed_suppression(&node).await
 }

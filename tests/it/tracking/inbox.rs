@@ -37,9 +37,10 @@ impl Me {
 
     /// Sends a GET if `body` is null, and otherwise a POST.
     fn call(&self, path: &str, body: &Value) -> anyhow::Result<(u16, Value)> {
-        let (method, body) = match body.is_null() {
-            true => ("GET", String::new()),
-            false => ("POST", body.to_string()),
+        let (method, body) = if body.is_null() {
+            ("GET", String::new())
+        } else {
+            ("POST", body.to_string())
         };
         let line = format!("{method} /v1/me/{path}?writeKey={}", self.key);
         let bearer = format!("Bearer {}", self.token);

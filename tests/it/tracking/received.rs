@@ -395,6 +395,10 @@ async fn any_node_covers_the_whole_cluster_and_notes_a_node_that_is_down() -> an
     let customers: Vec<String> = (0..9).map(|n| format!("c{n}")).collect();
     for (n, customer) in customers.iter().enumerate() {
         assert_eq!(send(&cluster, n % 3, customer)?, "400 schema_refused");
+        // Events of different nodes are ordered by the millisecond of their arrival.
+        let sent_at = jiff::Timestamp::now().as_millisecond();
+        let is_later = async || (jiff::Timestamp::now().as_millisecond() > sent_at).then_some(());
+        wait_until("the next millisecond", is_later).await?;
     }
     let (mut listed, mut request) = (Vec::new(), wire::ListRejectedEventsRequest::default());
     request.page_size = 2;

@@ -4,7 +4,7 @@
 use std::ffi::OsString;
 use std::process::ExitCode;
 
-use journey_customer::{Command, DecideContext, Decision, Rejection, StateSource};
+use journey_customer::{Command, CustomerState, DecideContext, Decision, Rejection};
 use journey_types::StoredFormat;
 
 /// Names the event, or the id of the enroll call, on which deciding panics in a node of the tests,
@@ -63,10 +63,17 @@ fn main() -> ExitCode {
         Some("journeyctl") => journey_cli::run(arguments),
         Some("loadtest") => loadtest::run(&[OsString::from("loadtest")], arguments),
         Some("receiver") => tests::run_receiver(arguments.into_iter()),
+        Some("json") => match tests::print_json_fields(&arguments[1..]) {
+            Ok(()) => ExitCode::SUCCESS,
+            Err(error) => {
+                eprintln!("json: {error}");
+                ExitCode::FAILURE
+            }
+        },
         Some("record-release") => tests::record_release(arguments.into_iter()),
         _ => {
             eprintln!(
-                "programs: the first argument is journeyd, journeyctl, loadtest, receiver or record-release"
+                "programs: the first argument is journeyd, journeyctl, loadtest, receiver, json or record-release"
             );
             ExitCode::from(2)
         }
@@ -91,7 +98,7 @@ fn number<N: std::str::FromStr>(name: &str) -> Option<N> {
     reason = "two commands have a name to be poisoned by"
 )]
 fn decide_or_panic(
-    state: &dyn StateSource,
+    state: &CustomerState,
     command: &Command,
     context: &DecideContext<'_>,
 ) -> Result<Decision, Rejection> {
@@ -102,10 +109,6 @@ fn decide_or_panic(
     };
     let is_poison = std::env::var(POISON).is_ok_and(|poison| poison == name);
     // Texts of panics name customers now and then.
-    assert!(
-        !is_poison,
-        "poisoned by the test: {}",
-        state.working_copy().key
-    );
+    assert!(!is_poison, "poisoned by the test: {}", state.key);
     journey_customer::decide(state, command, context)
 }

@@ -63,7 +63,7 @@ pub(crate) fn channel_problems(channels: &BTreeMap<String, ChannelConfig>) -> Ve
 }
 
 impl ConnectorConfig {
-    fn problems(&self, name: &str) -> Vec<String> {
+    pub(super) fn problems(&self, name: &str) -> Vec<String> {
         let mut problems = self.range_problems();
         problems.extend(self.stream.iter().flat_map(|it| it.problems()));
         if let Err(error) = ConnectorId::new(name) {

@@ -11,6 +11,7 @@ use journey_delivery::{
 use journey_transport::Proxy;
 
 use super::ConnectorConfig;
+use super::stored::AWS_KEYS;
 
 impl ConnectorConfig {
     /// Reads the files of secrets and certificates, and creates the client. It sends no request.
@@ -31,6 +32,7 @@ impl ConnectorConfig {
             http,
             callback_url,
             ca_file: self.ca_file.clone().filter(|_| unreadable.is_none()),
+            secrets: self.secrets.clone(),
             aws_signer,
         };
         let opened = self.endpoint.open(&setup, self.lost_answer);
@@ -60,7 +62,16 @@ fn with_roots(extra_roots: Option<Vec<u8>>, connections_max: usize) -> HttpOptio
 }
 
 fn aws_signer(access: &AwsAccess<'_>) -> Result<AwsSigner, String> {
-    let mut aws = S3Options::from_environment(std::env::vars_os());
+    let mut aws = match access.secrets {
+        None => S3Options::from_environment(std::env::vars_os()),
+        Some(secrets) => {
+            let variables = ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"].into_iter();
+            let key = variables.zip(AWS_KEYS).filter_map(|(variable, key)| {
+                Some((variable.into(), secrets.get(key)?.reveal().into()))
+            });
+            S3Options::from_environment(key)
+        }
+    };
     aws.credentials = match access.credentials {
         AwsCredentials::Static => S3Credentials::Static,
         AwsCredentials::Role => S3Credentials::Role,

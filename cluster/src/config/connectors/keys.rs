@@ -99,18 +99,22 @@ impl ConnectorKeys {
         let channels = || kind.channels.iter().map(|it| (*it).to_owned()).collect();
         let workspace = || WorkspaceId::default_workspace().to_string();
         let timeout = Millis::new(u64::try_from(kind.timeout.as_millis()).unwrap_or(u64::MAX));
+        let endpoint = kind.parse(self.of_kind)?;
+        let provider = endpoint.provider();
+        let concurrency = self.concurrency.or_else(|| provider?.connections_max());
         Ok(ConnectorConfig {
             channels: self.channels.unwrap_or_else(channels),
             workspace: self.workspace.unwrap_or_else(workspace),
             timeout: self.timeout.unwrap_or(timeout),
-            concurrency: self.concurrency.unwrap_or(CONCURRENCY_DEFAULT),
-            rate: self.rate,
+            concurrency: concurrency.unwrap_or(CONCURRENCY_DEFAULT),
+            rate: self.rate.or_else(|| provider?.rate().map(ConnectorRate)),
             ca_file: self.ca_file,
             lost_answer: self.lost_answer,
             retry: self.retry,
             breaker: self.breaker,
             stream: self.stream,
-            endpoint: kind.parse(self.of_kind)?,
+            endpoint,
+            secrets: None,
         })
     }
 

@@ -29,7 +29,7 @@ variants:
 
       Thank you, {{ customer.traits.first_name | default('friend') }}. Returns are **free for 30 days**.
 
-      [Track your order](https://example.com/orders "button")
+      [Track your order](https://shop.example/orders "button")
 ---
 content: review_request
 variants:
@@ -40,4 +40,4 @@ variants:
 
       Your review helps others to choose.
 
-      [Write a review](https://example.com/reviews "button")
+      [Write a review](https://shop.example/reviews "button")

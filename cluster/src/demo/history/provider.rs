@@ -8,21 +8,19 @@ use std::time::Duration;
 use anyhow::Context as _;
 use journey_client::wire::outcome::Result as Outcome;
 use journey_client::{Client, wire};
-use journey_node::clock::monotonic_now;
 use journey_node::node::Node;
 use journey_node::workers::subscription::NodeSubscription;
 use journey_partition::{Destinations, Dispatch, PartitionHandle, Subscription, WorkerCredit};
 use journey_types::{TimeSpan, WorkspaceId};
 use tokio::sync::mpsc;
 
+use crate::demo::retry;
 use crate::demo::shop::{Message, Shop};
 
 /// Messages that await their outcome at once: the most that one `Settle` call takes.
 const CREDIT: u32 = 1_000;
 /// Interval between polls of a busy node. A batch takes about this long.
 const POLL_INTERVAL: Duration = Duration::from_millis(1);
-/// How long the node may stay busy with one step before the generation fails.
-const STEP_DURATION_MAX: Duration = Duration::from_secs(120);
 
 pub(super) struct Provider<'a> {
     node: &'a Node,
@@ -73,7 +71,8 @@ impl<'a> Provider<'a> {
                 return Ok(());
             }
             let n_settled = u32::try_from(outcomes.len())?;
-            self.client.settle(wire::SettleRequest { outcomes }).await?;
+            let request = wire::SettleRequest { outcomes };
+            retry(async || self.client.settle(request.clone()).await).await?;
             self.credit.add(n_settled);
             self.subscription.credit_added();
         }
@@ -121,7 +120,6 @@ impl<'a> Provider<'a> {
 /// has received anything for one poll interval. A slower message between two partitions takes
 /// effect in the next step.
 async fn wait_until_idle(node: &Node) -> anyhow::Result<()> {
-    let deadline = monotonic_now() + STEP_DURATION_MAX;
     let partitions = node.partitions();
     let activity = || {
         partitions
@@ -141,10 +139,5 @@ async fn wait_until_idle(node: &Node) -> anyhow::Result<()> {
         if !is_busy && activity() == before {
             return Ok(());
         }
-        anyhow::ensure!(
-            monotonic_now() < deadline,
-            "the node is still busy with one step after {} s",
-            STEP_DURATION_MAX.as_secs()
-        );
     }
 }

@@ -10,6 +10,7 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
 use super::marketing::{self, AUTHOR, Newsletter};
+use crate::demo::retry;
 
 /// The agents complete a task after this time, so the queues hold the tasks of the last days.
 const TASK_AGE_MAX: TimeSpan = TimeSpan::from_hours(36);
@@ -51,33 +52,37 @@ impl<'a> Staff<'a> {
     /// Performs the actions that are due when this much of the history is left.
     pub(super) async fn work(&mut self, now: Timestamp, left: TimeSpan) -> anyhow::Result<()> {
         while let Some((_, action)) = self.plan.pop_if(|(before, _)| *before >= left) {
-            match action {
-                Action::CreateKeys => self.create_keys().await?,
-                Action::CompleteTasks => self.complete_tasks(now).await?,
-                Action::AnnounceTerms => {
-                    let launch = wire::Directive {
-                        r#where: r#"customer.traits.locale in ["de", "fr"]"#.to_owned(),
-                        journey: "languages".to_owned(),
-                        verb: Some(Verb::Launch(Launch::default())),
-                        ..Default::default()
-                    };
-                    let reason = "New terms for Germany and France";
-                    self.operate(launch, reason).await?;
-                }
-                Action::ShortenTrials => {
-                    let accelerate = wire::Directive {
-                        journey: "trial_end".to_owned(),
-                        step: "halfway".to_owned(),
-                        verb: Some(Verb::WaitShorterPercent(50)),
-                        ..Default::default()
-                    };
-                    self.operate(accelerate, "Offer help earlier").await?;
-                }
-                Action::Send(issue) => issue.send(self.client, None).await?,
-                Action::PlanAhead => marketing::plan_ahead(self.client, now).await?,
-            }
+            retry(async || self.perform(action, now).await).await?;
         }
         Ok(())
+    }
+
+    async fn perform(&self, action: Action, now: Timestamp) -> anyhow::Result<()> {
+        match action {
+            Action::CreateKeys => self.create_keys().await,
+            Action::CompleteTasks => self.complete_tasks(now).await,
+            Action::AnnounceTerms => {
+                let launch = wire::Directive {
+                    r#where: r#"customer.traits.locale in ["de", "fr"]"#.to_owned(),
+                    journey: "languages".to_owned(),
+                    verb: Some(Verb::Launch(Launch::default())),
+                    ..Default::default()
+                };
+                let reason = "New terms for Germany and France";
+                self.operate(launch, reason).await
+            }
+            Action::ShortenTrials => {
+                let accelerate = wire::Directive {
+                    journey: "trial_end".to_owned(),
+                    step: "halfway".to_owned(),
+                    verb: Some(Verb::WaitShorterPercent(50)),
+                    ..Default::default()
+                };
+                self.operate(accelerate, "Offer help earlier").await
+            }
+            Action::Send(issue) => issue.send(self.client, None).await,
+            Action::PlanAhead => marketing::plan_ahead(self.client, now).await,
+        }
     }
 
     /// The secrets are discarded, so nobody can use these keys.
@@ -133,7 +138,8 @@ impl<'a> Staff<'a> {
             directives: vec![directive],
             by: AUTHOR.to_owned(),
             reason: reason.to_owned(),
-            ..Default::default()
+            // A retry must not start a second operation.
+            id: reason.to_owned(),
         };
         self.client.start_operation(request).await?;
         Ok(())

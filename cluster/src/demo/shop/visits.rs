@@ -52,9 +52,10 @@ impl Cart {
 impl Shop {
     /// Plans a visit. Its first event is due at once.
     pub(super) fn visit(&mut self, at: Timestamp) {
-        let customer = &match self.n_customers < 10 || self.happens(30) {
-            true => self.sign_up(at),
-            false => self.any_customer(),
+        let customer = &if self.n_customers < 10 || self.happens(30) {
+            self.sign_up(at)
+        } else {
+            self.any_customer()
         };
         let (zone, click_percent) = self.pick(&ZONES);
         let place = json!({ "page": "/", "zone": zone });

@@ -3,15 +3,15 @@
 use std::io;
 use std::time::Duration;
 
-use journey_client::wire::{EmailHeader, InboxEmail};
+use journey_client::wire::{Attachment, EmailHeader, InboxEmail};
 use mailparse::{MailHeaderMap as _, MailParseError, parse_mail};
 use tokio::io::{
     AsyncBufReadExt as _, AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _, BufReader,
 };
 use tokio::time::timeout;
 
-/// Several times the largest email that a content and its layout can produce.
-const EMAIL_SIZE_BYTES_MAX: usize = 4 << 20;
+/// The largest email with attachments, which take 14 MiB as Base64.
+const EMAIL_SIZE_BYTES_MAX: usize = 16 << 20;
 /// RFC 5321 allows 1,000 bytes. Some senders write longer lines.
 const LINE_SIZE_BYTES_MAX: u64 = 64 << 10;
 /// The minimum that RFC 5321 asks a server to wait.
@@ -83,8 +83,28 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Session<S> {
 fn parse(data: &[u8]) -> Result<InboxEmail, MailParseError> {
     let mail = parse_mail(data)?;
     let header = |name| mail.headers.get_first_value(name).unwrap_or_default();
+    let (mut bodies, mut attachments) = (Vec::new(), Vec::new());
+    for part in mail.parts() {
+        let Some(filename) = part.get_content_disposition().params.remove("filename") else {
+            bodies.push(part);
+            continue;
+        };
+        let content_id = part
+            .headers
+            .get_first_value("Content-ID")
+            .unwrap_or_default();
+        attachments.push(Attachment {
+            filename,
+            content_type: part
+                .headers
+                .get_first_value("Content-Type")
+                .unwrap_or_default(),
+            content: part.get_body_raw()?.into(),
+            content_id: content_id.trim_matches(['<', '>']).to_owned(),
+        });
+    }
     let body = |mime_type: &str| {
-        let part = mail.parts().find(|part| part.ctype.mimetype == mime_type);
+        let part = bodies.iter().find(|part| part.ctype.mimetype == mime_type);
         part.map_or(Ok(String::new()), |part| part.get_body())
     };
     let headers = mail.headers.iter().map(|header| EmailHeader {
@@ -98,6 +118,7 @@ fn parse(data: &[u8]) -> Result<InboxEmail, MailParseError> {
         headers: headers.collect(),
         text: body("text/plain")?.replace("\r\n", "\n"),
         html: body("text/html")?,
+        attachments,
         ..InboxEmail::default()
     })
 }

@@ -11,7 +11,7 @@ const HEARTBEATS_PER_CORE_MAX: usize = 5_120;
 /// Compares a node's number of replicas with its capacity.
 #[derive(Debug, Clone)]
 pub(super) struct HeartbeatLoad {
-    n_replicas_max: usize,
+    pub(super) n_replicas_max: usize,
     is_too_high: bool,
 }
 

@@ -15,7 +15,7 @@ use super::member_file::Member;
 /// Interval between checks of the former node's replicas, as often as placement is planned.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Runs until the former node is removed.
+/// Finishes the rebuild of a damaged node. Runs until the former node is removed.
 #[derive(Clone)]
 pub(super) struct FormerNode {
     pub(super) former: Member,

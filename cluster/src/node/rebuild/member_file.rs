@@ -51,7 +51,8 @@ impl Member {
     }
 }
 
-/// Rewrites the file when the members of the cluster or its partitions change.
+/// Stores the node's peers in the file `MEMBER` when the members of the cluster or its partitions
+/// change.
 #[derive(Clone)]
 pub(super) struct MemberFile {
     pub(super) files: RebuildFiles,

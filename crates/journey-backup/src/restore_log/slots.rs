@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use journey_types::{N_SLOTS, PartitionId, Slot, SlotMap};
 
-use super::{OptOut, PartitionLog, RestoreLog};
+use super::{Change, OptOut, PartitionLog, RestoreLog};
 use crate::{BackupError, Manifest};
 
 /// The opt-outs that the log has and a backup lacks.
@@ -16,6 +16,8 @@ use crate::{BackupError, Manifest};
 pub struct LoggedOptOuts {
     /// Each opt-out once.
     pub opt_outs: BTreeSet<OptOut>,
+    /// The other changes.
+    pub changes: BTreeSet<Change>,
     /// The log is complete for all slots up to this time, in Unix milliseconds. 0 if no file covers
     /// some slot.
     pub up_to_ms: i64,
@@ -54,13 +56,22 @@ impl RestoreLog {
     /// Reads the opt-outs after a backup from the files of all partitions, including newer ones.
     pub async fn opt_outs_after(&self, backup: &Manifest) -> LoggedOptOuts {
         let slots = backup.slot_map();
-        let is_later = |it: &OptOut| {
-            let partition = Slot::new(it.slot).map(|slot| slots.partition_of(slot));
-            partition.is_some_and(|id| it.recorded_by_ms >= backup.later_turns_from_ms(id))
+        let is_later = |slot: u16, recorded_by_ms: i64| {
+            let partition = Slot::new(slot).map(|slot| slots.partition_of(slot));
+            partition.is_some_and(|id| recorded_by_ms >= backup.later_turns_from_ms(id))
         };
-        let (mut opt_outs, mut errors) = (BTreeSet::new(), Vec::new());
+        let mut logged = self.read_all(slots.n_partitions()).await;
+        (logged.opt_outs).retain(|it| is_later(it.slot, it.recorded_by_ms));
+        (logged.changes).retain(|it| is_later(it.slot, it.recorded_by_ms));
+        logged
+    }
+
+    /// Reads the files of at least this many partitions.
+    pub async fn read_all(&self, n_partitions: u32) -> LoggedOptOuts {
+        let (mut opt_outs, mut changes, mut errors) =
+            (BTreeSet::new(), BTreeSet::new(), Vec::new());
         let mut up_to_ms = vec![0; N_SLOTS.into()];
-        let (mut id, mut n_files) = (0, slots.n_partitions());
+        let (mut id, mut n_files) = (0, n_partitions);
         // One file more than is known: the other files may be older than a new partition.
         while id <= n_files.min(N_SLOTS.into()) {
             match self.partition(PartitionId::new(id)).await {
@@ -70,7 +81,8 @@ impl RestoreLog {
                         let known = &mut up_to_ms[usize::from(slot.get())];
                         *known = ms.max(*known);
                     }
-                    opt_outs.extend(file.opt_outs.into_iter().filter(is_later));
+                    opt_outs.extend(file.opt_outs);
+                    changes.extend(file.changes);
                 }
                 Ok(None) => {}
                 Err(error) => errors.push(error),
@@ -79,6 +91,7 @@ impl RestoreLog {
         }
         LoggedOptOuts {
             opt_outs,
+            changes,
             up_to_ms: up_to_ms.into_iter().min().unwrap_or(0),
             errors,
         }
@@ -118,6 +131,29 @@ impl RestoreLog {
         let opt_outs = current.opt_outs.into_iter();
         let kept = opt_outs.filter(|it| file.moved_slots.contains_key(&it.slot));
         file.opt_outs.extend(kept);
+        let changes = current.changes.into_iter();
+        (file.changes).extend(changes.filter(|it| file.moved_slots.contains_key(&it.slot)));
+        Ok(())
+    }
+
+    /// Copies into a partition's next `file` the entries of customers that damage has destroyed.
+    ///
+    /// # Errors
+    /// When the location cannot be read.
+    pub async fn keep_lost(
+        &self,
+        partition: PartitionId,
+        file: &mut PartitionLog,
+        is_damaged: impl Fn(Slot) -> bool,
+        is_lost: impl Fn(&OptOut) -> bool,
+    ) -> Result<(), BackupError> {
+        let mut current = self.intact_partition(partition).await?.unwrap_or_default();
+        let is_damaged = |slot| Slot::new(slot).is_some_and(&is_damaged);
+        let is_known = |old: &Change| file.changes.iter().any(|it| it.subject == old.subject);
+        (current.opt_outs).retain(|it| is_damaged(it.slot) && is_lost(it));
+        (current.changes).retain(|it| is_damaged(it.slot) && !is_known(it));
+        file.opt_outs.extend(current.opt_outs);
+        file.changes.extend(current.changes);
         Ok(())
     }
 
@@ -140,7 +176,7 @@ impl RestoreLog {
                 continue;
             };
             n_files = n_files.max(orphan.n_partitions).max(id + 1);
-            if orphan.opt_outs.is_empty() {
+            if orphan.opt_outs.is_empty() && orphan.changes.is_empty() {
                 continue;
             }
             let mut rest = PartitionLog {

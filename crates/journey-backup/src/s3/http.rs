@@ -13,6 +13,7 @@ use hyper::body::Incoming;
 use hyper::client::conn::http1;
 use hyper_util::rt::TokioIo;
 use journey_transport::{NetStream, Proxy, trusting};
+use journey_types::Backoff;
 use object_store::ClientOptions;
 use object_store::client::{
     HttpClient, HttpConnector, HttpError, HttpErrorKind, HttpRequest, HttpResponse,
@@ -20,13 +21,16 @@ use object_store::client::{
 };
 use serde::Deserialize;
 use tokio::net::TcpStream;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 use tokio_rustls::TlsConnector;
 use tokio_rustls::rustls::pki_types::pem::PemObject as _;
 use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName};
 use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 
-use crate::limits::{S3_CONNECT_MAX, S3_ERROR_SIZE_BYTES_MAX, S3_RESPONSE_MAX, S3_STALL_MAX};
+use crate::limits::{
+    S3_BACKOFF_FIRST, S3_CONNECT_MAX, S3_ERROR_SIZE_BYTES_MAX, S3_RESPONSE_MAX,
+    S3_SLOW_DOWN_BACKOFF_MAX, S3_SLOW_DOWN_TIME_MAX, S3_STALL_MAX,
+};
 
 /// Error codes that the AWS SDKs retry, whatever the status. `object_store` retries by status only.
 const TRANSIENT_CODES: [&str; 9] = [
@@ -125,7 +129,29 @@ impl HttpService for Http {
     async fn call(&self, request: HttpRequest) -> Result<HttpResponse, HttpError> {
         let host = request.uri().authority().map(ToString::to_string);
         let host = host.unwrap_or_default();
-        let sent = self.send(&host, request).await;
+        let deadline = Instant::now() + S3_SLOW_DOWN_TIME_MAX;
+        let mut backoff = Backoff::new(S3_BACKOFF_FIRST, S3_SLOW_DOWN_BACKOFF_MAX);
+        loop {
+            let mut is_throttled = false;
+            let result = self
+                .exchange(&host, request.clone(), &mut is_throttled)
+                .await;
+            if !is_throttled || Instant::now() >= deadline {
+                return result;
+            }
+            tokio::time::sleep(backoff.next_delay()).await;
+        }
+    }
+}
+
+impl Http {
+    async fn exchange(
+        &self,
+        host: &str,
+        request: HttpRequest,
+        is_throttled: &mut bool,
+    ) -> Result<HttpResponse, HttpError> {
+        let sent = self.send(host, request).await;
         let response = sent.map_err(|error| transient(format!("{host}: {error}")))?;
         let (head, body) = response.map(with_stall_timeout).into_parts();
         if head.status.is_success() {
@@ -136,6 +162,7 @@ impl HttpService for Http {
         let body: ErrorBody = quick_xml::de::from_reader(&body[..]).unwrap_or_default();
         let ErrorBody { code, message, .. } = body.error.as_deref().unwrap_or(&body);
         let reason = format!("{code} {message} ({host})").trim().to_owned();
+        *is_throttled = code == "SlowDown";
         if TRANSIENT_CODES.contains(&code.as_str()) {
             return Err(transient(reason));
         }

@@ -113,6 +113,17 @@ async fn transient_failures_are_retried() {
 }
 
 #[tokio::test]
+async fn throttling_outlasts_the_retries() {
+    let server = Mock::start(|n, _| match n {
+        0..=S3_RETRIES_MAX => error(503, "SlowDown"),
+        _ => ok(""),
+    });
+    let server = server.await;
+    let store = open(&with_key(&server.url));
+    store.publish(&name(), "file", vec![0; 3]).await.unwrap();
+}
+
+#[tokio::test]
 async fn retries_end_with_the_cause() {
     let server = Mock::start(|_, _| error(400, "RequestTimeout")).await;
     let failed = open(&with_key(&server.url)).list().await.unwrap_err();

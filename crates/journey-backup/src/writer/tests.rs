@@ -70,6 +70,7 @@ impl Backup {
         let mut partition = writer.partition(PARTITION, CLUSTER_KEY).await.unwrap();
         partition.file.write(FrameKind::Start, b"start");
         partition.start = Some(SnapshotStart {
+            is_damaged: false,
             partition: PARTITION,
             at: Lsn::new(1),
             stamp: Timestamp::EPOCH,

@@ -5,6 +5,34 @@ use clap::Subcommand;
 /// `journeyctl connector …`
 #[derive(Debug, Subcommand)]
 pub enum ConnectorCommand {
+    /// List the stored connectors and those in the node's configuration.
+    #[command(after_help = "Examples:
+  journeyctl connector list")]
+    List,
+    /// Store a connector in the cluster, or change its settings.
+    ///
+    /// Every node applies the change without a restart. The keys are those of [connectors.NAME] in
+    /// the configuration, with each secret in place of its file. Other keys keep their values. If the
+    /// server or URL changes, set the secrets again. A new connector serves --workspace.
+    #[command(after_help = "Examples:
+  journeyctl connector set mail kind=smtp provider=sendgrid from=hello@shop.example password=@sendgrid.key
+  journeyctl connector set mail rate=50/s receipts.secret=@verification.key")]
+    Set {
+        /// The connector's name.
+        name: String,
+        /// A setting. KEY=@FILE reads the value from a file, and KEY= removes the key.
+        #[arg(required = true, value_name = "KEY=VALUE")]
+        settings: Vec<String>,
+    },
+    /// Delete a stored connector.
+    ///
+    /// Its messages and calls wait for another connector or a worker.
+    #[command(after_help = "Examples:
+  journeyctl connector delete mail")]
+    Delete {
+        /// The connector's name.
+        name: String,
+    },
     /// Test a connector, and show a fix for the stage that fails.
     ///
     /// The node at --address obtains credentials, connects, logs in and checks the sender. Nothing
@@ -13,7 +41,7 @@ pub enum ConnectorCommand {
   journeyctl connector test mail
   journeyctl connector test mail --to you@shop.example")]
     Test {
-        /// The connector's name in the node's configuration.
+        /// The connector's name.
         name: String,
         /// Also send a test message to this address.
         #[arg(long, value_name = "ADDRESS")]

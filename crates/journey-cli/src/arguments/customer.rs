@@ -225,13 +225,15 @@ pub enum IdentityCommand {
 /// `journeyctl customer import-list …`
 #[derive(Debug, Args)]
 pub struct ImportListArguments {
-    /// CSV file with a header row, or `-` for standard input. It may be compressed with gzip.
+    /// CSV file with a header row, JSON Lines, or `-` for standard input. It may be compressed with
+    /// gzip. Exports of Braze, Customer.io, HubSpot, Klaviyo, listmonk, Mailchimp and Shopify are
+    /// recognized.
     pub file: PathBuf,
     /// Show how the columns are read and check all rows, without contacting a node.
     #[arg(long)]
     pub dry_run: bool,
-    /// When the list was exported. Newer traits and consent are kept [default: the file's
-    /// modification time].
+    /// When the list was exported. Newer traits and consent are kept. A date means the end of that
+    /// day in UTC [default: the file's modification time].
     #[arg(long, value_name = "TIME")]
     pub as_of: Option<String>,
     /// Column with the customer IDs [default: customer_id, user_id, external_id or id].
@@ -244,6 +246,13 @@ pub struct ImportListArguments {
     /// column is ignored.
     #[arg(long = "column", value_name = "COLUMN=NAME", value_parser = rename)]
     pub renames: Vec<(String, String)>,
+    /// Record an answer for everyone in the file: `unsubscribed`, `unsubscribed.all.CHANNEL`,
+    /// `bounced` or `consent.PURPOSE.CHANNEL`; repeatable.
+    #[arg(long, value_name = "ANSWER")]
+    pub everyone: Vec<String>,
+    /// Country of phone numbers that have no country code, such as `US` or `DE`.
+    #[arg(long, value_name = "COUNTRY")]
+    pub phone_country: Option<String>,
     /// Decimal separator, if the values are ambiguous.
     #[arg(long, value_name = "SEPARATOR", value_parser = [".", ","])]
     pub decimal: Option<String>,

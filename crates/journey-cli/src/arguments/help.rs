@@ -67,11 +67,11 @@ const GROUPS: &[(&str, &[&str])] = &[
     ),
     (
         "Troubleshooting commands",
-        &["top", "debug", "log-level", "quarantine"],
+        &["doctor", "top", "debug", "log-level", "quarantine"],
     ),
     (
         "Access commands",
-        &["token", "write-key", "workspace", "audit"],
+        &["user", "token", "write-key", "workspace", "audit"],
     ),
     ("Settings commands", &["config", "completion"]),
 ];

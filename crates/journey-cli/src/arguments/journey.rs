@@ -55,6 +55,10 @@ pub enum JourneyCommand {
     /// Validate and publish journeys and other documents.
     ///
     /// Either all files are published or none. They are live when the command returns.
+    ///
+    /// First lists the safeguards that the files remove or loosen, and the tests that fail. On a
+    /// terminal, it then asks for confirmation. A script needs --yes only if live journeys would
+    /// stop sending messages.
     #[command(after_help = "Examples:
   journeyctl journey publish journeys/
   # Roll out a new version gradually
@@ -91,18 +95,7 @@ pub enum JourneyCommand {
     /// An approval is needed only if the cluster is configured to require one.
     #[command(after_help = "Examples:
   journeyctl journey approve journeys/")]
-    Approve {
-        /// YAML files or directories: everything that will be published together.
-        #[arg(required = true)]
-        paths: Vec<PathBuf>,
-        /// Approve `publish --prune`, with the documents that it archives.
-        #[arg(long)]
-        prune: bool,
-        /// Approve only one canary release, with at most this share (`5%`) or number (`500`) of the
-        /// entering customers.
-        #[arg(long, value_name = "SIZE", conflicts_with = "prune")]
-        canary: Option<journey_model::CanarySize>,
-    },
+    Approve(ApproveArguments),
     /// Archive journeys: they accept no entries and leave the lists, but keep their reports.
     #[command(after_help = "Examples:
   journeyctl journey archive spring_sale")]
@@ -293,6 +286,24 @@ pub enum JourneyCommand {
         #[command(flatten)]
         care: CareArguments,
     },
+}
+
+/// `journeyctl journey approve …`
+#[derive(Debug, Args)]
+pub struct ApproveArguments {
+    /// YAML files or directories: everything that will be published together.
+    #[arg(required = true)]
+    pub paths: Vec<PathBuf>,
+    /// Approve `publish --prune`, with the documents that it archives.
+    #[arg(long)]
+    pub prune: bool,
+    /// Approve only one canary release, with at most this share (`5%`) or number (`500`) of the
+    /// entering customers.
+    #[arg(long, value_name = "SIZE", conflicts_with = "prune")]
+    pub canary: Option<journey_model::CanarySize>,
+    /// Do not ask for confirmation of lost safeguards or failed tests.
+    #[arg(long)]
+    pub yes: bool,
 }
 
 /// `journeyctl journey preview …`

@@ -17,7 +17,8 @@ pub enum MessageCommand {
     /// No journey is needed. Exits with status 1 if the message is suppressed or has failed.
     #[command(after_help = r#"Examples:
   journeyctl message send receipt --customer ann --key order-1001 --data '{"total":49.9}'
-  journeyctl message send reset --customer ben --traits '{"email":"ben@example.org"}' --ttl 15m"#)]
+  journeyctl message send reset --customer ben --traits '{"email":"ben@example.org"}' --ttl 15m
+  journeyctl message send invoice --customer ann --to billing@example.org --attach invoice.pdf"#)]
     Send(Box<MessageArguments>),
     /// Show the status of a transactional message on each channel that was tried.
     #[command(after_help = "Examples:
@@ -79,7 +80,7 @@ pub enum MessageCommand {
     ///
     /// The message is rendered for a sample customer, or for the customer that you name. It is not
     /// counted or tracked, no policy applies to it, and its unsubscribe links are samples. The
-    /// subject starts with `[Test]`.
+    /// subject or text starts with `[Test]`. A suppressed address is rejected.
     #[command(after_help = r#"Examples:
   journeyctl message test greeting --to me@example.org --customer ann
   # Test a content before you publish it
@@ -116,6 +117,26 @@ pub struct MessageArguments {
     /// Allow a `message_log` policy to store the text.
     #[arg(long)]
     pub allow_message_log: bool,
+    /// Email address or phone number to send to, without changing the profile.
+    #[arg(long, value_name = "ADDRESS")]
+    pub to: Option<String>,
+    /// Email address that gets a copy; repeatable.
+    #[arg(long, value_name = "ADDRESS")]
+    pub cc: Vec<String>,
+    /// Email address that gets a blind copy; repeatable.
+    #[arg(long, value_name = "ADDRESS")]
+    pub bcc: Vec<String>,
+    /// Custom email header; repeatable.
+    #[arg(long = "header", value_name = "NAME: VALUE", value_parser = header)]
+    pub headers: Vec<(String, String)>,
+    /// File to attach; repeatable.
+    #[arg(long = "attach", value_name = "PATH")]
+    pub attachments: Vec<PathBuf>,
+}
+
+fn header(text: &str) -> Result<(String, String), &'static str> {
+    let (name, value) = text.split_once(':').ok_or("write it as `Name: value`")?;
+    Ok((name.to_owned(), value.trim().to_owned()))
 }
 
 /// The arguments of `journeyctl message test`.

@@ -235,8 +235,8 @@ pub struct PublishArguments {
     /// instances.
     #[arg(long, conflicts_with = "canary")]
     pub prune: bool,
-    /// With --prune: do not ask for confirmation.
-    #[arg(long, requires = "prune")]
+    /// Do not ask for confirmation of lost safeguards, failed tests or --prune.
+    #[arg(long)]
     pub yes: bool,
     /// Publish nothing if a test in the files fails. By default, a failed test is a warning.
     #[arg(long)]

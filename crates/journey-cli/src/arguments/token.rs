@@ -64,4 +64,6 @@ pub enum RoleName {
     Care,
     /// All permissions, including token management.
     Admin,
+    /// Read journeys and reports.
+    Viewer,
 }

@@ -35,10 +35,7 @@ pub(super) async fn show(
         allow_partial: false,
     };
     let map = client.get_touchpoint_map(request).await?;
-    match output.is_json() {
-        true => output.json(&map),
-        false => output.text(&text(&map)),
-    }
+    output.print(&map, text(&map))
 }
 
 /// The section of the atlas that lists the maps.

@@ -34,11 +34,7 @@ pub(super) async fn run(
         let status = Status::read(client, id).await?;
         if status.state != Some(State::Ready) {
             remark(format!("{} already; nothing was changed", status.line()));
-            return if output.is_json() {
-                output.json(&status.json())
-            } else {
-                Ok(())
-            };
+            return output.print_json_only(&status.json());
         }
     }
     check_time(&settings)?;
@@ -53,17 +49,15 @@ pub(super) async fn run(
     let recipients = people_text(counts.reachable);
     let intention = format!("send broadcast {} to {recipients} {time}", name_of(id));
     let (table, recipients) = breakdown(&counts);
-    match (arguments.dry_run, output.is_json()) {
-        (true, true) => return output.json(&with(settings_json(&settings), recipients)),
-        (true, false) => return output.text(&format!("{table}\nwould {intention}")),
-        (false, _) => remark(table),
+    if arguments.dry_run {
+        let text = format!("{table}\nwould {intention}");
+        return output.print(&with(settings_json(&settings), recipients), text);
     }
+    remark(table);
     if arguments.approve {
         broadcast::approve(client, &text).await?;
-        return match output.is_json() {
-            true => output.json(&with(settings_json(&settings), recipients)),
-            false => output.text(&format!("approved: another user can {intention}")),
-        };
+        let text = format!("approved: another user can {intention}");
+        return output.print(&with(settings_json(&settings), recipients), text);
     }
     anyhow::ensure!(
         counts.reachable + counts.paused > 0 || settings.schedule.is_some(),
@@ -203,6 +197,7 @@ async fn count(
         condition: settings.audience.expression(),
         purpose: settings.purpose.clone(),
         channels: settings.channels.clone(),
+        deduplicate: true,
         ..Default::default()
     };
     let counts = client.estimate_audience(request, Duration::MAX).await?;
@@ -226,6 +221,8 @@ fn breakdown(counts: &wire::CountAudienceResponse) -> (String, serde_json::Value
         ("PAUSED", "paused", counts.paused),
     ];
     columns.extend((counts.held_out > 0).then_some(("HELD OUT", "held_out", counts.held_out)));
+    let duplicates = ("DUPLICATE ADDRESS", "duplicates", counts.duplicates);
+    columns.extend((counts.duplicates > 0).then_some(duplicates));
     let headings: Vec<&str> = columns.iter().map(|(heading, ..)| *heading).collect();
     let row = columns.iter().map(|(.., n)| n.to_string());
     let table = table_text(&headings, vec![row.collect()]);

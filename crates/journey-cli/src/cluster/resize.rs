@@ -22,10 +22,7 @@ const OUTAGE_MAX: Duration = Duration::from_secs(60);
 /// Shows the plan.
 pub(super) async fn preview(partitions: u32, nodes: &Nodes, output: Output) -> anyhow::Result<()> {
     let plan = request(partitions, true, nodes).await?;
-    match output.is_json() {
-        true => output.json(&plan),
-        false => output.text(&plan_text(&plan)),
-    }
+    output.print(&plan, plan_text(&plan))
 }
 
 /// Starts the resize, unless it has started already.
@@ -49,15 +46,12 @@ pub(super) async fn run(
         finished.context("the resize continues; see `journeyctl cluster status`")?;
     }
     let partitions = counted(partitions, "partition");
-    if output.is_json() {
-        output.json(&plan)
-    } else if waits || plan.slots_to_move == 0 {
-        output.text(&format!("the cluster has {partitions}"))
+    let text = if waits || plan.slots_to_move == 0 {
+        format!("the cluster has {partitions}")
     } else {
-        output.text(&format!(
-            "resizing to {partitions}; see `journeyctl cluster status`"
-        ))
-    }
+        format!("resizing to {partitions}; see `journeyctl cluster status`")
+    };
+    output.print(&plan, text)
 }
 
 async fn request(
@@ -119,9 +113,10 @@ fn plan_text(plan: &wire::ResizeClusterResponse) -> String {
     if plan.slots_to_move == 0 {
         return format!("the cluster already has {to}");
     }
-    let state = match plan.changed {
-        true => "A resize cannot be canceled or reversed.",
-        false => "This resize is in progress.",
+    let state = if plan.changed {
+        "A resize cannot be canceled or reversed."
+    } else {
+        "This resize is in progress."
     };
     format!(
         "partitions  {} -> {}\nto move     {} of {} slots, about {} of the customers\nreplicas    \

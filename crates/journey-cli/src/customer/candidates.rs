@@ -129,31 +129,22 @@ fn show(
     output: Output,
 ) -> anyhow::Result<ExitCode> {
     let shown: Vec<Pair> = pairs.by_ref().take(limit).collect();
-    if output.is_json() {
-        output.json(&shown)?;
-    } else if shown.is_empty() {
-        output.text(&format!(
-            "no candidates among {} with identifying traits",
-            counted(n_compared, "customer")
-        ))?;
-    } else {
-        let likely = |it: &Pair| {
-            it.probability
-                .map_or_else(|| "-".to_owned(), |it| format!("{it:.2}"))
-        };
-        let rows = shown.iter().map(|it| {
-            vec![
-                it.customer.clone(),
-                it.other.clone(),
-                likely(it),
-                it.evidence.clone(),
-            ]
-        });
-        output.table(
-            &["customer", "other", "probability", "evidence"],
-            rows.collect(),
-        )?;
-    }
+    let likely = |it: &Pair| {
+        it.probability
+            .map_or_else(|| "-".to_owned(), |it| format!("{it:.2}"))
+    };
+    let rows = shown.iter().map(|it| {
+        vec![
+            it.customer.clone(),
+            it.other.clone(),
+            likely(it),
+            it.evidence.clone(),
+        ]
+    });
+    let headings = ["customer", "other", "probability", "evidence"];
+    let compared = counted(n_compared, "customer");
+    let empty = format!("no candidates among {compared} with identifying traits");
+    output.print_list(&shown, &headings, rows, &empty)?;
     if pairs.next().is_some() {
         remark("more candidates exist; raise --limit to show them");
     }

@@ -4,8 +4,7 @@
 use std::process::ExitCode;
 
 use journey_client::wire::event_result::Status;
-use journey_client::{Client, ConsentAnswer, wire, wire_to_timestamp};
-use journey_model::ImportPlan;
+use journey_client::{Client, ConsentAnswer, ConsentRow, wire};
 use serde_json::json;
 
 use super::customer;
@@ -38,17 +37,18 @@ pub(super) async fn run(
         }
     }
     let customer = customer(client, workspace, arguments.id).await?;
-    if output.is_json() {
-        let (consents, suppressed) = (&customer.consents, &customer.suppressed);
-        output.json(&json!({ "consents": consents, "suppressed": suppressed }))?;
-        return Ok(ExitCode::SUCCESS);
-    }
+    let json = json!({
+        "consents": customer.consents,
+        "consentStatuses": customer.consent_statuses,
+        "suppressed": customer.suppressed,
+    });
     let lines = lines(&customer);
-    output.text(if lines.is_empty() {
+    let text = if lines.is_empty() {
         "no consent recorded: the policy default of each purpose applies"
     } else {
         lines.trim_end()
-    })?;
+    };
+    output.print(&json, text)?;
     Ok(ExitCode::SUCCESS)
 }
 
@@ -74,27 +74,19 @@ fn answers(workspace: &str, arguments: &ConsentArguments) -> Vec<wire::CustomerE
     granted.chain(refused).enumerate().map(answer).collect()
 }
 
-/// Every answer, and every address that is not used any more.
+/// The status of each purpose with its source, and the suppressed addresses.
 pub(super) fn lines(customer: &wire::Customer) -> String {
     let mut lines = String::new();
-    for consent in &customer.consents {
-        let answer = if consent.granted { "yes" } else { "no" };
-        let purpose = match consent.purpose.as_str() {
-            "" => "all purposes except service",
-            purpose => purpose,
-        };
-        let channel = match consent.channel.as_str() {
+    for row in ConsentRow::all(customer) {
+        let channel = match row.status.channel.as_str() {
             "" => String::new(),
             channel => format!(" on {channel}"),
         };
-        let at = match consent.answered_at.as_ref().map(wire_to_timestamp)
-            == Some(ImportPlan::UNDATED)
-        {
-            true => "imported without a date".to_owned(),
-            false => instant(consent.answered_at.as_ref()),
-        };
+        let since = row.status.since.as_ref();
+        let since = since.map_or_else(String::new, |at| format!(", {}", instant(Some(at))));
+        let (answer, purpose, source) = (row.answer, row.purpose, row.source);
         lines.push_str(&format!(
-            "consent     {answer} to {purpose}{channel}, {at}\n"
+            "consent     {answer} to {purpose}{channel}, {source}{since}\n"
         ));
     }
     for suppression in &customer.suppressed {

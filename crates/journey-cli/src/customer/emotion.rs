@@ -17,9 +17,10 @@ pub(super) async fn run(
             customer_id,
         })
         .await?;
-    if output.is_json() {
-        return output.json(&care);
-    }
+    output.print_with(&care, || print(&care, output))
+}
+
+fn print(care: &wire::CustomerEmotion, output: Output) -> anyhow::Result<()> {
     if !care.is_kept && care.curve.is_empty() {
         return output.text("emotions are not tracked: no published document reads `emotion` or `struggle`, or has `signals` or `detectors`");
     }
@@ -65,7 +66,7 @@ pub(super) async fn run(
             it.evidence.join(", ")
         ))?;
     }
-    print_curve(&care, output)
+    print_curve(care, output)
 }
 
 fn print_curve(care: &wire::CustomerEmotion, output: Output) -> anyhow::Result<()> {
@@ -86,11 +87,12 @@ fn print_curve(care: &wire::CustomerEmotion, output: Output) -> anyhow::Result<(
         ];
         signal.into_iter().chain(levels).collect()
     });
-    match care.curve.is_empty() {
-        true => output.text("no signal yet"),
-        false => output.table(
+    if care.curve.is_empty() {
+        output.text("no signal yet")
+    } else {
+        output.table(
             &[["when", "signal", "source", "confidence"], EMOTIONS].concat(),
             rows.collect(),
-        ),
+        )
     }
 }

@@ -19,9 +19,14 @@ pub(super) async fn run(
         journey: journey.unwrap_or_default(),
     };
     let answer = client.explain_customer(request).await?;
-    if output.is_json() {
-        return output.json(&answer);
-    }
+    output.print_with(&answer, || print(&answer, &customer, output))
+}
+
+fn print(
+    answer: &wire::ExplainCustomerResponse,
+    customer: &str,
+    output: Output,
+) -> anyhow::Result<()> {
     if let Some(status) = answer.global_holdout.as_ref().filter(|it| it.held_out) {
         output.text(&status.text)?;
     }

@@ -2,7 +2,7 @@
 
 use std::process::ExitCode;
 
-use journey_client::{Client, read_map, wire};
+use journey_client::{Client, Pages, read_map, wire};
 use journey_model::Normaliser;
 use serde_json::json;
 
@@ -42,23 +42,28 @@ pub(super) async fn run(
     let (mut customers, is_truncated, hint) = match query {
         Query::Lookup(request) => {
             let found = client.find_customers(request).await?;
-            let hint = match found.index_behind {
-                true => "; new addresses are still being indexed, so retry later or use --name",
-                false => "; to search names and parts of addresses, use --name",
+            let hint = if found.index_behind {
+                "; new addresses are still being indexed, so retry later or use --name"
+            } else {
+                "; to search names and parts of addresses, use --name"
             };
             (found.customers, found.truncated, hint.to_owned())
         }
         Query::Scan(request) => {
-            let (customers, error) = scan(client, request, limit).await?;
+            let pages = Pages::new(request, |it| client.search_customers(it));
+            let found = pages.until(|it| it.customers.len() > limit).await?;
+            let error = Some(found.condition_error).filter(|it| !it.is_empty());
             let hint = error.map(|it| format!("; the condition failed for some customers: {it}"));
-            (customers, false, hint.unwrap_or_default())
+            (found.customers, false, hint.unwrap_or_default())
         }
     };
     let has_more = is_truncated || customers.len() > limit;
     customers.truncate(limit);
-    if output.is_json() {
-        output.json(&json!({ "customers": customers, "has_more": has_more }))?;
-    } else if !customers.is_empty() {
+    let json = json!({ "customers": customers, "has_more": has_more });
+    output.print_with(&json, || {
+        if customers.is_empty() {
+            return Ok(());
+        }
         let rows: anyhow::Result<_> = customers.iter().map(row).collect();
         output.table(&["customer", "name", "email", "phone", "updated"], rows?)?;
         if has_more {
@@ -72,30 +77,13 @@ pub(super) async fn run(
                 customers.len()
             ))?;
         }
-    }
+        Ok(())
+    })?;
     if customers.is_empty() {
         remark(format_args!("journeyctl: no customer matches{hint}"));
         return Ok(ExitCode::FAILURE);
     }
     Ok(ExitCode::SUCCESS)
-}
-
-/// Scans until more than `limit` customers match. Also returns the first error of the condition.
-async fn scan(
-    client: &Client,
-    mut request: wire::SearchCustomersRequest,
-    limit: usize,
-) -> anyhow::Result<(Vec<wire::Customer>, Option<String>)> {
-    let (mut customers, mut error) = (Vec::new(), None);
-    loop {
-        let page = client.search_customers(request.clone()).await?;
-        customers.extend(page.customers);
-        error = error.or(Some(page.condition_error).filter(|it| !it.is_empty()));
-        if page.next_page_token.is_empty() || customers.len() > limit {
-            return Ok((customers, error));
-        }
-        request.page_token = page.next_page_token;
-    }
 }
 
 fn row(customer: &wire::Customer) -> anyhow::Result<Vec<String>> {

@@ -97,15 +97,11 @@ pub(super) async fn run(
 }
 
 fn tell(person: &wire::Person, what: &str, output: Output) -> anyhow::Result<ExitCode> {
-    match (output.is_json(), person.identifiers.join(", ")) {
-        (true, _) => output.json(&person)?,
-        (false, others) if others.is_empty() => {
-            output.text(&format!("{} {what}", person.customer_id))?
-        }
-        (false, others) => {
-            output.text(&format!("{} (also {others}) {what}", person.customer_id))?
-        }
-    }
+    let text = match person.identifiers.join(", ").as_str() {
+        "" => format!("{} {what}", person.customer_id),
+        others => format!("{} (also {others}) {what}", person.customer_id),
+    };
+    output.print(person, text)?;
     Ok(ExitCode::SUCCESS)
 }
 
@@ -121,6 +117,11 @@ fn read(path: &Path) -> anyhow::Result<String> {
     );
     let (text, _, is_damaged) = encoding_rs::UTF_8.decode(&bytes);
     anyhow::ensure!(!is_damaged, "the file is not UTF-8 or UTF-16 text");
+    anyhow::ensure!(
+        text.trim_start().starts_with('{'),
+        "the file is not an export from `journeyctl customer export`; to import a list of \
+         customers, such as a CSV file, use `journeyctl customer import-list`"
+    );
     Ok(text.into_owned())
 }
 
@@ -140,7 +141,7 @@ pub(super) async fn export(
         "to import it into another cluster, use --trust {}",
         export.public_key
     ));
-    output.text(&export.document)
+    output.file(&export.document)
 }
 
 async fn link(
@@ -149,16 +150,15 @@ async fn link(
     output: Output,
 ) -> anyhow::Result<ExitCode> {
     let link = client.create_link(request).await?;
-    if output.is_json() {
-        output.json(&link)?;
-    } else {
+    output.print_with(&link, || {
         output.text(&link.path)?;
         remark(format_args!(
             "this path is valid on the HTTP port of any node until {}; anyone who has it can \
              export and erase the customer",
             instant(link.expires_at.as_ref())
         ));
-    }
+        Ok(())
+    })?;
     Ok(ExitCode::SUCCESS)
 }
 
@@ -196,12 +196,10 @@ async fn erasures(
         tokio::time::sleep(LOOK_INTERVAL).await;
     };
     let erased = counted(status.erased, "identifier");
-    match (output.is_json(), status.pending.as_slice()) {
-        (true, _) => output.json(&status)?,
-        (false, []) => output.text(&format!(
-            "{erased} erased; erasure is complete in the files and backups of all nodes"
-        ))?,
-        (false, pending) => output.text(&format!("{erased} erased\n{}", pending.join("\n")))?,
-    }
+    let text = match status.pending.as_slice() {
+        [] => format!("{erased} erased; erasure is complete in the files and backups of all nodes"),
+        pending => format!("{erased} erased\n{}", pending.join("\n")),
+    };
+    output.print(&status, text)?;
     Ok(ExitCode::from(u8::from(!status.pending.is_empty())))
 }

@@ -7,8 +7,11 @@ use std::sync::Arc;
 
 use anyhow::Context as _;
 use journey_client::{event_to_wire, wire};
-use journey_event_files::{BadLine, InputFile, read_import_list};
-use journey_model::{ImportColumn, ImportOptions, ImportPlan, SERVICE_PURPOSE, read_time};
+use journey_event_files::{
+    BadLine, ImportColumn, ImportOptions, ImportPlan, InputFile, read_import_list,
+};
+use journey_model::SERVICE_PURPOSE;
+use journey_types::phone::Country;
 use journey_types::{CustomerEvent, Timestamp, Value, WorkspaceId};
 use serde_json::json;
 
@@ -16,7 +19,7 @@ use crate::arguments::ImportListArguments;
 use crate::event_files::tell_remarks;
 use crate::ingest::{self, Batcher, Totals};
 use crate::nodes::Nodes;
-use crate::output::{Output, counted, remark};
+use crate::output::{Output, counted, remark, table_text};
 use crate::simulate::live;
 
 /// Events per request; the default of `journeyctl ingest`.
@@ -35,15 +38,13 @@ pub(super) async fn run(
     let file = InputFile::at(&arguments.file);
     let (plan, remarks) = read_import_list(&file, options)?;
     tell_remarks(&remarks);
-    for warning in plan.columns().iter().filter_map(ImportColumn::warning) {
-        remark(format_args!("journeyctl: warning: {warning}"));
-    }
+    report_columns(&plan, file.name());
     if arguments.dry_run {
         return dry_run(&plan, file.name(), as_of, output);
     }
     nodes.connect().await?;
     warn_of_unknown_purposes(&plan, nodes, &workspace).await;
-    let (n_rows, name) = (plan.n_rows(), Arc::clone(file.name()));
+    let (n_rows, vendor, name) = (plan.n_rows(), plan.vendor(), Arc::clone(file.name()));
     let read = move |mut batcher: Batcher| {
         for (line, event) in plan.events() {
             let event = event.map_err(|problem| bad_line(&name, line, problem));
@@ -57,45 +58,69 @@ pub(super) async fn run(
         shows_progress: !output.is_json(),
     };
     let totals = ingest::send(nodes, sending, read).await?;
-    if output.is_json() {
-        output.json(&json!({
-            "rows": n_rows,
-            "as_of": as_of.to_string(),
-            "accepted": totals.n_accepted,
-            "duplicate": totals.n_duplicate,
-            "rejected": totals.n_rejected,
-            "rejected_by_reason": totals.reasons,
-        }))?;
-    } else {
-        let (rows, accepted) = (counted(n_rows, "row"), counted(totals.n_accepted, "update"));
-        let (n_duplicate, n_rejected) = (totals.n_duplicate, totals.n_rejected);
-        output.text(&format!(
-            "{rows} as of {as_of}: {accepted} accepted, {n_duplicate} duplicate, {n_rejected} rejected"
-        ))?;
-    }
+    let json = json!({
+        "rows": n_rows,
+        "exported_by": vendor,
+        "as_of": as_of.to_string(),
+        "accepted": totals.n_accepted,
+        "duplicate": totals.n_duplicate,
+        "rejected": totals.n_rejected,
+        "rejected_by_reason": totals.reasons,
+    });
+    let (rows, accepted) = (counted(n_rows, "row"), counted(totals.n_accepted, "update"));
+    let (n_duplicate, n_rejected) = (totals.n_duplicate, totals.n_rejected);
+    let text = format!(
+        "{rows} as of {as_of}: {accepted} accepted, {n_duplicate} duplicate, {n_rejected} rejected"
+    );
+    output.print(&json, text)?;
     Ok(totals.exit_code())
 }
 
 fn options(arguments: &ImportListArguments, workspace: &str) -> anyhow::Result<ImportOptions> {
-    let now_ms = jiff::Timestamp::now().as_millisecond();
-    let as_of_ms = match &arguments.as_of {
-        Some(text) => {
-            let unix_ms = read_time(&Value::text(text.as_str()), "UTC");
-            unix_ms.filter(|it| (1..=now_ms).contains(it)).with_context(|| {
-                format!("--as-of: `{text}` is not a past time such as `2026-01-05` or `2026-01-05T09:00:00Z`")
-            })?
-        }
-        None => modified_at_ms(&arguments.file).map_or(now_ms, |it| it.min(now_ms)),
+    let now = Timestamp::from_unix_ms(jiff::Timestamp::now().as_millisecond());
+    let as_of = match &arguments.as_of {
+        Some(text) => ImportOptions::read_as_of(text, "UTC", now).with_context(|| {
+            format!("--as-of: `{text}` is not a past time such as `2026-01-05` or `2026-01-05T09:00:00Z`")
+        })?,
+        None => modified_at_ms(&arguments.file).map_or(now, |it| Timestamp::from_unix_ms(it).min(now)),
     };
+    let phone_country = arguments.phone_country.as_deref().map(|code| {
+        let problem = || format!("--phone-country: `{code}` is not a country code such as `US`");
+        Country::new(code).with_context(problem)
+    });
     let workspace = WorkspaceId::new(workspace).context("--workspace")?;
-    Ok(ImportOptions {
+    let mut options = ImportOptions {
         id_column: arguments.id_column.clone(),
         id_prefix: arguments.id_prefix.clone().unwrap_or_default(),
         renames: arguments.renames.clone(),
         has_decimal_comma: arguments.decimal.as_deref().map(|it| it == ","),
         is_day_first: arguments.date_order.as_deref().map(|it| it == "dmy"),
-        ..ImportOptions::new(workspace, Timestamp::from_unix_ms(as_of_ms))
-    })
+        phone_country: phone_country.transpose()?,
+        ..ImportOptions::new(workspace, as_of)
+    };
+    for answer in &arguments.everyone {
+        let added = options.add_answer(answer);
+        added.map_err(|reason| anyhow::anyhow!("--everyone: {reason}"))?;
+    }
+    Ok(options)
+}
+
+/// Reports the list's tool, the columns that were recognized as consent, and doubtful columns.
+fn report_columns(plan: &ImportPlan, file: &str) {
+    for notice in plan.notices(file) {
+        remark(format_args!("journeyctl: {notice}"));
+    }
+    for column in plan.columns() {
+        if column.is_recognized_consent() {
+            let (header, description) = (&column.header, column.description());
+            remark(format_args!(
+                "journeyctl: column `{header}` is read as: {description}"
+            ));
+        }
+        if let Some(warning) = column.warning() {
+            remark(format_args!("journeyctl: warning: {warning}"));
+        }
+    }
 }
 
 /// `None` for a pipe, and for a file whose time was reset to the epoch by a build tool.
@@ -120,11 +145,7 @@ fn bad_line(file: &Arc<str>, line: u64, problem: journey_model::LineProblem) -> 
 /// A misspelled purpose would record opt-outs that stop nothing. The check is skipped if the token
 /// may not read documents.
 async fn warn_of_unknown_purposes(plan: &ImportPlan, nodes: &Nodes, workspace: &WorkspaceId) {
-    let mut purposes: BTreeSet<&str> = plan
-        .columns()
-        .iter()
-        .filter_map(ImportColumn::purpose)
-        .collect();
+    let mut purposes: BTreeSet<&str> = plan.purposes().collect();
     purposes.remove(SERVICE_PURPOSE);
     if purposes.is_empty() {
         return;
@@ -164,18 +185,16 @@ fn dry_run(
     }
     let columns = plan.columns().iter();
     let columns = columns.filter(|it| !it.header.is_empty() || !it.example().is_empty());
-    if output.is_json() {
-        let columns = columns.map(|it| json!({ "column": it.header, "read_as": it.description() }));
-        output.json(&json!({
-            "columns": columns.collect::<Vec<_>>(),
-            "rows": plan.n_rows(),
-            "as_of": as_of.to_string(),
-            "valid": totals.n_accepted,
-            "rejected": totals.n_rejected,
-            "sample": sample.iter().map(event_to_wire).collect::<Vec<_>>(),
-        }))?;
-        return Ok(totals.exit_code());
-    }
+    let read_as = |it: &ImportColumn| json!({ "column": it.header, "read_as": it.description() });
+    let json = json!({
+        "columns": columns.clone().map(read_as).collect::<Vec<_>>(),
+        "rows": plan.n_rows(),
+        "exported_by": plan.vendor(),
+        "as_of": as_of.to_string(),
+        "valid": totals.n_accepted,
+        "rejected": totals.n_rejected,
+        "sample": sample.iter().map(event_to_wire).collect::<Vec<_>>(),
+    });
     let row = |it: &ImportColumn| {
         vec![
             it.header.clone(),
@@ -183,14 +202,15 @@ fn dry_run(
             it.example().replace(char::is_control, " "),
         ]
     };
-    output.table(
+    let columns = table_text(
         &["column", "read as", "example"],
         columns.map(row).collect(),
-    )?;
+    );
     let row = |it: CustomerEvent| {
-        let time = match it.occurred_at == ImportPlan::UNDATED {
-            true => "unknown".to_owned(),
-            false => it.occurred_at.to_string(),
+        let time = if it.occurred_at == ImportPlan::UNDATED {
+            "unknown".to_owned()
+        } else {
+            it.occurred_at.to_string()
         };
         vec![
             it.customer.customer.to_string(),
@@ -199,18 +219,16 @@ fn dry_run(
             Value::Map(it.properties).to_string(),
         ]
     };
-    output.text("")?;
-    output.table(
-        &["customer", "update", "time", "values"],
-        sample.into_iter().map(row).collect(),
-    )?;
+    let sample = sample.into_iter().map(row).collect();
+    let sample = table_text(&["customer", "update", "time", "values"], sample);
     let (rows, updates) = (
         counted(plan.n_rows(), "row"),
         counted(totals.n_accepted, "valid update"),
     );
-    output.text(&format!(
-        "\ndry run: {rows} as of {as_of}: {updates}, {} rejected; nothing was imported",
+    let summary = format!(
+        "dry run: {rows} as of {as_of}: {updates}, {} rejected; nothing was imported",
         totals.n_rejected
-    ))?;
+    );
+    output.print(&json, [columns, sample, summary].join("\n\n"))?;
     Ok(totals.exit_code())
 }

@@ -1,6 +1,6 @@
 //! `journeyctl customer list`: who is inside a journey, and what each waits for.
 
-use journey_client::{Client, wire};
+use journey_client::{Client, Pages, wire};
 use serde_json::json;
 
 use super::waits_for;
@@ -25,43 +25,26 @@ pub(super) async fn run(
     inside: Inside,
     output: Output,
 ) -> anyhow::Result<()> {
-    let mut customers: Vec<wire::Customer> = Vec::new();
-    let mut page_token = String::new();
     // One more than is shown tells whether there are more.
-    let n_max = inside.limit + 1;
-    loop {
-        let n_left = n_max - customers.len();
-        let request = wire::ListCustomersRequest {
-            workspace: workspace.to_owned(),
-            page_size: u32::try_from(n_left.min(PAGE_SIZE))?,
-            page_token,
-            journey: inside.journey.clone(),
-            step: inside.step.clone(),
-            ..Default::default()
-        };
-        let page = client.list_customers(request).await?;
-        customers.extend(page.customers);
-        page_token = page.next_page_token;
-        if page_token.is_empty() || customers.len() >= n_max {
-            break;
-        }
-    }
+    let request = wire::ListCustomersRequest {
+        workspace: workspace.to_owned(),
+        page_size: u32::try_from(PAGE_SIZE.min(inside.limit + 1))?,
+        journey: inside.journey,
+        step: inside.step,
+        ..Default::default()
+    };
+    let pages = Pages::new(request, |it| client.list_customers(it));
+    let found = pages.until(|it| it.customers.len() > inside.limit).await?;
+    let mut customers = found.customers;
     let has_more = customers.len() > inside.limit;
     customers.truncate(inside.limit);
-    if output.is_json() {
-        return output.json(&json!({ "customers": customers, "has_more": has_more }));
-    }
-    if customers.is_empty() {
-        return output.text("no customers are in the journey");
-    }
-    let rows = customers.iter().flat_map(rows).collect();
-    output.table(
-        &["customer", "instance", "step", "since", "waiting for"],
-        rows,
-    )?;
+    let json = json!({ "customers": customers, "has_more": has_more });
+    let headings = ["customer", "instance", "step", "since", "waiting for"];
+    let rows = customers.iter().flat_map(rows);
+    output.print_list(&json, &headings, rows, "no customers are in the journey")?;
     if has_more {
         let n = customers.len();
-        output.text(&format!(
+        output.note(&format!(
             "showing the first {n}; raise --limit to show more"
         ))?;
     }

@@ -2,7 +2,7 @@
 
 use journey_client::wire::eta::Estimate;
 use journey_client::wire::step_progress::State;
-use journey_client::{Client, wire};
+use journey_client::{Client, Pages, wire};
 
 use crate::arguments::JourneyMapArguments;
 use crate::output::{Output, instant, table_text};
@@ -13,29 +13,20 @@ pub(super) async fn run(
     arguments: JourneyMapArguments,
     output: Output,
 ) -> anyhow::Result<()> {
-    let mut request = wire::GetCustomerJourneyMapRequest {
+    let request = wire::GetCustomerJourneyMapRequest {
         workspace: workspace.to_owned(),
         customer_id: arguments.id,
         journey: arguments.journey.unwrap_or_default(),
         ..Default::default()
     };
-    let mut map = wire::GetCustomerJourneyMapResponse::default();
-    loop {
-        let page = client.get_customer_journey_map(request.clone()).await?;
-        map.instances.extend(page.instances);
-        request.page_token = page.next_page_token;
-        if request.page_token.is_empty() {
-            break;
-        }
-    }
-    if output.is_json() {
-        return output.json(&map);
-    }
+    let pages = Pages::new(request, |it| client.get_customer_journey_map(it));
+    let map = pages.all().await?;
     if map.instances.is_empty() {
-        return output.text("no running instances; `journeyctl customer explain` shows why");
+        let text = "no running instances; `journeyctl customer explain` shows why";
+        return output.print(&map, text);
     }
     let sections: Vec<String> = map.instances.iter().filter_map(section).collect();
-    output.text(&sections.join("\n"))
+    output.print(&map, sections.join("\n"))
 }
 
 fn section(progress: &wire::InstanceProgress) -> Option<String> {

@@ -2,12 +2,12 @@
 //! journey, time and kind.
 
 use anyhow::Context as _;
-use journey_client::{Client, timestamp_to_wire, wire};
+use journey_client::{Client, Pages, timestamp_to_wire, wire};
 use journey_types::{TimeSpan, Timestamp};
 use serde_json::json;
 
 use crate::arguments::TimelineArguments;
-use crate::output::{Output, instant};
+use crate::output::{Output, instant, table_text};
 
 /// Entries of one page.
 const PAGE_SIZE: u32 = 500;
@@ -23,7 +23,7 @@ pub(super) async fn run(
         && arguments.kinds.is_empty()
         && !arguments.all;
     let since = arguments.since.as_deref().map(read_since).transpose()?;
-    let mut request = wire::GetTimelineRequest {
+    let request = wire::GetTimelineRequest {
         workspace: workspace.to_owned(),
         customer_id: arguments.id,
         read: None,
@@ -33,18 +33,9 @@ pub(super) async fn run(
         page_size: if is_plain { 0 } else { PAGE_SIZE },
         page_token: String::new(),
     };
-    let mut entries = Vec::new();
-    let complete_since = loop {
-        let page = client.get_timeline(request.clone()).await?;
-        entries.extend(page.entries);
-        if page.next_page_token.is_empty() {
-            break page.complete_since;
-        }
-        request.page_token = page.next_page_token;
-    };
-    if output.is_json() {
-        return output.json(&json!({ "entries": entries, "completeSince": complete_since }));
-    }
+    let pages = Pages::new(request, |it| client.get_timeline(it));
+    let timeline = pages.all().await?;
+    let json = json!({ "entries": timeline.entries, "completeSince": timeline.complete_since });
     let row = |entry: &wire::TimelineEntry| {
         let instance = if entry.instance == 0 {
             String::new()
@@ -58,10 +49,9 @@ pub(super) async fn run(
             entry.text.clone(),
         ]
     };
-    output.table(
-        &["at", "sequence", "instance", "description"],
-        entries.iter().map(row).collect(),
-    )
+    let rows = timeline.entries.iter().map(row).collect();
+    let table = table_text(&["at", "sequence", "instance", "description"], rows);
+    output.print(&json, table)
 }
 
 /// An instant, or how long ago it was.

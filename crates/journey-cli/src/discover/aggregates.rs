@@ -18,16 +18,14 @@ pub(super) async fn zones(
     output: Output,
 ) -> anyhow::Result<()> {
     let pages = reader.study(&events, ZoneStudy::default()).await?;
-    if output.is_json() {
-        return output.json(&json!({ "pages": pages }));
-    }
+    let json = json!({ "pages": pages });
     if pages.is_empty() {
-        return output.text("no exposure and no click has the property `zone`");
+        return output.print(&json, "no exposure and no click has the property `zone`");
     }
     let legend = "share of a page's visitors who saw each zone, and share of those who clicked it (darker \
          is higher)";
     let pages: String = pages.iter().map(heat_map).collect();
-    output.text(&format!("{legend}{pages}"))
+    output.print(&json, format!("{legend}{pages}"))
 }
 
 fn heat_map(map: &HeatMap) -> String {
@@ -69,9 +67,6 @@ pub(super) async fn attribution(
     let (goal, value) = (arguments.goal, arguments.value);
     let study = AttributionStudy::new(goal, value, arguments.of, rule, arguments.within);
     let attribution = reader.study(&arguments.events, study).await?;
-    if output.is_json() {
-        return output.json(&attribution);
-    }
     let mut text = format!("goals: {}; {}", attribution.goals, attribution.rule);
     for rows in attribution
         .rows
@@ -94,7 +89,7 @@ pub(super) async fn attribution(
         let headings = [&rows[0].field, "goals", "value", "people", "touches"];
         text += &section(&format!("By {}", rows[0].field), &headings, cells.collect());
     }
-    output.text(&text)
+    output.print(&attribution, text)
 }
 
 pub(super) async fn topics(
@@ -104,12 +99,10 @@ pub(super) async fn topics(
     output: Output,
 ) -> anyhow::Result<()> {
     let topics = reader.study(&events, TopicStudy::new(by)).await?;
-    if output.is_json() {
-        return output.json(&json!({ "topics": topics }));
-    }
+    let json = json!({ "topics": topics });
     if topics.is_empty() {
-        return output
-            .text("no event is a mention, or has a `topic` beside a text or a `sentiment`");
+        let text = "no event is a mention, or has a `topic` beside a text or a `sentiment`";
+        return output.print(&json, text);
     }
     let rows = topics.into_iter().map(|it| {
         vec![
@@ -131,5 +124,5 @@ pub(super) async fn topics(
         "negative",
         "sentiment",
     ];
-    output.text(section("", &headings, rows.collect()).trim_start())
+    output.print(&json, section("", &headings, rows.collect()).trim_start())
 }

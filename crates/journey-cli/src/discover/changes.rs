@@ -33,9 +33,6 @@ pub(super) async fn run(
             ..Default::default()
         }
     };
-    if output.is_json() {
-        return output.json(&listed);
-    }
     let rows = listed.changes.iter().map(|it| {
         let until = it.last_seen.as_ref().filter(|_| it.is_over);
         vec![
@@ -46,17 +43,12 @@ pub(super) async fn run(
             it.text.clone(),
         ]
     });
-    match listed.changes.is_empty() {
-        true => output.text("no changes")?,
-        false => output.table(
-            &["people", "kind", "since", "until", "description"],
-            rows.collect(),
-        )?,
+    let headings = ["people", "kind", "since", "until", "description"];
+    output.print_list(&listed, &headings, rows, "no changes")?;
+    if is_of_cluster {
+        output.note(&standing(&listed))?;
     }
-    match is_of_cluster {
-        true => output.text(&standing(&listed)),
-        false => Ok(()),
-    }
+    Ok(())
 }
 
 /// What the answer rests on.
@@ -65,12 +57,13 @@ fn standing(listed: &wire::ListChangesResponse) -> String {
         return "the node has not scanned for changes yet".to_owned();
     }
     let mut text = format!("last scan {}", instant(listed.looked_at.as_ref()));
-    text += &match listed.is_learning {
-        true => "; still learning the baseline, which takes a day of events".to_owned(),
-        false => format!(
+    text += &if listed.is_learning {
+        "; still learning the baseline, which takes a day of events".to_owned()
+    } else {
+        format!(
             ", compared with the events since {}",
             instant(listed.usual_since.as_ref())
-        ),
+        )
     };
     if listed.partitions_missing > 0 {
         let missing = counted(listed.partitions_missing, "partition");

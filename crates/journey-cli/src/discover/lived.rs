@@ -47,15 +47,12 @@ pub(super) async fn run(
     }
     remark_on_entries(plan);
     let lived = Conformance::new(Arc::clone(plan)).report(totals);
-    if !output.is_json() {
-        return output.text(&text(&lived, counts.as_ref()));
-    }
     let mut document = serde_json::to_value(&lived)?;
-    if let Some(counts) = counts {
+    if let Some(counts) = &counts {
         let came = counts.steps.iter().map(|(id, step)| (id, step.entered));
         document["counted_live"] = json!(came.collect::<BTreeMap<_, _>>());
     }
-    output.json(&document)
+    output.print(&document, text(&lived, counts.as_ref()))
 }
 
 fn options(until: Option<Timestamp>) -> SimulationOptions {
@@ -119,7 +116,7 @@ async fn locally(
         &options(Some(until.context("no matching events found")?)),
         Box::new(move |customer, fact| {
             let mut noting = noting.lock().unwrap_or_else(PoisonError::into_inner);
-            noting.note(customer, fact);
+            noting.observe(customer, fact);
         }),
     )?;
     let conformance = conformance.lock().unwrap_or_else(PoisonError::into_inner);

@@ -39,10 +39,8 @@ pub(super) async fn run(
     match &map.draft {
         Some(Err(_)) if map.reached == 0 => anyhow::bail!("no draft: {}", unreached(&map)),
         Some(Err(reason)) => anyhow::bail!("no draft: {reason}"),
-        Some(Ok(draft)) if output.is_json() => output.json(&json!({ "draft": draft })),
-        Some(Ok(draft)) => output.text(draft),
-        None if output.is_json() => output.json(&map),
-        None => output.text(&text(&map, arguments.top)),
+        Some(Ok(draft)) => output.print(&json!({ "draft": draft }), draft),
+        None => output.print(&map, text(&map, arguments.top)),
     }
 }
 
@@ -98,9 +96,10 @@ fn summary(map: &Map) -> String {
 
 /// Says where a list is longer than what is printed.
 fn title(title: &str, top: usize, n: usize) -> String {
-    match n > top {
-        true => format!("{title} ({top} of {n})"),
-        false => title.to_owned(),
+    if n > top {
+        format!("{title} ({top} of {n})")
+    } else {
+        title.to_owned()
     }
 }
 
@@ -195,7 +194,7 @@ fn walks(map: &Map) -> String {
 }
 
 fn giving_up(map: &Map, top: usize) -> String {
-    let steps = map.given_up();
+    let steps = map.drop_off_steps();
     let rows = steps.iter().take(top).map(|it| {
         vec![
             it.name.clone(),

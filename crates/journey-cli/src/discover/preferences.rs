@@ -57,21 +57,20 @@ pub(super) async fn run(
             json_lines(&rows, io::stdout())
         }
         Some(to) => {
-            let written = write_file(to, async |out| match ends_in(to, "parquet") {
-                true => parquet(&rows, min_people, out),
-                false => json_lines(&rows, out),
+            let written = write_file(to, async |out| {
+                if ends_in(to, "parquet") {
+                    parquet(&rows, min_people, out)
+                } else {
+                    json_lines(&rows, out)
+                }
             });
             let exporting = || format!("exporting to {}", to.display());
             written.await.with_context(exporting)?;
-            match output.is_json() {
-                true => output.json(&json!({ "rows": rows.len(), "min_people": min_people })),
-                false => output.text(&format!("exported {summary}")),
-            }
-        }
-        None if output.is_json() => {
-            output.json(&json!({ "preferences": rows, "min_people": min_people }))
+            let json = json!({ "rows": rows.len(), "min_people": min_people });
+            output.print(&json, format!("exported {summary}"))
         }
         None => {
+            let json = json!({ "preferences": rows, "min_people": min_people });
             let cells = rows.into_iter().map(|it| {
                 let value = it.value.unwrap_or_else(|| "(others)".to_owned());
                 vec![
@@ -83,7 +82,7 @@ pub(super) async fn run(
             });
             let headings = ["cohort", "attribute", "value", "people"];
             let table = section("", &headings, cells.collect());
-            output.text(format!("{table}\n{summary}").trim_start())
+            output.print(&json, format!("{table}\n{summary}").trim_start())
         }
     }
 }

@@ -25,6 +25,8 @@ pub(crate) struct Selection {
     pub(crate) until: Option<PastInstant>,
     pub(crate) names: Vec<String>,
     pub(crate) customer: Option<String>,
+    /// Whether the events leave the program, which the audit log records.
+    pub(crate) is_export: bool,
 }
 
 /// An event of the archive.
@@ -79,6 +81,7 @@ impl ArchiveReader {
                 names: selection.names.clone(),
                 customer_id: selection.customer.clone().unwrap_or_default(),
                 as_taken: false,
+                is_export: selection.is_export,
             }),
         });
         let mut reader = Self {

@@ -2,6 +2,7 @@
 
 use std::io::{BufWriter, Write};
 
+use journey_types::terminal_text;
 use serde_json::Value;
 
 use super::ArchiveReader;
@@ -22,10 +23,15 @@ pub(super) async fn write(reader: &mut ArchiveReader, out: impl Write) -> anyhow
         ];
         out.write_all(b"{")?;
         for (field, text) in texts.into_iter().filter(|(_, text)| !text.is_empty()) {
-            write!(out, "\"{field}\":{},", Value::String(text))?;
+            let text = terminal_text(&Value::String(text).to_string());
+            write!(out, "\"{field}\":{text},")?;
         }
         // As the node wrote them: no number passes through a double.
-        writeln!(out, "\"properties\":{}}}", event.properties_json)?;
+        writeln!(
+            out,
+            "\"properties\":{}}}",
+            terminal_text(&event.properties_json)
+        )?;
     }
     Ok(out.flush()?)
 }

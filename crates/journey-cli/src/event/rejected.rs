@@ -3,8 +3,8 @@
 use std::process::ExitCode;
 
 use anyhow::Context as _;
-use journey_client::received_words::{add_page, change_text, customer_text, sender_text};
-use journey_client::{Client, wire};
+use journey_client::received_words::{change_text, customer_text, sender_text};
+use journey_client::{Client, Pages, wire};
 
 use super::tail::{filter_of, printable};
 use crate::arguments::{IncidentArguments, RejectedCommand};
@@ -63,19 +63,20 @@ async fn list(
     output: Output,
 ) -> anyhow::Result<()> {
     let mut n_left = if limit == 0 { u32::MAX } else { limit };
+    let request = wire::ListRejectedEventsRequest {
+        filter: Some(filter),
+        page_size: n_left.min(PAGE_SIZE),
+        page_token: String::new(),
+    };
+    let mut pages = Pages::new(request, |it| client.list_rejected_events(it));
     let (mut events, mut page) = (Vec::new(), wire::ListRejectedEventsResponse::default());
-    loop {
-        let request = wire::ListRejectedEventsRequest {
-            filter: Some(filter.clone()),
-            page_size: n_left.min(PAGE_SIZE),
-            page_token: page.next_page_token,
-        };
-        page = client.list_rejected_events(request).await?;
+    while n_left > 0
+        && let Some(next) = pages.next().await?
+    {
+        page = next;
         n_left = n_left.saturating_sub(u32::try_from(page.events.len())?);
         events.append(&mut page.events);
-        if n_left == 0 || page.next_page_token.is_empty() {
-            break;
-        }
+        pages.request.page_size = n_left.min(PAGE_SIZE);
     }
     page.notes.iter().for_each(remark);
     if !page.next_page_token.is_empty() {
@@ -84,9 +85,13 @@ async fn list(
             "showing the newest {limit} of {total}; --limit 0 lists all"
         ));
     }
-    if output.is_json() {
-        return events.iter().try_for_each(|it| output.json(it));
+    for event in &events {
+        output.print_json_only(event)?;
     }
+    output.print_text_only(|| print_table(&events, output))
+}
+
+fn print_table(events: &[wire::ReceivedEvent], output: Output) -> anyhow::Result<()> {
     if events.is_empty() {
         return output.text("no rejected events found");
     }
@@ -115,9 +120,6 @@ async fn list(
 }
 
 fn show(received: &wire::ReceivedEvent, output: Output) -> anyhow::Result<()> {
-    if output.is_json() {
-        return output.json(received);
-    }
     let event = received.event.clone().unwrap_or_default();
     let fields = [
         ("id", received.id.clone()),
@@ -137,8 +139,9 @@ fn show(received: &wire::ReceivedEvent, output: Output) -> anyhow::Result<()> {
         ("properties", event.properties_json),
         ("payload", received.payload.clone()),
     ];
-    let mut fields = fields.iter().filter(|(_, value)| !value.is_empty());
-    fields.try_for_each(|(name, value)| output.text(&format!("{name:<12}{}", printable(value))))
+    let fields = fields.iter().filter(|(_, value)| !value.is_empty());
+    let lines = fields.map(|(name, value)| format!("{name:<12}{}", printable(value)));
+    output.print_lines(received, lines)
 }
 
 /// The exit code is 1 if a selected event is still rejected, or if an ID matches no event.
@@ -163,23 +166,19 @@ async fn change(
     let mut ids = selection.ids;
     ids.sort();
     ids.dedup();
-    let mut sum = wire::ChangeRejectedEventsResponse::default();
-    loop {
-        let request = wire::ChangeRejectedEventsRequest {
-            filter: Some(filter.clone()),
-            ids: ids.clone(),
-            dry_run: selection.dry_run,
-            page_token: sum.next_page_token.clone(),
-        };
-        let page = match kind {
-            Change::Replay => client.replay_rejected_events(request).await?,
-            Change::Discard => client.discard_rejected_events(request).await?,
-        };
-        add_page(&mut sum, page);
-        if sum.next_page_token.is_empty() {
-            break;
+    let request = wire::ChangeRejectedEventsRequest {
+        filter: Some(filter),
+        ids: ids.clone(),
+        dry_run: selection.dry_run,
+        page_token: String::new(),
+    };
+    let pages = Pages::new(request, |it| async move {
+        match kind {
+            Change::Replay => client.replay_rejected_events(it).await,
+            Change::Discard => client.discard_rejected_events(it).await,
         }
-    }
+    });
+    let sum = pages.all().await?;
     sum.notes.iter().for_each(remark);
     let n_missing = (ids.len() as u64).saturating_sub(sum.matched);
     if n_missing > 0 {
@@ -188,13 +187,8 @@ async fn change(
             "no rejected event matches {ids}; see `journeyctl event rejected list`"
         ));
     }
-    if output.is_json() {
-        output.json(&sum)?;
-    } else if selection.dry_run {
-        output.text(&change_text(&sum, &format!("would be {done}")))?;
-    } else {
-        output.text(&change_text(&sum, done))?;
-    }
+    let would = if selection.dry_run { "would be " } else { "" };
+    output.print(&sum, change_text(&sum, &format!("{would}{done}")))?;
     let is_complete = n_missing == 0 && (selection.dry_run || sum.done == sum.matched);
     Ok(if is_complete {
         ExitCode::SUCCESS

@@ -46,11 +46,7 @@ pub(super) async fn run(
         }
         n_skipped = page.skipped;
         for received in std::mem::take(&mut page.events) {
-            if output.is_json() {
-                output.json(&received)?;
-            } else {
-                output.text(&line(&received))?;
-            }
+            output.print(&received, line(&received))?;
             n_left -= 1;
             if n_left == 0 {
                 return Ok(());

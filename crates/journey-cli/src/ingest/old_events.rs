@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
-use journey_client::{Client, ClientError, wire, wire_to_timestamp};
+use journey_client::{Client, ClientError, Pages, wire, wire_to_timestamp};
 use journey_types::{TimeSpan, Timestamp};
 use tonic::Code;
 
@@ -64,23 +64,17 @@ impl OldEvents {
     }
 
     async fn load_journeys(&mut self, client: &Client) -> Result<(), ClientError> {
-        let mut page_token = String::new();
-        loop {
-            let page_size = PAGE_SIZE;
-            let request = wire::ListJourneysRequest {
-                page_size,
-                page_token,
-                ..Default::default()
-            };
-            let page = client.list_journeys(request).await?;
+        let request = wire::ListJourneysRequest {
+            page_size: PAGE_SIZE,
+            ..Default::default()
+        };
+        let mut pages = Pages::new(request, |it| client.list_journeys(it));
+        while let Some(page) = pages.next().await? {
             for journey in page.journeys.iter().filter(|it| it.stopped.is_none()) {
                 self.add(journey);
             }
-            if page.next_page_token.is_empty() {
-                return Ok(());
-            }
-            page_token = page.next_page_token;
         }
+        Ok(())
     }
 
     fn add(&mut self, journey: &wire::Journey) {

@@ -7,7 +7,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use anyhow::Context as _;
-use journey_client::{ClientError, wire};
+use journey_client::{ClientError, Pages, wire};
 use journey_model::Verb;
 use serde_json::json;
 
@@ -173,16 +173,14 @@ async fn of_whole_journey(
         .control
         .context("the node's response contains no journey status")?;
     let behind = control.partitions_behind;
-    if output.is_json() {
-        output.json(
-            &json!({ "changed": said.changed, "control": control, "operation": said.operation }),
-        )?;
-    } else {
+    let json = json!({ "changed": said.changed, "control": control, "operation": said.operation });
+    output.print_with(&json, || {
         output.text(&result(action, said.changed, &control))?;
         if said.operation > 0 {
             eprintln!("recorded as operation {}", said.operation);
         }
-    }
+        Ok(())
+    })?;
     if behind > 0 {
         wait_for_visits(journey, nodes).await?;
     }
@@ -304,32 +302,24 @@ pub(crate) async fn retry(
             counted(before.parked, "instance")
         );
     }
-    let (mut n_people, mut n_instances, mut page_token) = (0, 0, String::new());
-    loop {
-        let request = wire::RetryJourneyRequest {
-            id: arguments.journey.clone(),
-            step: arguments.step.clone().unwrap_or_default(),
-            reason: arguments.reason.clone().unwrap_or_default(),
-            dry_run: arguments.dry_run,
-            page_token,
-        };
-        let page = ask(nodes, CHANGE_MAX, |client| {
+    let request = wire::RetryJourneyRequest {
+        id: arguments.journey.clone(),
+        step: arguments.step.clone().unwrap_or_default(),
+        reason: arguments.reason.clone().unwrap_or_default(),
+        dry_run: arguments.dry_run,
+        page_token: String::new(),
+    };
+    let mut pages = Pages::new(request, |request| {
+        ask(nodes, CHANGE_MAX, move |client| {
             let request = request.clone();
             async move { client.retry_journey(request).await }
-        });
-        let page = page.await.with_context(|| {
-            format!("{n_instances} were retried before the error; run the command again")
-        })?;
+        })
+    });
+    let (mut n_people, mut n_instances) = (0, 0);
+    let failed = |n| format!("{n} were retried before the error; run the command again");
+    while let Some(page) = pages.next().await.with_context(|| failed(n_instances))? {
         n_people += page.people;
         n_instances += page.instances;
-        page_token = page.next_page_token;
-        if page_token.is_empty() {
-            break;
-        }
-    }
-    if output.is_json() {
-        output.json(&json!({ "people": n_people, "instances": n_instances }))?;
-        return Ok(ExitCode::SUCCESS);
     }
     let would = if arguments.dry_run {
         "would retry"
@@ -340,7 +330,8 @@ pub(crate) async fn retry(
         counted(n_instances, "parked instance"),
         people_text(n_people),
     );
-    output.text(&format!("{instances} of {people} {would} their step"))?;
+    let json = json!({ "people": n_people, "instances": n_instances });
+    output.print(&json, format!("{instances} of {people} {would} their step"))?;
     Ok(ExitCode::SUCCESS)
 }
 

@@ -28,15 +28,14 @@ pub(super) async fn run(
     let response = client.get_journey_counts(request).await?;
     let counts = response.counts;
     let counts = counts.context("the node's response contains no counts")?;
-    if output.is_json() {
-        output.json(&partial::json(&counts, &client.partitions_missing())?)?;
-        return Ok(partial::warn(&client.partitions_missing()));
-    }
-    if let Some(held) = held(&response.paused, &response.stopped) {
-        output.text(&held)?;
-    }
-    print(&counts, &response.steps, output)?;
-    print_care(&counts, &response.steps, output)?;
+    let json = partial::json(&counts, &client.partitions_missing())?;
+    output.print_with(&json, || {
+        if let Some(held) = held(&response.paused, &response.stopped) {
+            output.text(&held)?;
+        }
+        print(&counts, &response.steps, output)?;
+        print_care(&counts, &response.steps, output)
+    })?;
     Ok(partial::warn(&client.partitions_missing()))
 }
 

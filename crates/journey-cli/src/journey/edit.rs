@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use anyhow::Context as _;
-use journey_client::{Client, wire};
+use journey_client::{Client, Pages, wire};
 use journey_customer::InstanceChange;
 use journey_model::{Catalog, DocumentKind, PublishedDocument, SharedPlan, differences};
 use journey_types::CatalogRevision;
@@ -36,15 +36,13 @@ pub(super) async fn plan(
     let files = document_files::read(paths)?;
     let directories = pruned_directories(paths, prune)?;
     let client = nodes.connect().await?;
-    if let Some(failure) = super::report_errors(&client, &files, output).await? {
-        return Ok(failure);
-    }
-    let plan = whole_plan(&client, files, directories).await?;
-    if output.is_json() {
-        output.json(&plan)?;
-        return Ok(ExitCode::SUCCESS);
-    }
+    let Some(risks) = super::review(&client, &files, false, nodes, output).await? else {
+        return Ok(ExitCode::FAILURE);
+    };
+    let mut plan = whole_plan(&client, files, directories).await?;
+    plan.risks = risks;
     let mut lines = plan_lines(&plan);
+    lines.extend(super::risks::lines(&plan.risks));
     lines.push(if plan.documents.is_empty() {
         "these files change nothing".to_owned()
     } else {
@@ -54,7 +52,7 @@ pub(super) async fn plan(
             plan.plan_id
         )
     });
-    output.text(&lines.join("\n"))?;
+    output.print(&plan, lines.join("\n"))?;
     Ok(ExitCode::SUCCESS)
 }
 
@@ -64,17 +62,16 @@ async fn whole_plan(
     files: Vec<wire::SourceFile>,
     prune_directories: Vec<String>,
 ) -> anyhow::Result<wire::PlanEditResponse> {
-    let mut request = wire::PlanEditRequest {
+    let request = wire::PlanEditRequest {
         files,
         page_token: String::new(),
         prune_directories,
     };
-    let mut plan = client.plan_edit(request.clone()).await?;
+    let mut pages = Pages::new(request, |it| client.plan_edit(it));
+    let mut plan = pages.next().await?.unwrap_or_default();
     let mut effect = plan.effect.take().unwrap_or_default();
-    while !effect.next_page_token.is_empty() {
+    while let Some(page) = pages.next().await? {
         remark(format!("{} scanned", counted(effect.customers, "customer")));
-        request.page_token.clone_from(&effect.next_page_token);
-        let page = client.plan_edit(request.clone()).await?;
         anyhow::ensure!(
             page.plan_id == plan.plan_id,
             "another publish happened during planning; run the plan again"
@@ -238,16 +235,13 @@ pub(super) async fn diff(
     let from = from.with_context(|| format!("no version of journey {id} before {to} is retained; use `journeyctl journey plan` to compare it with a file"))?;
     let (before, _) = version_of(&client, id, from).await?;
     let found = differences(&before, &after);
-    if output.is_json() {
-        output.json(&json!({ "from": from, "to": to, "differences": found }))?;
-    } else if found.is_empty() {
-        output.text(&format!("versions {from} and {to} behave the same"))?;
+    let text = if found.is_empty() {
+        format!("versions {from} and {to} behave the same")
     } else {
-        output.text(&format!(
-            "from version {from} to {to}:\n  {}",
-            found.join("\n  ")
-        ))?;
-    }
+        format!("from version {from} to {to}:\n  {}", found.join("\n  "))
+    };
+    let json = json!({ "from": from, "to": to, "differences": found });
+    output.print(&json, text)?;
     Ok(ExitCode::SUCCESS)
 }
 

@@ -10,7 +10,7 @@ use std::time::Duration;
 use anyhow::Context as _;
 use journey_client::wire::enroll_result::Status;
 use journey_client::{Client, wire};
-use journey_customer::words_of_refusal;
+use journey_customer::describe_reason;
 use journey_event_files::{InputFile, ensure_readable};
 use journey_model::Operation;
 use serde_json::json;
@@ -49,6 +49,7 @@ pub(super) async fn run(
         output,
         sums: Sums::default(),
         rows: Vec::new(),
+        warnings: Vec::new(),
     };
     let (id, mut batches, reader) = read(&arguments)?;
     while let Some(batch) = batches.recv().await {
@@ -100,6 +101,8 @@ struct Enrolling {
     output: Output,
     sums: Sums,
     rows: Vec<Vec<String>>,
+    /// The warnings that were printed last. Each batch returns them again.
+    warnings: Vec<String>,
 }
 
 #[derive(Debug, Default)]
@@ -142,6 +145,10 @@ impl Enrolling {
             let mut last = String::new();
             match self.client.enroll(request).await {
                 Ok(response) => {
+                    if self.warnings != response.warnings {
+                        crate::output::warn(&response.warnings);
+                        self.warnings = response.warnings;
+                    }
                     let mut again = Vec::new();
                     for (customer, result) in customers.into_iter().zip(&response.results) {
                         if result.status() == Status::Refused {
@@ -187,17 +194,15 @@ impl Enrolling {
                 self.sums.reject(reason, &what);
             }
         }
-        if self.output.is_json() {
-            return self.output.json(&json!({
-                "customer_id": customer.customer_id,
-                "id": customer.id,
-                "status": status,
-                "instance": result.instance,
-                "reason": result.reason,
-                "message": result.message,
-                "quarantine_id": result.quarantine_id,
-            }));
-        }
+        self.output.print_json_only(&json!({
+            "customer_id": customer.customer_id,
+            "id": customer.id,
+            "status": status,
+            "instance": result.instance,
+            "reason": result.reason,
+            "message": result.message,
+            "quarantine_id": result.quarantine_id,
+        }))?;
         if self.sums.n_all() <= SHOWN_MAX {
             let instance = match result.instance {
                 0 => String::new(),
@@ -216,7 +221,7 @@ impl Enrolling {
 
     fn report(self, id: &str) -> anyhow::Result<ExitCode> {
         let sums = &self.sums;
-        if !self.output.is_json() {
+        self.output.print_text_only(|| {
             if sums.n_all() <= SHOWN_MAX && !self.rows.is_empty() {
                 let headings = ["customer", "result", "instance", "reason", "message"];
                 self.output.table(&headings, self.rows)?;
@@ -231,7 +236,7 @@ impl Enrolling {
                 sums.n_rejected,
             ))?;
             for (reason, count) in &sums.reasons {
-                let words = words_of_refusal(reason);
+                let words = describe_reason(reason);
                 let words = if words == *reason {
                     String::new()
                 } else {
@@ -239,7 +244,8 @@ impl Enrolling {
                 };
                 self.output.text(&format!("  {count} {reason}{words}"))?;
             }
-        }
+            Ok(())
+        })?;
         Ok(if sums.n_rejected == 0 {
             ExitCode::SUCCESS
         } else {

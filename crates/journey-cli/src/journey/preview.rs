@@ -28,12 +28,8 @@ pub(super) async fn run(
     reader.public_url = arguments.public_url;
     let previews = previews(&compiled, &reader);
     anyhow::ensure!(!previews.is_empty(), "there is no `content` in these files");
-    if output.is_json() {
-        output.json(&json!({ "messages": previews }))?;
-    } else {
-        let messages: Vec<String> = previews.iter().map(text).collect();
-        output.text(&messages.join("\n"))?;
-    }
+    let messages: Vec<String> = previews.iter().map(text).collect();
+    output.print(&json!({ "messages": previews }), messages.join("\n"))?;
     Ok(if previews.iter().all(|preview| preview.error.is_none()) {
         ExitCode::SUCCESS
     } else {

@@ -4,6 +4,7 @@ use std::process::ExitCode;
 
 use journey_client::wire;
 use journey_model::{Canary, GlobalHoldout};
+use journey_types::{PercentStyle, share_text};
 
 use crate::nodes::Nodes;
 use crate::output::{Output, table_text};
@@ -22,13 +23,9 @@ pub(super) async fn run(id: String, nodes: &Nodes, output: Output) -> anyhow::Re
     };
     let client = nodes.connect().await?.with_partial_results();
     let response = client.get_journey_results(request).await?;
-    if output.is_json() {
-        output.json(&response)?;
-        return Ok(partial::warn(&client.partitions_missing()));
-    }
     let experiments = response.experiments.iter().map(text);
-    let text = experiments.collect::<Vec<_>>().join("\n");
-    if text.is_empty() {
+    let mut text = experiments.collect::<Vec<_>>().join("\n");
+    if text.is_empty() && !output.is_json() {
         let request = wire::GetJourneyRequest {
             id,
             version: 0,
@@ -36,10 +33,9 @@ pub(super) async fn run(id: String, nodes: &Nodes, output: Output) -> anyhow::Re
         };
         let journey = client.get_journey(request).await?.journey;
         let has_canary = journey.is_some_and(|it| !it.canary.is_empty());
-        output.text(if has_canary { NOBODY } else { NOTHING })?;
-    } else {
-        output.text(&text)?;
+        text = if has_canary { NOBODY } else { NOTHING }.to_owned();
     }
+    output.print(&response, text)?;
     Ok(partial::warn(&client.partitions_missing()))
 }
 
@@ -63,9 +59,10 @@ pub(crate) fn details(results: &wire::ExperimentResults) -> String {
     let goals = results.arms.iter().flat_map(|arm| arm.goals.keys());
     let goals: std::collections::BTreeSet<&String> = goals.collect();
     let has_values = results.arms.iter().any(|arm| arm.value_squares > 0.0);
-    let mut headings = match is_global {
-        true => vec!["group", "customers"],
-        false => vec!["arm", "customers", "messages"],
+    let mut headings = if is_global {
+        vec!["group", "customers"]
+    } else {
+        vec!["arm", "customers", "messages"]
     };
     let is_canary = results.step == Canary::EXPERIMENT;
     headings.extend(["failed", "upset"].into_iter().filter(|_| is_canary));
@@ -110,14 +107,8 @@ pub(crate) fn details(results: &wire::ExperimentResults) -> String {
 
 /// ` (5.1%)` of so many.
 fn rate(part: u64, whole: u64) -> String {
-    #[expect(
-        clippy::cast_precision_loss,
-        reason = "a share for people, of numbers that a double holds"
-    )]
-    let percent = part as f64 * 100.0 / whole as f64;
-    if whole == 0 {
-        String::new()
-    } else {
-        format!(" ({percent:.1}%)")
+    match whole {
+        0 => String::new(),
+        _ => format!(" ({})", share_text(part, whole, PercentStyle::Tenths)),
     }
 }

@@ -29,24 +29,16 @@ pub(super) async fn run(
     if !shows_all {
         found.retain(|one| one.obstacle.as_ref().is_some_and(|met| met.today > 0));
     }
-    if output.is_json() {
-        output.json(&partial::json(
-            &json!({ "obstacles": found }),
-            &client.partitions_missing(),
-        )?)?;
-    } else if found.is_empty() {
-        output.text(if shows_all {
-            "no skip reasons recorded"
-        } else {
-            "no messages were deferred or skipped today"
-        })?;
+    let missing = client.partitions_missing();
+    let json = partial::json(&json!({ "obstacles": found }), &missing)?;
+    let headings = ["today", "total", "journey", "where", "reason", "example"];
+    let empty = if shows_all {
+        "no skip reasons recorded"
     } else {
-        output.table(
-            &["today", "total", "journey", "where", "reason", "example"],
-            found.iter().map(row).collect(),
-        )?;
-    }
-    Ok(partial::warn(&client.partitions_missing()))
+        "no messages were deferred or skipped today"
+    };
+    output.print_list(&json, &headings, found.iter().map(row), empty)?;
+    Ok(partial::warn(&missing))
 }
 
 fn row(found: &wire::JourneyObstacle) -> Vec<String> {

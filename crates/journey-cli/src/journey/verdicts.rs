@@ -4,7 +4,7 @@ use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::Duration;
 
-use journey_client::wire::SourceFile;
+use journey_client::wire::{PublishRisk, SourceFile};
 use journey_dry_run::{IsOver, Verdict, never, run_tests};
 use journey_model::{Catalog, Source, check};
 use serde::Serialize;
@@ -38,22 +38,15 @@ pub(super) async fn run(
         "there is no test in these files; add `tests: [ {{ name: …, given: […], expect: {{…}} }} ]` to a journey"
     );
     let n_failed = verdicts.iter().filter(|one| !one.has_passed()).count();
-    if output.is_json() {
-        let tests = verdicts.iter().map(|verdict| Document {
-            verdict,
-            passed: verdict.has_passed(),
-        });
-        let tests: Vec<Document<'_>> = tests.collect();
-        output.json(&json!({ "tests": tests, "failed": n_failed }))?;
-    } else {
-        for one in &verdicts {
-            output.text(&text(one, arguments.messages))?;
-        }
-        output.text(&format!(
-            "{}, {n_failed} failed\n",
-            counted(verdicts.len(), "test")
-        ))?;
-    }
+    let tests = verdicts.iter().map(|verdict| Document {
+        verdict,
+        passed: verdict.has_passed(),
+    });
+    let tests: Vec<Document<'_>> = tests.collect();
+    let lines = verdicts.iter().map(|it| text(it, arguments.messages));
+    let summary = format!("{}, {n_failed} failed", counted(verdicts.len(), "test"));
+    let json = json!({ "tests": tests, "failed": n_failed });
+    output.print_lines(&json, lines.chain([summary]))?;
     Ok(if n_failed == 0 {
         ExitCode::SUCCESS
     } else {
@@ -61,7 +54,7 @@ pub(super) async fn run(
     })
 }
 
-/// Runs the tests of files that are about to be published, and warns of those that fail.
+/// Runs the tests of files that are about to be published, and returns a risk for each failure.
 ///
 /// # Errors
 /// With `are_required`, when a test fails or the tests cannot run.
@@ -69,34 +62,43 @@ pub(super) async fn before_publish(
     files: &[SourceFile],
     are_required: bool,
     nodes: &Nodes,
-) -> anyhow::Result<()> {
+) -> anyhow::Result<Vec<PublishRisk>> {
     if !files.iter().any(|file| file.text.contains("tests")) {
-        return Ok(());
+        return Ok(Vec::new());
     }
-    let problem = match failed_tests(files, nodes).await {
-        Ok(failed) if failed.is_empty() => return Ok(()),
-        Ok(failed) => {
-            for Verdict {
-                journey,
-                name,
-                differences,
-                ..
-            } in &failed
-            {
-                remark(format!(
-                    "FAILED  {journey}: {name}\n          {}",
-                    differences.join("\n          ")
-                ));
-            }
-            format!("{} failed", counted(failed.len(), "test"))
-        }
-        Err(error) => format!("the tests did not run ({error:#})"),
+    let risk = |description| PublishRisk {
+        description,
+        ..Default::default()
     };
-    anyhow::ensure!(!are_required, "{problem}; nothing was published");
-    remark(format!(
-        "warning: {problem}; use --require-tests to stop such a publish"
-    ));
-    Ok(())
+    let failed = match failed_tests(files, nodes).await {
+        Ok(failed) => failed,
+        Err(error) => {
+            let problem = format!("the tests did not run ({error:#})");
+            anyhow::ensure!(!are_required, "{problem}; nothing was published");
+            return Ok(vec![risk(problem)]);
+        }
+    };
+    if are_required && !failed.is_empty() {
+        for it in &failed {
+            let differences = it.differences.join("\n          ");
+            remark(format!(
+                "FAILED  {}: {}\n          {differences}",
+                it.journey, it.name
+            ));
+        }
+        anyhow::bail!(
+            "{} failed; nothing was published",
+            counted(failed.len(), "test")
+        );
+    }
+    let risks = failed.iter().map(|it| {
+        let differences = it.differences.join("; ");
+        risk(format!(
+            "the test `{}` of `{}` FAILED: {differences}",
+            it.name, it.journey
+        ))
+    });
+    Ok(risks.collect())
 }
 
 /// Runs the tests as `journey test` does. Files that need published documents run on top of those.

@@ -4,8 +4,7 @@ use std::process::ExitCode;
 
 use journey_client::{Client, wire};
 
-use super::log::printable;
-use crate::output::{Output, instant};
+use crate::output::{Output, instant, table_text};
 
 pub(super) async fn show(
     client: &Client,
@@ -19,20 +18,18 @@ pub(super) async fn show(
         read: None,
     };
     let inbox = client.get_inbox(request).await?;
-    if output.is_json() {
-        output.json(&inbox)?;
-    } else if inbox.messages.is_empty() {
-        output.text("the inbox is empty")?;
+    if inbox.messages.is_empty() {
+        output.print(&inbox, "the inbox is empty")?;
     } else {
         let headings = ["state", "delivered", "expires", "journey", "title", "body"];
-        output.table(&headings, inbox.messages.into_iter().map(row).collect())?;
-        output.text(&format!("{} unread", inbox.unread_count))?;
+        let table = table_text(&headings, inbox.messages.iter().cloned().map(row).collect());
+        output.print(&inbox, format!("{table}\n{} unread", inbox.unread_count))?;
     }
     Ok(ExitCode::SUCCESS)
 }
 
 fn row(message: wire::InboxMessage) -> Vec<String> {
-    let one_line = |text: &str| printable(text).replace(char::is_whitespace, " ");
+    let one_line = |text: &str| text.replace(char::is_whitespace, " ");
     let state = match (&message.archived_at, &message.read_at) {
         (Some(_), _) => "archived",
         (None, Some(_)) => "read",

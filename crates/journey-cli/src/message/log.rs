@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use anyhow::Context as _;
-use journey_client::{Client, wire};
+use journey_client::{Client, Pages, wire};
 use journey_types::MessageStatus;
 use journey_wire::{message_status_name, message_status_to_wire};
 use serde_json::json;
@@ -32,35 +32,25 @@ pub(super) fn request(
 
 pub(super) async fn list(
     client: &Client,
-    mut request: wire::ListMessagesRequest,
+    request: wire::ListMessagesRequest,
     limit: usize,
     output: Output,
 ) -> anyhow::Result<ExitCode> {
-    let mut messages = Vec::new();
-    let has_more = loop {
-        let page = client.list_messages(request.clone()).await?;
-        messages.extend(page.messages);
-        if page.next_page_token.is_empty() || messages.len() > limit {
-            break messages.len() > limit;
-        }
-        request.page_token = page.next_page_token;
-    };
+    let pages = Pages::new(request, |it| client.list_messages(it));
+    let mut messages = pages.until(|it| it.messages.len() > limit).await?.messages;
+    let has_more = messages.len() > limit;
     messages.truncate(limit);
-    if output.is_json() {
-        output.json(&json!({ "messages": messages, "has_more": has_more }))?;
-    } else if messages.is_empty() {
-        output.text("no messages")?;
-    } else {
-        let headings = [
-            "customer", "message", "journey", "content", "channel", "status", "since", "subject",
-            "reason",
-        ];
-        output.table(&headings, messages.into_iter().map(row).collect())?;
-        if has_more {
-            output.text(&format!(
-                "showing the first {limit}; raise --limit to show more"
-            ))?;
-        }
+    let json = json!({ "messages": messages, "has_more": has_more });
+    let headings = [
+        "customer", "message", "journey", "content", "channel", "status", "since", "subject",
+        "reason",
+    ];
+    let rows = messages.into_iter().map(row);
+    output.print_list(&json, &headings, rows, "no messages")?;
+    if has_more {
+        output.note(&format!(
+            "showing the first {limit}; raise --limit to show more"
+        ))?;
     }
     Ok(ExitCode::SUCCESS)
 }
@@ -75,8 +65,8 @@ fn row(message: wire::CustomerMessage) -> Vec<String> {
         message.channel,
         status,
         instant(message.since.as_ref()),
-        printable(&message.subject),
-        printable(&message.detail),
+        message.subject,
+        message.detail,
     ]
 }
 
@@ -96,11 +86,9 @@ pub(super) async fn show(
                 names.join(", ")
             )
         };
-        output.text(&printable(found.rendered.get(&name).with_context(missing)?))?;
-    } else if output.is_json() {
-        output.json(&found)?;
+        output.text(found.rendered.get(&name).with_context(missing)?)?;
     } else {
-        output.text(&printable(&description(&found)))?;
+        output.print(&found, description(&found))?;
     }
     if found.layout_changed {
         remark(
@@ -145,12 +133,4 @@ fn description(found: &wire::GetMessageResponse) -> String {
         });
     }
     text
-}
-
-/// Customer data in a message must not control the terminal.
-pub(super) fn printable(text: &str) -> String {
-    text.replace(
-        |it: char| it.is_control() && !it.is_whitespace(),
-        "\u{FFFD}",
-    )
 }

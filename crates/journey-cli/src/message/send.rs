@@ -1,5 +1,6 @@
 //! `journeyctl message send` and `message status`: transactional messages.
 
+use std::path::Path;
 use std::process::ExitCode;
 
 use anyhow::Context as _;
@@ -8,9 +9,8 @@ use journey_client::{Client, wire};
 use journey_types::{TimeSpan, json_of_map};
 use journey_wire::message_status_name;
 
-use super::log::printable;
 use crate::arguments::{JsonObject, MessageArguments};
-use crate::output::{Output, instant};
+use crate::output::{Output, instant, table_text, warn};
 
 pub(super) async fn send(
     client: &Client,
@@ -21,6 +21,7 @@ pub(super) async fn send(
     let json = |given: Option<JsonObject>| json_of_map(&given.unwrap_or_default().0);
     let key = arguments.key;
     let key = key.unwrap_or_else(|| format!("{:016x}", rand::random::<u64>()));
+    let attachments = arguments.attachments.iter().map(|it| attachment(it));
     let request = wire::SendMessageRequest {
         workspace: workspace.to_owned(),
         customer_id: arguments.customer,
@@ -32,28 +33,32 @@ pub(super) async fn send(
         purpose: arguments.purpose,
         ttl_seconds: arguments.ttl.map_or(Ok(0), seconds)?,
         allow_message_log: arguments.allow_message_log,
+        to: arguments.to.unwrap_or_default(),
+        cc: arguments.cc,
+        bcc: arguments.bcc,
+        headers: arguments.headers.into_iter().collect(),
+        attachments: attachments.collect::<Result<_, _>>()?,
         ..Default::default()
     };
     let sent = client.send_message(request).await?;
-    if output.is_json() {
-        output.json(&sent)?;
+    warn(&sent.warnings);
+    let summary = summary(sent.status(), &sent.channel, &sent.detail);
+    let repeat = if sent.duplicate {
+        " (duplicate; nothing new was sent)"
     } else {
-        let summary = summary(sent.status(), &sent.channel, &sent.detail);
-        let repeat = match sent.duplicate {
-            true => " (duplicate; nothing new was sent)",
-            false => "",
-        };
-        output.text(&format!("{}\n{summary}{repeat}", sent.message_id))?;
-    }
+        ""
+    };
+    output.print(&sent, format!("{}\n{summary}{repeat}", sent.message_id))?;
     let is_stopped = [
         MessageStatus::Bounced,
         MessageStatus::Failed,
         MessageStatus::Suppressed,
         MessageStatus::Withdrawn,
     ];
-    Ok(match is_stopped.contains(&sent.status()) {
-        true => ExitCode::FAILURE,
-        false => ExitCode::SUCCESS,
+    Ok(if is_stopped.contains(&sent.status()) {
+        ExitCode::FAILURE
+    } else {
+        ExitCode::SUCCESS
     })
 }
 
@@ -68,22 +73,32 @@ pub(super) async fn status(
         message_id,
     };
     let found = client.get_message_status(request).await?;
-    if output.is_json() {
-        output.json(&found)?;
-        return Ok(ExitCode::SUCCESS);
-    }
     let summary = summary(found.status(), &found.channel, &found.detail);
-    output.text(&format!("{}: {summary}", found.content))?;
     let rows = found.attempts.iter().map(|it| {
         vec![
             it.channel.clone(),
             message_status_name(it.status()).to_owned(),
             instant(it.since.as_ref()),
-            printable(&it.detail),
+            it.detail.clone(),
         ]
     });
-    output.table(&["channel", "status", "since", "reason"], rows.collect())?;
+    let table = table_text(&["channel", "status", "since", "reason"], rows.collect());
+    output.print(&found, format!("{}: {summary}\n{table}", found.content))?;
     Ok(ExitCode::SUCCESS)
+}
+
+/// The node derives the media type from the name.
+fn attachment(path: &Path) -> anyhow::Result<wire::Attachment> {
+    let content = std::fs::read(path).with_context(|| format!("cannot read {}", path.display()))?;
+    Ok(wire::Attachment {
+        filename: path
+            .file_name()
+            .unwrap_or_default()
+            .to_string_lossy()
+            .into_owned(),
+        content: content.into(),
+        ..Default::default()
+    })
 }
 
 fn seconds(ttl: TimeSpan) -> anyhow::Result<u32> {
@@ -97,7 +112,7 @@ fn summary(status: MessageStatus, channel: &str, detail: &str) -> String {
     for (separator, part) in [(" on ", channel), (": ", detail)] {
         if !part.is_empty() {
             text.push_str(separator);
-            text.push_str(&printable(part));
+            text.push_str(part);
         }
     }
     text

@@ -11,10 +11,7 @@ pub(super) async fn run(node: u64, nodes: &Nodes, output: Output) -> anyhow::Res
         client.drain_leaders(wire::ChangeNodeRequest { node }).await
     });
     let drained = drained.await?;
-    if output.is_json() {
-        return output.json(&drained);
-    }
-    output.text(&text(node, drained))
+    output.print(&drained, text(node, drained))
 }
 
 fn text(node: u64, drained: wire::DrainLeadersResponse) -> String {

@@ -72,11 +72,7 @@ pub(super) async fn run(
         };
         let text = text(&verdict);
         if verdict.safe || !waits {
-            if output.is_json() {
-                output.json(&verdict)?;
-            } else {
-                output.text(&text)?;
-            }
+            output.print(&verdict, text)?;
             let code = if verdict.safe { 0 } else { UNHEALTHY };
             return Ok(ExitCode::from(code));
         }
@@ -131,7 +127,11 @@ fn reasons(
             // Each partition is checked below, without the node.
             FindingSubject::Partitions => false,
             // These do not affect availability.
-            FindingSubject::Restore | FindingSubject::Stream => false,
+            FindingSubject::Restore
+            | FindingSubject::Stream
+            | FindingSubject::Delivery
+            | FindingSubject::Channel
+            | FindingSubject::Backup => false,
         });
     let mut reasons: Vec<wire::Finding> = others.cloned().collect();
     reasons.extend(metadata_reason(status, node));

@@ -75,5 +75,5 @@ fn a_silent_node_is_told_with_the_reason() {
 #[test]
 fn spans_have_two_units() {
     let texts = [5, 65, 3_700, 90_000].map(span_text);
-    assert_eq!(texts, ["5s", "1m5s", "1h1m", "1d1h"]);
+    assert_eq!(texts, ["5s", "1m5s", "1h2m", "1d1h"]);
 }

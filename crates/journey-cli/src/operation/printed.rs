@@ -62,9 +62,12 @@ fn state(operation: &wire::Operation) -> String {
 
 fn asked(operation: &wire::Operation) -> Vec<String> {
     let unknown = || UNKNOWN_DIRECTIVE.to_owned();
-    let told = |it: DirectiveText| match matches!(it.verb, Verb::Revert(_)) {
-        true => it.verb.to_string(),
-        false => it.to_string(),
+    let told = |it: DirectiveText| {
+        if matches!(it.verb, Verb::Revert(_)) {
+            it.verb.to_string()
+        } else {
+            it.to_string()
+        }
     };
     let directives = directives_of(operation).into_iter();
     directives.map(|it| it.map_or_else(unknown, told)).collect()
@@ -75,12 +78,6 @@ pub(super) fn list(
     missing: &[u32],
     output: Output,
 ) -> anyhow::Result<()> {
-    if output.is_json() {
-        return output.json(&partial::json(&operations, missing)?);
-    }
-    if operations.is_empty() {
-        return output.text("no operations found");
-    }
     let row = |operation: &wire::Operation| {
         let asks = match asked(operation).as_slice() {
             [first, others @ ..] if !others.is_empty() => {
@@ -97,7 +94,9 @@ pub(super) fn list(
         ]
     };
     let headings = ["operation", "state", "at", "by", "directive"];
-    output.table(&headings, operations.iter().map(row).collect())
+    let json = partial::json(&operations, missing)?;
+    let rows = operations.iter().map(row);
+    output.print_list(&json, &headings, rows, "no operations found")
 }
 
 pub(super) fn describe(
@@ -105,9 +104,6 @@ pub(super) fn describe(
     missing: &[u32],
     output: Output,
 ) -> anyhow::Result<()> {
-    if output.is_json() {
-        return output.json(&partial::json(operation, missing)?);
-    }
     let effect = operation.effect.clone().unwrap_or_default();
     let mut fields = vec![("operation", operation.number.to_string())];
     fields.extend(asked(operation).into_iter().map(|it| ("directive", it)));
@@ -120,10 +116,6 @@ pub(super) fn describe(
     fields.extend((effect.people > 0).then(|| ("affected", people_text(effect.people))));
     let lines = fields.iter().filter(|(_, text)| !text.is_empty());
     let lines = lines.map(|(name, text)| format!("{name:11}{text}"));
-    output.text(
-        &lines
-            .chain(changes_table(&effect))
-            .collect::<Vec<_>>()
-            .join("\n"),
-    )
+    let lines: Vec<_> = lines.chain(changes_table(&effect)).collect();
+    output.print(&partial::json(operation, missing)?, lines.join("\n"))
 }

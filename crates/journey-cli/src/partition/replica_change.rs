@@ -39,16 +39,13 @@ pub(super) async fn start_move(
 }
 
 fn show(response: wire::ChangeReplicaResponse, change: &str, output: Output) -> anyhow::Result<()> {
-    if output.is_json() {
-        return output.json(&response);
-    }
     let already = if response.changed { "" } else { "already " };
     let swap = response
         .swapped_partition
         .map_or_else(String::new, |other| {
             format!(", and partition {other} in the opposite direction")
         });
-    output.text(&format!(
-        "{already}{change}{swap}; `journeyctl partition list --watch` shows the progress"
-    ))
+    let text =
+        format!("{already}{change}{swap}; `journeyctl partition list --watch` shows the progress");
+    output.print(&response, text)
 }

@@ -1,12 +1,12 @@
 //! Prints a funnel as a table, JSON or CSV.
 
 use journey_client::report_table::{csv_line, csv_text, reach};
-use journey_types::TimeSpan;
 use journey_types::report::{Funnel, FunnelStep};
+use journey_types::{PercentStyle, TimeSpan, percent_text};
 use serde_json::{Value, json};
 
 use super::ReportRequest;
-use crate::output::{counted, span};
+use crate::output::{counted, span, table_text};
 
 /// The headings before the mean time, whose unit depends on the format.
 const HEADINGS: [&str; 7] = [
@@ -20,20 +20,18 @@ const HEADINGS: [&str; 7] = [
 ];
 
 pub(super) fn print(funnel: &Funnel, request: &ReportRequest<'_>) -> anyhow::Result<()> {
-    let output = request.output;
     if request.options.csv {
         return request.print_csv(csv(funnel));
     }
-    if output.is_json() {
-        return request.print_json(&document(funnel));
-    }
     let (entries, start, end) = (counted(funnel.entered, "entry"), funnel.start, funnel.end);
-    output.text(&format!("{entries} from {start} to {end}"))?;
     let rows = funnel.steps.iter().map(|step| {
-        let numbers = numbers(funnel, step, |it| format!("{:.1}%", it * 100.0), span);
+        let percent = |it| percent_text(it * 100.0, PercentStyle::Tenths);
+        let numbers = numbers(funnel, step, percent, span);
         [step.step.clone()].into_iter().chain(numbers).collect()
     });
-    output.table(&[&HEADINGS[..], &["mean time"]].concat(), rows.collect())
+    let table = table_text(&[&HEADINGS[..], &["mean time"]].concat(), rows.collect());
+    let text = format!("{entries} from {start} to {end}\n{table}");
+    request.print(&document(funnel), text)
 }
 
 fn document(funnel: &Funnel) -> Value {

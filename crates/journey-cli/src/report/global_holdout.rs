@@ -20,16 +20,13 @@ pub(super) async fn run(
     };
     let client = nodes.connect().await?.with_partial_results();
     let report = client.get_global_holdout_report(request).await?;
-    if output.is_json() {
-        output.json(&report)?;
-    } else if report.periods.is_empty() {
-        output.text(&format!(
-            "workspace {workspace} has no global holdout; add `global_holdout` to a policy"
-        ))?;
+    let periods: Vec<String> = report.periods.iter().map(text).collect();
+    let text = if periods.is_empty() {
+        format!("workspace {workspace} has no global holdout; add `global_holdout` to a policy")
     } else {
-        let periods: Vec<String> = report.periods.iter().map(text).collect();
-        output.text(&periods.join("\n"))?;
-    }
+        periods.join("\n")
+    };
+    output.print(&report, text)?;
     Ok(partial::warn(&client.partitions_missing()))
 }
 

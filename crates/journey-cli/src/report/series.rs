@@ -5,28 +5,27 @@ use journey_types::report::{Interval, Metric, Report};
 use serde_json::{Map, Value, json};
 
 use super::ReportRequest;
+use crate::output::table_text;
 
 pub(super) fn print(report: &Report, request: &ReportRequest<'_>) -> anyhow::Result<()> {
-    let (output, interval) = (request.output, request.layout.interval);
+    let interval = request.layout.interval;
     let mut table = ReportTable::of(report, &request.layout);
     let (start, end) = (report.buckets.start(), report.buckets.end());
     if request.options.csv {
         return request.print_csv(table.to_csv(interval));
     }
-    if output.is_json() {
-        let objects = |rows: &[ReportRow]| Vec::from_iter(rows.iter().map(|it| object(&table, it)));
-        return request.print_json(&json!({
-            "start": start.to_string(),
-            "end": end.to_string(),
-            "rows": objects(&table.rows),
-            "totals": objects(&table.totals),
-        }));
-    }
+    let objects = |rows: &[ReportRow]| Vec::from_iter(rows.iter().map(|it| object(&table, it)));
+    let json = json!({
+        "start": start.to_string(),
+        "end": end.to_string(),
+        "rows": objects(&table.rows),
+        "totals": objects(&table.totals),
+    });
     if request.options.metrics.is_empty() {
         table.remove_empty_columns();
     }
     if table.metrics.is_empty() || table.totals.is_empty() {
-        return output.text(&format!("no results from {start} to {end}"));
+        return request.print(&json, format!("no results from {start} to {end}"));
     }
     let has_time = interval != Interval::Total;
     let headings = has_time.then_some(interval.as_str()).into_iter();
@@ -36,7 +35,7 @@ pub(super) fn print(report: &Report, request: &ReportRequest<'_>) -> anyhow::Res
         let cells = time.into_iter().chain(row.labels.iter().cloned());
         cells.chain(table.values_of(row)).collect()
     });
-    output.table(&headings, rows.collect())
+    request.print(&json, table_text(&headings, rows.collect()))
 }
 
 /// Revenue is a decimal text, because most JSON readers would round a number to a double.

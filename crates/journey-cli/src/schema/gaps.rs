@@ -93,24 +93,17 @@ pub(super) async fn run(
             }
         }
     }
-    if output.is_json() {
-        return output.json(&gaps);
-    }
-    if gaps.is_empty() {
-        return output.text("no journey lacks an event or a field");
-    }
-    let rows = gaps.into_iter().map(|it| {
+    let rows = gaps.iter().map(|it| {
         vec![
-            it.journey,
-            it.lacks,
+            it.journey.clone(),
+            it.lacks.clone(),
             it.stopped.map_or_else(|| "-".to_owned(), |n| n.to_string()),
-            it.sources,
+            it.sources.clone(),
         ]
     });
-    output.table(
-        &["journey", "missing", "stopped", "sources that send it"],
-        rows.collect(),
-    )
+    let headings = ["journey", "missing", "stopped", "sources that send it"];
+    let empty = "no journey lacks an event or a field";
+    output.print_list(&gaps, &headings, rows, empty)
 }
 
 fn plans(catalog: &Catalog) -> impl Iterator<Item = &Plan> {

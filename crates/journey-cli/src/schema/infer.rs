@@ -60,8 +60,9 @@ fn key(name: &str) -> String {
         && name
             .chars()
             .all(|it| it.is_ascii_alphanumeric() || it == '_');
-    match is_word && !["true", "false", "null", "yes", "no", "on", "off"].contains(&name) {
-        true => name.to_owned(),
-        false => serde_json::Value::from(name).to_string(),
+    if is_word && !["true", "false", "null", "yes", "no", "on", "off"].contains(&name) {
+        name.to_owned()
+    } else {
+        serde_json::Value::from(name).to_string()
     }
 }

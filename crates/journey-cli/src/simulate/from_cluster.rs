@@ -51,7 +51,7 @@ pub(crate) async fn compile_draft(
     match compile(sources) {
         Ok(compiled) => Ok(compiled),
         Err(_) if online => Ok(live(nodes).await?.with(sources)?),
-        Err(error @ CompileError::Mistakes(_)) => anyhow::bail!(
+        Err(error @ CompileError::Invalid(_)) => anyhow::bail!(
             "{}\nnote: if the files refer to published documents, add --online",
             error.to_string().trim_end()
         ),
@@ -72,9 +72,10 @@ pub(super) async fn archived(
     let mut reader = ArchiveReader::open(nodes, workspace, selection).await?;
     let mut events = RecordedEvents::named("archive");
     while let Some(received) = reader.next().await? {
-        let mode = match received.is_history {
-            true => IngestMode::History,
-            false => IngestMode::Live,
+        let mode = if received.is_history {
+            IngestMode::History
+        } else {
+            IngestMode::Live
         };
         events.push(received.into_event()?, mode)?;
     }

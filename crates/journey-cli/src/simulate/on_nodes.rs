@@ -87,9 +87,10 @@ impl ArchiveReplay<'_> {
     ) -> anyhow::Result<Option<T>> {
         self.workspace.clone_into(&mut request.workspace);
         let client = self.nodes.connect().await?;
-        let done = match self.run_on == RunOn::Nodes {
-            true => Some(client.receive_analysis(request).await?),
-            false => client.analyze_archive(request).await?,
+        let done = if self.run_on == RunOn::Nodes {
+            Some(client.receive_analysis(request).await?)
+        } else {
+            client.analyze_archive(request).await?
         };
         let Some(done) = done else {
             if !lacks_archive_role(&client).await {

@@ -1,10 +1,11 @@
 //! The report of a simulation, as JSON and for people.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use journey_dry_run::{Comparison, JourneyReport, Observation, SentTo, SimulationReport};
 use journey_model::EMOTIONS;
-use journey_types::TimeSpan;
+use journey_types::{DurationStyle, duration_text};
 use serde::Serialize;
 
 use crate::arguments::SimulateArguments;
@@ -28,14 +29,19 @@ pub(super) fn print(
     arguments: &SimulateArguments,
     output: Output,
 ) -> anyhow::Result<()> {
-    let shows_messages = arguments.messages;
-    if output.is_json() {
-        return output.json(&Document {
-            report,
-            sent: shows_messages.then_some(&report.sent),
-            sent_not_shown: shows_messages.then_some(report.sent_not_shown),
-        });
-    }
+    let document = Document {
+        report,
+        sent: arguments.messages.then_some(&report.sent),
+        sent_not_shown: arguments.messages.then_some(report.sent_not_shown),
+    };
+    output.print_with(&document, || print_text(report, arguments, output))
+}
+
+fn print_text(
+    report: &SimulationReport,
+    arguments: &SimulateArguments,
+    output: Output,
+) -> anyhow::Result<()> {
     print_lines(report, output)?;
     print_journeys(&report.journeys, output)?;
     print_care(&report.journeys, output)?;
@@ -50,7 +56,7 @@ pub(super) fn print(
         let names: Vec<String> = names.collect();
         output.text(&format!("\nevents by name: {}", names.join(", ")))?;
     }
-    if shows_messages {
+    if arguments.messages {
         print_messages(report, output)?;
     }
     if let (Some(comparison), Some(baseline)) = (&report.comparison, &arguments.compare) {
@@ -219,10 +225,6 @@ fn print_comparison(comparison: &Comparison, baseline: &str, output: Output) -> 
 }
 
 fn duration(seconds: f64) -> String {
-    #[expect(
-        clippy::cast_possible_truncation,
-        reason = "seconds of a simulation, rounded for people"
-    )]
-    let span = TimeSpan::from_ms((seconds * 1e3).round() as i64);
-    output::span(span)
+    let duration = Duration::try_from_secs_f64(seconds).unwrap_or_default();
+    duration_text(duration, DurationStyle::TwoUnits)
 }

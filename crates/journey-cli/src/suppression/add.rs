@@ -82,16 +82,13 @@ fn to_wire(entry: &Entry, defaults: &SuppressionDefaults) -> wire::NewSuppressio
 }
 
 fn print_summary(n_accepted: usize, n_rejected: usize, output: Output) -> anyhow::Result<ExitCode> {
-    if output.is_json() {
-        output.json(&json!({ "accepted": n_accepted, "rejected": n_rejected }))?;
-    } else {
-        let rejected = match n_rejected {
-            0 => String::new(),
-            _ => format!("; rejected {n_rejected}"),
-        };
-        let accepted = count_of_addresses(n_accepted);
-        output.text(&format!("Suppressed {accepted}{rejected}."))?;
-    }
+    let rejected = match n_rejected {
+        0 => String::new(),
+        _ => format!("; rejected {n_rejected}"),
+    };
+    let accepted = count_of_addresses(n_accepted);
+    let json = json!({ "accepted": n_accepted, "rejected": n_rejected });
+    output.print(&json, format!("Suppressed {accepted}{rejected}."))?;
     Ok(match n_rejected {
         0 => ExitCode::SUCCESS,
         _ => ExitCode::FAILURE,

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use journey_client::limits::RETRIES_SPAN_MAX;
-use journey_client::{Client, ClientError, wire};
+use journey_client::{Client, ClientError, Pages, wire};
 use tokio::time::{Instant, sleep};
 
 use crate::nodes::Nodes;
@@ -38,23 +38,20 @@ impl Calls {
         filter: &wire::SuppressionFilter,
         mut take: impl FnMut(Vec<wire::AddressEntry>),
     ) -> anyhow::Result<()> {
-        let mut request = wire::ListSuppressionsRequest {
+        let request = wire::ListSuppressionsRequest {
             workspace: self.workspace.clone(),
             address: address.unwrap_or_default(),
             filter: Some(filter.clone()),
             page_size: u32::try_from(BATCH_SIZE)?,
             page_token: String::new(),
         };
-        loop {
-            let page = self
-                .retry(async |client| client.list_suppressions(request.clone()).await)
-                .await?;
+        let mut pages = Pages::new(request, |request| {
+            self.retry(async move |client| client.list_suppressions(request.clone()).await)
+        });
+        while let Some(page) = pages.next().await? {
             take(page.entries);
-            if page.next_page_token.is_empty() {
-                return Ok(());
-            }
-            request.page_token = page.next_page_token;
         }
+        Ok(())
     }
 
     pub(super) async fn add(

@@ -1,5 +1,6 @@
 //! `journeyctl suppression list`
 
+use std::collections::BTreeMap;
 use std::process::ExitCode;
 
 use journey_client::wire;
@@ -20,22 +21,21 @@ pub(super) async fn run(
         .list(lookup, filter, |page| entries.extend(page))
         .await?;
     entries.sort_by(|one, other| one.address.cmp(&other.address));
-    if output.is_json() {
-        output.json(&serde_json::json!({ "entries": entries }))?;
-        return Ok(ExitCode::SUCCESS);
-    }
-    let rows: Vec<Vec<String>> = entries.iter().flat_map(rows_of).collect();
-    if rows.is_empty() {
-        output.text("No suppressions found.")?;
-    } else {
-        output.table(&["address", "channel", "reason", "since", "id"], rows)?;
-    }
-    if is_lookup {
-        let customers = entries.first().map(|it| it.customer_ids.join(", "));
-        let customers = customers.filter(|it| !it.is_empty());
-        let customers = customers.as_deref().unwrap_or("none");
-        output.text(&format!("\nCustomers with this address: {customers}"))?;
-    }
+    output.print_with(&BTreeMap::from([("entries", &entries)]), || {
+        let rows: Vec<Vec<String>> = entries.iter().flat_map(rows_of).collect();
+        if rows.is_empty() {
+            output.text("No suppressions found.")?;
+        } else {
+            output.table(&["address", "channel", "reason", "since", "id"], rows)?;
+        }
+        if is_lookup {
+            let customers = entries.first().map(|it| it.customer_ids.join(", "));
+            let customers = customers.filter(|it| !it.is_empty());
+            let customers = customers.as_deref().unwrap_or("none");
+            output.text(&format!("\nCustomers with this address: {customers}"))?;
+        }
+        Ok(())
+    })?;
     Ok(ExitCode::SUCCESS)
 }
 

@@ -69,15 +69,12 @@ async fn remove(
 fn print_summary(results: &[wire::SuppressionRemoval], output: Output) -> anyhow::Result<ExitCode> {
     let n_removed: usize = results.iter().map(|it| it.removed.len()).sum();
     let n_remaining: usize = results.iter().map(|it| it.remaining.len()).sum();
-    if output.is_json() {
-        output.json(&json!({ "removed": n_removed, "remaining": n_remaining }))?;
-    } else {
-        let remaining = match n_remaining {
-            0 => String::new(),
-            _ => format!("; kept {n_remaining} of the same addresses"),
-        };
-        let removed = counted(n_removed, "suppression");
-        output.text(&format!("Removed {removed}{remaining}."))?;
-    }
+    let remaining = match n_remaining {
+        0 => String::new(),
+        _ => format!("; kept {n_remaining} of the same addresses"),
+    };
+    let removed = counted(n_removed, "suppression");
+    let json = json!({ "removed": n_removed, "remaining": n_remaining });
+    output.print(&json, format!("Removed {removed}{remaining}."))?;
     Ok(ExitCode::SUCCESS)
 }

@@ -2,9 +2,10 @@
 //! partitions are busiest.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use journey_client::wire;
-use journey_types::{MessageStatus, size_text};
+use journey_types::{DurationStyle, MessageStatus, duration_text, size_text};
 use serde::Serialize;
 
 use super::Look;
@@ -275,12 +276,9 @@ fn format_number(value: f64) -> String {
 
 /// A span in the unit that fits it; `-` where nothing was measured.
 fn span(seconds: Option<f64>) -> String {
-    match seconds {
-        None => "-".to_owned(),
-        Some(seconds) if seconds < 0.01 => format!("{:.1}ms", seconds * 1e3),
-        Some(seconds) if seconds < 1.0 => format!("{:.0}ms", seconds * 1e3),
-        Some(seconds) => format!("{seconds:.1}s"),
-    }
+    let duration = seconds.and_then(|it| Duration::try_from_secs_f64(it).ok());
+    let text = duration.map(|it| duration_text(it, DurationStyle::Latency));
+    text.unwrap_or_else(|| "-".to_owned())
 }
 
 fn size(bytes: f64) -> String {

@@ -31,10 +31,7 @@ pub(super) async fn run(
         let finished = wait(name, deletion, nodes).await;
         deletion = finished.context("the deletion continues; see `journeyctl workspace list`")?;
     }
-    match output.is_json() {
-        true => output.json(&deletion),
-        false => output.text(&progress_text(name, &deletion)),
-    }
+    output.print(&deletion, progress_text(name, &deletion))
 }
 
 async fn wait(

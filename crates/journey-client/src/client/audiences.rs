@@ -5,11 +5,13 @@ use std::time::Duration;
 use journey_proto::v1 as wire;
 use journey_proto::v1::audience_service_client::AudienceServiceClient;
 use journey_transport::CallChannel;
+use journey_wire::deduplicate_audience;
 use tokio::time::Instant;
 
 use super::{Client, bounded};
+use crate::Pages;
 use crate::error::ClientError;
-use crate::limits::DECODED_SIZE_BYTES_MAX;
+use crate::limits::{DECODED_SIZE_BYTES_MAX, ends_sample};
 
 impl Client {
     fn audience_service(&self) -> AudienceServiceClient<CallChannel> {
@@ -27,19 +29,20 @@ impl Client {
     );
 
     /// Returns the counts of a whole audience. If the scan takes longer than `budget`, the counts
-    /// are extrapolated, and `progress` is below 1. [`Duration::MAX`] gives exact counts.
+    /// are extrapolated, and `progress` is below 1. [`Duration::MAX`] gives exact counts. A small
+    /// sample gets more time.
     ///
     /// # Errors
     /// As [`Self::count_audience`].
     pub async fn estimate_audience(
         &self,
-        mut request: wire::CountAudienceRequest,
+        request: wire::CountAudienceRequest,
         budget: Duration,
     ) -> Result<wire::CountAudienceResponse, ClientError> {
         let started = Instant::now();
         let mut total = wire::CountAudienceResponse::default();
-        loop {
-            let mut page = self.count_audience(request.clone()).await?;
+        let mut pages = Pages::new(request, |it| self.count_audience(it));
+        while let Some(mut page) = pages.next().await? {
             for (sum, count) in counts(&mut total).into_iter().zip(counts(&mut page)) {
                 *sum += *count;
             }
@@ -47,24 +50,29 @@ impl Client {
                 total.condition_error = page.condition_error;
             }
             let n_sampled = u32::try_from(page.sample.len()).unwrap_or(u32::MAX);
-            request.sample_size = request.sample_size.saturating_sub(n_sampled);
+            pages.request.sample_size = pages.request.sample_size.saturating_sub(n_sampled);
             total.sample.extend(page.sample);
+            total.address_hashes.extend(page.address_hashes);
             total.progress = page.progress;
-            request.page_token = page.next_page_token;
-            if request.page_token.is_empty() {
-                return Ok(total);
-            }
-            if started.elapsed() >= budget {
-                for count in counts(&mut total) {
-                    *count = extrapolate(*count, page.progress);
-                }
-                return Ok(total);
+            if !page.next_page_token.is_empty()
+                && ends_sample(started.elapsed(), budget, total.scanned)
+            {
+                break;
             }
         }
+        deduplicate_audience(&mut total);
+        total.address_hashes = Vec::new();
+        let progress = total.progress;
+        if progress < 1.0 {
+            for count in counts(&mut total) {
+                *count = extrapolate(*count, progress);
+            }
+        }
+        Ok(total)
     }
 }
 
-const fn counts(page: &mut wire::CountAudienceResponse) -> [&mut u64; 10] {
+const fn counts(page: &mut wire::CountAudienceResponse) -> [&mut u64; 11] {
     [
         &mut page.scanned,
         &mut page.matching,
@@ -76,6 +84,7 @@ const fn counts(page: &mut wire::CountAudienceResponse) -> [&mut u64; 10] {
         &mut page.paused,
         &mut page.unverified,
         &mut page.failed,
+        &mut page.duplicates,
     ]
 }
 

@@ -5,6 +5,7 @@ use journey_proto::v1::discovery_service_client::DiscoveryServiceClient;
 use journey_transport::CallChannel;
 
 use super::{Client, bounded};
+use crate::Pages;
 use crate::error::ClientError;
 
 /// The largest page that a node returns.
@@ -33,20 +34,17 @@ impl Client {
         segment: &str,
         mut take: impl FnMut(&str),
     ) -> Result<(), ClientError> {
-        let mut request = wire::ListCustomersRequest {
+        let request = wire::ListCustomersRequest {
             workspace: workspace.to_owned(),
             segment: segment.to_owned(),
             page_size: MEMBERS_PAGE_SIZE,
             only_ids: true,
             ..Default::default()
         };
-        loop {
-            let page = self.list_customers(request.clone()).await?;
+        let mut pages = Pages::new(request, |it| self.list_customers(it));
+        while let Some(page) = pages.next().await? {
             page.customers.iter().for_each(|it| take(&it.customer_id));
-            if page.next_page_token.is_empty() {
-                return Ok(());
-            }
-            request.page_token = page.next_page_token;
         }
+        Ok(())
     }
 }

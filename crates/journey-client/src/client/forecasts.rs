@@ -8,9 +8,10 @@ use journey_transport::CallChannel;
 use tokio::time::Instant;
 
 use super::{Client, bounded};
+use crate::Pages;
 use crate::error::ClientError;
 use crate::forecast::Forecast;
-use crate::limits::DECODED_SIZE_BYTES_MAX;
+use crate::limits::{DECODED_SIZE_BYTES_MAX, ends_sample};
 
 impl Client {
     fn forecast_service(&self) -> ForecastServiceClient<CallChannel> {
@@ -24,20 +25,23 @@ impl Client {
     );
 
     /// Returns the forecast of all customers. After `budget`, no further page is requested, and the
-    /// result is an estimate from the pages so far. [`Duration::MAX`] gives the exact forecast.
+    /// result is an estimate from the pages so far. [`Duration::MAX`] gives the exact forecast. A
+    /// small sample gets more time.
     ///
     /// # Errors
     /// When the first page fails, or a later page fails twice.
     pub async fn estimate_forecast(
         &self,
-        mut request: wire::ForecastRequest,
+        request: wire::ForecastRequest,
         budget: Duration,
     ) -> Result<Forecast, ClientError> {
         let (started, mut pages) = (Instant::now(), Vec::new());
         let mut has_failed = false;
+        let mut unread = Pages::new(request, |it| self.forecast(it));
         loop {
-            let page = match self.forecast(request.clone()).await {
-                Ok(page) => page,
+            let page = match unread.next().await {
+                Ok(Some(page)) => page,
+                Ok(None) => break,
                 // A failover or a burst of events must not discard a long forecast.
                 Err(_) if !pages.is_empty() && !std::mem::replace(&mut has_failed, true) => {
                     continue;
@@ -45,12 +49,13 @@ impl Client {
                 Err(error) => return Err(error),
             };
             has_failed = false;
-            request.page_token.clone_from(&page.next_page_token);
             let has_sample = page.progress > 0.0;
             pages.push(page);
-            if request.page_token.is_empty() || (has_sample && started.elapsed() >= budget) {
-                return Ok(Forecast::of(&pages));
+            let n_customers = pages.iter().map(|it| it.customers).sum();
+            if has_sample && ends_sample(started.elapsed(), budget, n_customers) {
+                break;
             }
         }
+        Ok(Forecast::of(&pages))
     }
 }

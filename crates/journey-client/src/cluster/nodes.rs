@@ -90,7 +90,9 @@ impl Nodes {
         let dialer = self.dialer.clone();
         let seed = self.seeds.first().and_then(|seed| seed.parse::<Uri>().ok());
         match seed.as_ref().and_then(Uri::host) {
-            Some(host) if !self.seeds.iter().any(|seed| seed == address) => dialer.told_of_by(host),
+            Some(host) if !self.seeds.iter().any(|seed| seed == address) => {
+                dialer.with_fallback_name(host)
+            }
             Some(_) | None => dialer,
         }
     }

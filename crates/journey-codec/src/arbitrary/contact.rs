@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use journey_customer::{
-    ConsentAnswer, ConsentScope, Contact, ContactFact, CountedMessage, Digest, EffectFact,
-    EntrySource, FactBody, FallbackScope, GatheredMessage, Suppression,
+    BatchedMessage, ConsentAnswer, ConsentScope, Contact, ContactFact, CountedMessage, Digest,
+    EffectFact, EntrySource, FactBody, FallbackScope, Suppression,
 };
 use journey_types::{CapId, Channel, ContentId, JourneyId, StepId, TimeSpan};
 use proptest::collection::{btree_map, vec};
@@ -28,7 +28,7 @@ fn answer() -> impl Strategy<Value = ConsentAnswer> {
     })
 }
 
-fn gathered() -> BoxedStrategy<Arc<GatheredMessage>> {
+fn gathered() -> BoxedStrategy<Arc<BatchedMessage>> {
     let scope = (of(text()), super::values(), timestamp());
     (instance_ref(), id::<StepId>(), scope, any::<u8>())
         .prop_map(|(instance, step, (key, vars, entered_at), depth)| {
@@ -40,8 +40,9 @@ fn gathered() -> BoxedStrategy<Arc<GatheredMessage>> {
                 entered_at,
                 vars,
                 requested_at: None,
+                envelope: None,
             });
-            Arc::new(GatheredMessage {
+            Arc::new(BatchedMessage {
                 instance,
                 step,
                 scope,
@@ -147,7 +148,7 @@ pub(crate) fn fact() -> BoxedStrategy<FactBody> {
             }),
         (id::<CapId>(), timestamp(), text(), gathered()).prop_map(
             |(cap, due_at, reason, message)| {
-                FactBody::Contact(ContactFact::MessageGathered {
+                FactBody::Contact(ContactFact::MessageBatched {
                     cap,
                     due_at,
                     reason,
@@ -156,9 +157,8 @@ pub(crate) fn fact() -> BoxedStrategy<FactBody> {
             }
         ),
         id::<CapId>().prop_map(|cap| FactBody::Contact(ContactFact::DigestDue { cap })),
-        instance_number().prop_map(|instance| {
-            FactBody::Contact(ContactFact::GatheredWithdrawn { instance })
-        }),
+        instance_number()
+            .prop_map(|instance| { FactBody::Contact(ContactFact::BatchedWithdrawn { instance }) }),
         (effect(), timestamp(), text()).prop_map(|(effect, until, reason)| {
             FactBody::Effect(EffectFact::Held {
                 effect,

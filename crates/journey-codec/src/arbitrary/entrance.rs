@@ -47,7 +47,7 @@ pub(super) fn instance_entered(key: CustomerKey) -> BoxedStrategy<FactBody> {
         ),
     )
         .prop_map(|(of, key, step, entry, goals, last)| {
-            let (remembered_until, is_beside, n_endings, paused_total, held_out_until) = last;
+            let (remembered_until, is_secondary, n_endings, paused_total, held_out_until) = last;
             FactBody::Instance(InstanceFact::Entered(Box::new(InstanceEntered {
                 instance: of.number,
                 journey: of.journey,
@@ -57,7 +57,7 @@ pub(super) fn instance_entered(key: CustomerKey) -> BoxedStrategy<FactBody> {
                 entry,
                 goals,
                 remembered_until,
-                is_beside,
+                is_secondary,
                 n_endings,
                 paused_total,
                 held_out_until,

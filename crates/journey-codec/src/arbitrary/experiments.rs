@@ -74,15 +74,13 @@ pub(super) fn fact() -> BoxedStrategy<FactBody> {
                 results,
             })
         }),
-        (instance_ref(), ending(), any::<bool>()).prop_map(
-            |(instance, ending, is_inside_still)| {
-                FactBody::Instance(InstanceFact::HoldoutEnded {
-                    instance,
-                    ending,
-                    is_inside_still,
-                })
-            }
-        ),
+        (instance_ref(), ending(), any::<bool>()).prop_map(|(instance, ending, still_enrolled)| {
+            FactBody::Instance(InstanceFact::HoldoutEnded {
+                instance,
+                ending,
+                still_enrolled,
+            })
+        }),
     ]
     .boxed()
 }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use journey_customer::{FactBody, HeldBack, InstanceFact};
+use journey_customer::{FactBody, InstanceFact, PauseHold};
 use journey_types::{CustomerKey, EventName, TimeSpan};
 use proptest::collection::vec_deque;
 use proptest::option::of;
@@ -11,14 +11,14 @@ use proptest::prelude::*;
 use super::{customer_event, id, instance_number, instance_ref, span, timers, timestamp};
 
 /// How far an instance has followed the control of its journey.
-pub(super) type Followed = (bool, u32, TimeSpan, TimeSpan, Option<Arc<HeldBack>>);
+pub(super) type Followed = (bool, u32, TimeSpan, TimeSpan, Option<Arc<PauseHold>>);
 
 pub(super) fn followed(key: CustomerKey) -> BoxedStrategy<Followed> {
     let events = vec_deque(customer_event(key), 0..3);
     let held_back = (timestamp(), any::<bool>(), events);
-    let held_back = held_back.prop_map(|(look_at, runs_step, events)| {
-        Arc::new(HeldBack {
-            look_at,
+    let held_back = held_back.prop_map(|(recheck_at, runs_step, events)| {
+        Arc::new(PauseHold {
+            recheck_at,
             runs_step,
             events,
         })
@@ -30,17 +30,17 @@ pub(super) fn fact(key: CustomerKey) -> BoxedStrategy<FactBody> {
     prop_oneof![
         instance_ref().prop_map(|instance| FactBody::Instance(InstanceFact::Retried { instance })),
         (instance_number(), any::<bool>(), timestamp()).prop_map(
-            |(instance, runs_step, look_at)| FactBody::Instance(InstanceFact::HeldBack {
+            |(instance, runs_step, recheck_at)| FactBody::Instance(InstanceFact::PauseHold {
                 instance,
                 runs_step,
-                look_at
+                recheck_at
             })
         ),
         (instance_number(), customer_event(key)).prop_map(|(instance, event)| FactBody::Instance(
-            InstanceFact::EventKept { instance, event }
+            InstanceFact::EventBuffered { instance, event }
         )),
         (instance_ref(), id::<EventName>()).prop_map(|(instance, event)| FactBody::Instance(
-            InstanceFact::EventNotKept { instance, event }
+            InstanceFact::EventDropped { instance, event }
         )),
         (instance_number(), span(), span(), timers()).prop_map(
             |(instance, paused_total, delayed_by, timers)| FactBody::Instance(
@@ -53,7 +53,7 @@ pub(super) fn fact(key: CustomerKey) -> BoxedStrategy<FactBody> {
             )
         ),
         instance_number()
-            .prop_map(|instance| FactBody::Instance(InstanceFact::KeptEventTaken { instance })),
+            .prop_map(|instance| FactBody::Instance(InstanceFact::BufferedEventTaken { instance })),
     ]
     .boxed()
 }

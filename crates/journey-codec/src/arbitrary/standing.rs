@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use journey_customer::{FactBody, InstanceFact, PendingEntry, PendingFact, Standing, StandingFact};
+use journey_customer::{
+    ConditionFact, Conditions, FactBody, InstanceFact, PendingEntry, PendingFact,
+};
 use journey_types::{ConditionId, CustomerKey, JourneyId, Timestamp};
 use proptest::collection::{btree_map, btree_set, vec};
 use proptest::option::of;
@@ -18,11 +20,11 @@ fn looks() -> impl Strategy<Value = BTreeMap<ConditionId, Timestamp>> {
     btree_map(condition_id(), timestamp(), 0..3)
 }
 
-pub(super) fn standing() -> BoxedStrategy<Standing> {
+pub(super) fn standing() -> BoxedStrategy<Conditions> {
     (btree_set(condition_id(), 0..4), looks(), any::<u32>())
-        .prop_map(|(met, looks, operation)| Standing {
+        .prop_map(|(met, rechecks, operation)| Conditions {
             met,
-            looks,
+            rechecks,
             operation,
         })
         .boxed()
@@ -38,18 +40,18 @@ pub(super) fn operations() -> BoxedStrategy<FactBody> {
     });
     let followed = any::<u32>();
     let followed =
-        followed.prop_map(|up_to| FactBody::Standing(StandingFact::OperationsFollowed { up_to }));
+        followed.prop_map(|up_to| FactBody::Conditions(ConditionFact::OperationsApplied { up_to }));
     prop_oneof![moved, followed].boxed()
 }
 
 pub(super) fn reviewed() -> BoxedStrategy<FactBody> {
     let ids = || vec(condition_id(), 0..3);
     (ids(), ids(), looks(), ids())
-        .prop_map(|(begun, ended, looks, settled)| {
-            FactBody::Standing(StandingFact::Reviewed {
+        .prop_map(|(begun, ended, rechecks, settled)| {
+            FactBody::Conditions(ConditionFact::Reviewed {
                 begun,
                 ended,
-                looks,
+                rechecks,
                 settled,
             })
         })
@@ -96,17 +98,17 @@ pub(super) fn pending_fact(key: CustomerKey) -> BoxedStrategy<FactBody> {
             entry,
             n_endings
         }),
-        (id(), version(), id()).prop_map(|(journey, version, event)| PendingFact::EventNotKept {
+        (id(), version(), id()).prop_map(|(journey, version, event)| PendingFact::EventDropped {
             journey,
             version,
             event
         }),
         any::<u32>().prop_map(|position| PendingFact::Removed { position }),
         (any::<u32>(), customer_event(key))
-            .prop_map(|(position, event)| PendingFact::EventKept { position, event }),
+            .prop_map(|(position, event)| PendingFact::EventBuffered { position, event }),
         (id::<JourneyId>(), version())
             .prop_map(|(journey, version)| PendingFact::FailureReported { journey, version }),
     ]
-    .prop_map(|fact| FactBody::Standing(StandingFact::Pending(fact)))
+    .prop_map(|fact| FactBody::Conditions(ConditionFact::Pending(fact)))
     .boxed()
 }

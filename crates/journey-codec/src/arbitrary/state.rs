@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use journey_customer::{
     Aggregate, Assignee, Attempt, CustomerState, DeadLetter, Dedupe, DedupeChunk, Deletion,
-    EarlyMatch, EffectBody, EffectStatus, Incidents, Instance, Instances, Interest, JourneyMemory,
+    EarlyMatch, EffectBody, EffectStatus, Incidents, Instance, Instances, Interest, JourneyRecord,
     Journeys, MessageBody, OutboxRow, PausedTurn, Profile, TimelineEntry, WatchedGoal, WorkBody,
 };
 use journey_types::{
@@ -108,7 +108,7 @@ fn instance(key: CustomerKey) -> BoxedStrategy<Arc<Instance>> {
         .prop_map(
             |((of, key), (entry, entered_at), at, parked, vars, open_goals, last)| {
                 let (early_matches, followed, held_out, moved_by) = last;
-                let (is_beside, n_endings, paused_total, delayed_by, held_back) = followed;
+                let (is_secondary, n_endings, paused_total, delayed_by, held_back) = followed;
                 let (step, step_entered_at, wait) = at;
                 Arc::new(Instance {
                     number: of.number,
@@ -124,7 +124,7 @@ fn instance(key: CustomerKey) -> BoxedStrategy<Arc<Instance>> {
                     vars,
                     open_goals,
                     early_matches,
-                    is_beside,
+                    is_secondary,
                     n_endings,
                     paused_total,
                     delayed_by,
@@ -139,7 +139,7 @@ fn instance(key: CustomerKey) -> BoxedStrategy<Arc<Instance>> {
         .boxed()
 }
 
-fn memory(key: CustomerKey) -> BoxedStrategy<JourneyMemory> {
+fn memory(key: CustomerKey) -> BoxedStrategy<JourneyRecord> {
     let state = prop_oneof![
         Just("active"),
         Just("parked"),
@@ -156,7 +156,7 @@ fn memory(key: CustomerKey) -> BoxedStrategy<JourneyMemory> {
         of(timestamp()),
     )
         .prop_map(
-            |(newest, outcome, entries, queue, participations, scheduled_at)| JourneyMemory {
+            |(newest, outcome, entries, queue, participations, scheduled_at)| JourneyRecord {
                 newest,
                 outcome,
                 entries,
@@ -414,7 +414,7 @@ pub(crate) fn customer() -> BoxedStrategy<CustomerState> {
         .prop_map(
             |(key, head, profile, seen, instances, journeys, effects, paused_turn, timeline)| {
                 let (generation, last_sequence, stamp, next_instance) = head;
-                let (profile, contact, standing, steering) = profile;
+                let (profile, contact, conditions, overrides) = profile;
                 let (history, dedupe) = seen;
                 let (outbox, dead_letters, quarantined, parked) = effects;
                 let incidents = Incidents {
@@ -434,8 +434,8 @@ pub(crate) fn customer() -> BoxedStrategy<CustomerState> {
                     journeys: journeys.into(),
                     outbox: outbox.into(),
                     contact: contact.into(),
-                    standing: standing.into(),
-                    steering: steering.into(),
+                    conditions: conditions.into(),
+                    overrides: overrides.into(),
                     incidents: incidents.into(),
                     paused_turn: paused_turn.map(Arc::new),
                     timeline: timeline.into_iter().collect(),
@@ -568,8 +568,8 @@ pub(crate) fn counts() -> BoxedStrategy<JourneyCounts> {
                     timers_fired,
                     completed_durations,
                     tasks_overdue,
-                    n_beside: people.0,
-                    n_beside_ended: people.1,
+                    n_secondary: people.0,
+                    n_secondary_ended: people.1,
                     events_not_kept: people.2,
                     withdrawn: others_still.0,
                     entered_by: others_still.1,

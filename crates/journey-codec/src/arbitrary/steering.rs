@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use journey_customer::{
-    FactBody, Instance, InstanceChange, InstancePause, OperationCounts, Placement, Restoration,
-    Savepoint, Steering, SteeringFact,
+    FactBody, Instance, InstanceChange, InstancePause, OperationCounts, OverrideFact, Overrides,
+    Placement, Restoration, Savepoint,
 };
 use journey_types::{JourneyId, StepId};
 use proptest::collection::{btree_map, btree_set, vec};
@@ -28,7 +28,7 @@ fn pause() -> impl Strategy<Value = InstancePause> {
         })
 }
 
-pub(super) fn steering(instance: BoxedStrategy<Arc<Instance>>) -> BoxedStrategy<Steering> {
+pub(super) fn steering(instance: BoxedStrategy<Arc<Instance>>) -> BoxedStrategy<Overrides> {
     let key = || (instance_number(), any::<u32>());
     let savepoint =
         (instance, timestamp(), of(text())).prop_map(|(instance, until, exited)| Savepoint {
@@ -42,7 +42,7 @@ pub(super) fn steering(instance: BoxedStrategy<Arc<Instance>>) -> BoxedStrategy<
         btree_map(key(), any::<u32>(), 0..2),
         btree_map(key(), savepoint, 0..2),
     )
-        .prop_map(|(pauses, starts, priorities, savepoints)| Steering {
+        .prop_map(|(pauses, starts, priorities, savepoints)| Overrides {
             pauses,
             starts,
             priorities,
@@ -81,70 +81,70 @@ pub(super) fn fact() -> BoxedStrategy<FactBody> {
         let (pause, held_for, wait, open_goals, early_matches) = bodies;
         let (instance, change) = (of.number, InstanceChange::Restarted);
         match kind {
-            0 => SteeringFact::Touched {
+            0 => OverrideFact::Touched {
                 instance: of,
                 operation,
                 step,
                 change,
                 is_first: flag,
             },
-            10 => SteeringFact::Shifted {
+            10 => OverrideFact::Shifted {
                 instance,
                 operation,
                 by: held_for,
             },
-            1 => SteeringFact::PauseSet {
+            1 => OverrideFact::PauseSet {
                 instance,
                 pause,
                 held_for,
             },
-            2 => SteeringFact::StartDeferred { instance, until },
-            3 => SteeringFact::PrioritySet {
+            2 => OverrideFact::StartDeferred { instance, until },
+            3 => OverrideFact::PrioritySet {
                 instance,
                 operation,
                 priority: flag.then_some(operation % 3),
             },
-            4 => SteeringFact::Saved {
+            4 => OverrideFact::Saved {
                 instance,
                 operation,
                 until,
                 exited,
             },
-            5 => SteeringFact::SavepointDropped {
+            5 => OverrideFact::SavepointDropped {
                 instance,
                 operation,
             },
-            6 => SteeringFact::Left {
+            6 => OverrideFact::Left {
                 instance: of,
                 step,
                 was_parked: flag,
             },
-            7 => SteeringFact::Placed(Box::new(Placement {
+            7 => OverrideFact::Placed(Box::new(Placement {
                 instance: of,
                 step,
-                is_anew: flag,
+                is_restart: flag,
                 wait,
                 open_goals,
                 early_matches,
             })),
-            11 => SteeringFact::JourneyForgotten {
+            11 => OverrideFact::JourneyForgotten {
                 journey: of.journey,
             },
-            8 => SteeringFact::ExitUndone {
+            8 => OverrideFact::ExitUndone {
                 instance: of,
                 reason: exited.unwrap_or_default(),
             },
-            _ => SteeringFact::Restored(Box::new(Restoration {
+            _ => OverrideFact::Restored(Box::new(Restoration {
                 instance: of,
                 operation,
                 step,
                 is_parked: flag,
                 is_revived: exited.is_some(),
-                is_beside: !flag,
+                is_secondary: !flag,
                 n_endings: operation / 2,
                 reached: open_goals.into_keys().collect(),
             })),
         }
     });
-    facts.prop_map(FactBody::Steering).boxed()
+    facts.prop_map(FactBody::Overrides).boxed()
 }

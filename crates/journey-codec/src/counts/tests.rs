@@ -50,7 +50,7 @@ proptest! {
 /// Counts a fact for the version that it names.
 fn count(counts: &mut BTreeMap<(JourneyId, DefinitionVersion), JourneyCounts>, fact: &Fact) {
     let customer = event("any").customer.clone();
-    for (journey, version, count) in fact.body.traces().counts() {
+    for (journey, version, count) in fact.body.meta().counts() {
         let counts = counts.entry((journey.clone(), version)).or_default();
         counts.record(count, &customer, fact.stamp, StoredFormat::NEWEST);
     }
@@ -97,7 +97,7 @@ fn entered(number: u64) -> FactBody {
         entry: EntrySource::Event(event("cart_added")),
         goals: BTreeMap::new(),
         remembered_until: None,
-        is_beside: false,
+        is_secondary: false,
         n_endings: 0,
         paused_total: TimeSpan::ZERO,
         held_out_until: None,
@@ -122,7 +122,7 @@ fn ended(number: u64, left: Option<&str>, was_parked: bool, ending: Ending) -> F
         left: left.map(|step| step.parse().unwrap()),
         was_parked,
         ending,
-        is_inside_still: false,
+        still_enrolled: false,
     })
 }
 

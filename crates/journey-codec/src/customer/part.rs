@@ -8,9 +8,9 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use journey_customer::{
-    Addresses, Care, Contact, CustomerState, DedupeChunk, Deletion, History, Identity, Instance,
-    Instances, Interest, Journeys, Learning, Outbox, Part, PausedTurn, Profile, RunCursor,
-    ScheduleTimer, Standing, Steering,
+    Addresses, Care, Conditions, Contact, CustomerState, DedupeChunk, Deletion, History, Identity,
+    Instance, Instances, Interest, Journeys, Learning, Outbox, Overrides, Part, PausedTurn,
+    Profile, RunCursor, ScheduleTimer,
 };
 use journey_types::{EffectKey, InstanceNumber, Sequence};
 
@@ -131,8 +131,8 @@ parts! {
         5 => Timeline "timeline" = timeline,
         6 => PausedTurn "paused turn" = paused_turn,
         13 => Contact "contact" = contact,
-        14 => Standing "standing conditions" = standing,
-        15 => Steering "steering" = steering,
+        14 => Standing "standing conditions" = conditions,
+        15 => Steering "steering" = overrides,
         16 => Identity "identity" = identity,
         17 => Care "care" = care,
         18 => Learning "learning" = learning,
@@ -336,7 +336,7 @@ macro_rules! messages {
     )*};
 }
 messages!(
-    Profile, Journeys, Contact, Standing, Steering, Identity, Care, Learning, Addresses
+    Profile, Journeys, Contact, Conditions, Overrides, Identity, Care, Learning, Addresses
 );
 
 /// Parts that are maps, which are the one field of their message.

@@ -57,7 +57,7 @@ fn through_generated(part: Option<PartId>, bytes: &[u8]) -> Bytes {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(64))]
+    #![proptest_config(ProptestConfig::with_cases(journey_test_env::case_count(64)))]
 
     #[test]
     fn customers_come_back_as_they_were(state in arbitrary::state::customer()) {

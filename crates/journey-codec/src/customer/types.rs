@@ -1,13 +1,13 @@
 //! Message encodings of the types in a customer's state.
 
 use journey_customer::{
-    Attempt, DeadLetter, EarlyMatch, EffectBody, EffectStatus, HeldBack, Instance, JourneyMemory,
-    MessageBody, OutboxRow, Participation, PausedTurn, WatchedGoal, WorkBody,
+    Attempt, DeadLetter, EarlyMatch, EffectBody, EffectStatus, Instance, JourneyRecord,
+    MessageBody, OutboxRow, Participation, PauseHold, PausedTurn, WatchedGoal, WorkBody,
 };
 
 use crate::wire::message::{kinds, message, shared};
 
-shared!(Instance, HeldBack, OutboxRow, DeadLetter);
+shared!(Instance, PauseHold, OutboxRow, DeadLetter);
 
 message! {
     Instance as "Instance" {
@@ -25,7 +25,7 @@ message! {
         12 => open_goals,
         13 => early_matches,
         15 => delayed_by,
-        16 => is_beside,
+        16 => is_secondary,
         17 => n_endings,
         18 => paused_total,
         19 => held_back,
@@ -46,15 +46,15 @@ message! {
 }
 
 message! {
-    HeldBack as "HeldBack" {
-        1 => look_at,
+    PauseHold as "HeldBack" {
+        1 => recheck_at,
         2 => runs_step,
         3 => events,
     }
 }
 
 message! {
-    JourneyMemory as "JourneyMemory" {
+    JourneyRecord as "JourneyMemory" {
         1 => newest,
         2 => outcome,
         3 => entries,

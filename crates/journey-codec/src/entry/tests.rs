@@ -120,7 +120,7 @@ fn entering_turn() -> Turn {
         entry: EntrySource::Event(event()),
         goals: BTreeMap::new(),
         remembered_until: None,
-        is_beside: false,
+        is_secondary: false,
         n_endings: 0,
         paused_total: TimeSpan::ZERO,
         held_out_until: None,

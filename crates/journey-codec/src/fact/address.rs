@@ -2,7 +2,8 @@
 
 use journey_customer::{
     AddressBook, AddressChange, AddressFact, AddressLookup, AddressRecord, AddressRequest,
-    AddressStatus, AddressSuppression, Addresses, Holder, Restrictions, SuppressionReason,
+    AddressStatus, AddressSuppression, Addresses, Holder, Restrictions, SendClaim,
+    SuppressionReason,
 };
 use journey_types::AddressId;
 
@@ -50,6 +51,9 @@ message! { Addresses as "Addresses" {
 message! { AddressBook as "AddressBook" {
     1 => current,
     2 => former,
+    3 => replacements,
+    30 => watched,
+    31 => unwatched,
 }}
 
 message! { AddressLookup as "AddressLookup" {
@@ -57,6 +61,12 @@ message! { AddressLookup as "AddressLookup" {
     2 => is_untracked,
     3 => address,
     4 => restrictions,
+    5 => claim,
+}}
+
+message! { SendClaim as "SendClaim" {
+    1 => send,
+    2 => sender,
 }}
 
 message! { AddressRecord as "AddressRecord" {
@@ -64,6 +74,8 @@ message! { AddressRecord as "AddressRecord" {
     2 => address,
     3 => restrictions,
     260 => keywords,
+    261 => claims,
+    330 => chunk,
 }}
 
 message! { Holder as "Holder" {
@@ -104,9 +116,12 @@ kinds! { AddressChange as "AddressChange" {
         2 => Release,
         3 => Erase,
         7 => Expire,
+        30 => Watch,
     }
     newtypes {
         4 => Suppress,
+        8 => Claim,
+        31 => Store,
     }
     structs {
         200 => RegisterDevice as "RegisterDevice" {
@@ -119,6 +134,7 @@ kinds! { AddressChange as "AddressChange" {
         6 => OptOut as "AddressOptOut" {
             1 => scopes,
             2 => at,
+            3 => unless_shared,
         },
         260 => Keyword as "AddressKeyword" {
             1 => channel,

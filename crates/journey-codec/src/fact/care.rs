@@ -1,8 +1,8 @@
 //! Emotions, struggles and intents.
 
 use journey_customer::{
-    Care, CareCounts, CareFact, CurvePoint, Emotion, Episode, Evidence, IntentScore, Level,
-    NextMove, Sighting, StepCare, Struggles, SurveyCounts, UnscoredReason,
+    Care, CareCounts, CareFact, CurvePoint, DetectorHit, Emotion, Episode, Evidence, IntentScore,
+    Level, NextMove, StepCare, Struggles, SurveyCounts, UnscoredReason,
 };
 use journey_customer::{LastError, OutcomeCase};
 use journey_model::Detector;
@@ -55,7 +55,7 @@ kinds! { CareFact as "Fact" {
             1 => page,
             2 => span,
         },
-        90 => StruggleTold as "StruggleTold" {
+        90 => StruggleReported as "StruggleTold" {
             1 => has_begun,
             2 => words,
             3 => pauses,
@@ -116,7 +116,7 @@ message! { CurvePoint as "CurvePoint" {
     6 => emotion,
 }}
 
-message! { Sighting as "Sighting" {
+message! { DetectorHit as "Sighting" {
     1 => at,
     2 => about,
     3 => channel,
@@ -127,7 +127,7 @@ message! { Struggles as "Struggles" {
     2 => episodes,
     3 => contagions,
     4 => progress_due_at,
-    5 => look_at,
+    5 => recheck_at,
     310 => last_error,
     311 => cases,
 }}

@@ -2,8 +2,8 @@
 
 use journey_customer::inbox::InboxMessage;
 use journey_customer::{
-    ConsentAnswer, ConsentScope, Contact, ContactFact, CountedMessage, Digest, DigestItems,
-    GatheredMessage, LogEntry, SendRecord, Suppression, TrackedMessage,
+    BatchedMessage, ConsentAnswer, ConsentScope, Contact, ContactFact, CountedMessage, Digest,
+    DigestItems, LogEntry, SendRecord, Suppression, TrackedMessage,
 };
 use journey_types::MessageStatus;
 
@@ -33,7 +33,7 @@ kinds! {
                 4 => purpose,
                 5 => channel,
             },
-            53 => MessageGathered as "MessageGathered" {
+            53 => MessageBatched as "MessageGathered" {
                 1 => cap,
                 2 => due_at,
                 3 => reason,
@@ -42,7 +42,7 @@ kinds! {
             54 => DigestDue as "DigestDue" {
                 1 => cap,
             },
-            55 => GatheredWithdrawn as "GatheredWithdrawn" {
+            55 => BatchedWithdrawn as "GatheredWithdrawn" {
                 1 => instance,
             },
             136 => ItemsWithdrawn as "DigestItemsWithdrawn" {
@@ -141,6 +141,7 @@ message! {
         13 => log,
         14 => depth,
         15 => created_at,
+        19 => n_soft_bounces,
         20 => step,
         21 => arms,
         22 => metrics,
@@ -157,6 +158,8 @@ message! {
         3 => accepted_at,
         4 => attempt,
         5 => allows_log,
+        6 => is_for_other,
+        7 => copies,
     }
 }
 
@@ -193,9 +196,9 @@ message! {
     }
 }
 
-shared!(GatheredMessage);
+shared!(BatchedMessage);
 message! {
-    GatheredMessage as "GatheredMessage" {
+    BatchedMessage as "GatheredMessage" {
         1 => instance,
         2 => step,
         3 => scope,

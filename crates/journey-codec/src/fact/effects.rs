@@ -142,6 +142,7 @@ message! {
         4 => vars,
         10 => shift,
         11 => requested_at,
+        12 => envelope,
     }
 }
 

@@ -3,8 +3,8 @@
 use bytes::Bytes;
 use journey_customer::{
     Assignment, AwaitedMerge, Erasure, Holdings, Identity, IdentityChange, IdentityFact, Join,
-    Link, Member, Merges, MovedEffect, RecentEvent, RelayBody, RelayMessage, Remains, Share,
-    Stretch, Transfer,
+    Link, Member, MergePeriod, Merges, MovedEffect, RecentEvent, RelayBody, RelayMessage, Share,
+    TombstoneData, Transfer,
 };
 
 use crate::error::CodecError;
@@ -27,7 +27,7 @@ pub fn decode_relay_message(bytes: &[u8]) -> Result<RelayMessage, CodecError> {
 
 self_contained!(RelayMessage, Holdings);
 shared!(Share);
-shared!(Remains);
+shared!(TombstoneData);
 
 kinds! { IdentityFact as "Fact" {
     units {
@@ -37,7 +37,7 @@ kinds! { IdentityFact as "Fact" {
         71 => Sent,
         82 => ErasureSet,
         121 => Pseudonymized,
-        122 => Exhumed,
+        122 => TombstoneSet,
     }
     structs {
         72 => ResendArmed as "ResendArmed" {
@@ -59,10 +59,10 @@ kinds! { IdentityFact as "Fact" {
         },
         77 => InstanceTransferred as "InstanceTransferred" {
             1 => instance,
-            2 => has_come,
+            2 => incoming,
             3 => step,
             4 => is_parked,
-            5 => is_beside,
+            5 => is_secondary,
             6 => is_branch,
         },
         78 => IdsRemembered as "IdsRemembered" {
@@ -82,11 +82,11 @@ kinds! { IdentityFact as "Fact" {
             1 => change,
             2 => detail,
         },
-        120 => Disowned as "Disowned" {
+        120 => Redacted as "Disowned" {
             1 => identifiers,
             2 => named,
         },
-        123 => HandedOn as "HandedOn" {
+        123 => EventsForwarded as "HandedOn" {
             1 => down_to,
         },
         124 => RecentEventsChanged as "RecentEventsChanged" {
@@ -144,13 +144,13 @@ message! { Identity as "Identity" {
     15 => handed_on,
 }}
 
-message! { Stretch as "Stretch" {
+message! { MergePeriod as "Stretch" {
     1 => since,
     2 => until,
     3 => through,
 }}
 
-message! { Remains as "Remains" {
+message! { TombstoneData as "Remains" {
     1 => generation,
     2 => next_instance,
     3 => next_id_segment,
@@ -226,7 +226,7 @@ message! { Holdings as "Holdings" {
     5 => instances,
     6 => outbox,
     7 => dead_letters,
-    8 => steering,
+    8 => overrides,
     9 => merges,
     10 => care,
     11 => learning,
@@ -302,12 +302,12 @@ kinds! { RelayBody as "RelayBody" {
         15 => Delivered as "DeliveredRelayMessages" {
             1 => numbers,
         },
-        16 => Disown as "Disown" {
+        16 => Redact as "Disown" {
             1 => identifiers,
         },
         17 => Earlier as "EarlierEvents" {
             1 => member,
-            2 => is_of_its_past,
+            2 => is_historical,
             3 => counted,
         },
         20 => Expire as "Expire" {

@@ -16,11 +16,11 @@ kinds! {
                 1 => names,
                 2 => set_at,
             },
-            85 => TraitsToldBy as "TraitsToldBy" {
+            85 => TraitsSourceSet as "TraitsToldBy" {
                 1 => names,
                 2 => source,
             },
-            52 => InterestTold as "InterestTold" {
+            52 => InterestUpdated as "InterestTold" {
                 1 => name,
                 2 => weight,
             },

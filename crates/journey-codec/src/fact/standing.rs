@@ -1,11 +1,11 @@
 //! The standing conditions that a customer meets.
 
-use journey_customer::{PendingEntry, PendingFact, Standing, StandingFact};
+use journey_customer::{ConditionFact, Conditions, PendingEntry, PendingFact};
 
 use crate::wire::message::{kinds, message};
 
 kinds! {
-    StandingFact as "Fact" {
+    ConditionFact as "Fact" {
         newtypes {
             170 => Pending,
         }
@@ -13,10 +13,10 @@ kinds! {
             51 => Reviewed as "ConditionsReviewed" {
                 1 => begun,
                 2 => ended,
-                3 => looks,
+                3 => rechecks,
                 4 => settled,
             },
-            57 => OperationsFollowed as "OperationsFollowed" {
+            57 => OperationsApplied as "OperationsFollowed" {
                 1 => up_to,
             },
         }
@@ -35,7 +35,7 @@ kinds! {
             2 => Removed as "PendingRemoved" {
                 1 => position,
             },
-            3 => EventKept as "PendingEventKept" {
+            3 => EventBuffered as "PendingEventKept" {
                 1 => position,
                 2 => event,
             },
@@ -43,7 +43,7 @@ kinds! {
                 1 => journey,
                 2 => version,
             },
-            5 => EventNotKept as "PendingEventNotKept" {
+            5 => EventDropped as "PendingEventNotKept" {
                 1 => journey,
                 2 => version,
                 3 => event,
@@ -65,9 +65,9 @@ message! {
 }
 
 message! {
-    Standing as "Standing" {
+    Conditions as "Standing" {
         1 => met,
-        2 => looks,
+        2 => rechecks,
         3 => operation,
     }
 }

@@ -1,14 +1,14 @@
 //! The effects of operations on individual instances.
 
 use journey_customer::{
-    InstanceChange, InstancePause, OperationCounts, Placement, Restoration, Savepoint, Steering,
-    SteeringFact,
+    InstanceChange, InstancePause, OperationCounts, OverrideFact, Overrides, Placement,
+    Restoration, Savepoint,
 };
 
 use crate::wire::message::{kinds, message};
 
 kinds! {
-    SteeringFact as "Fact" {
+    OverrideFact as "Fact" {
         newtypes {
             65 => Placed,
             66 => Restored,
@@ -90,7 +90,7 @@ message! {
     Placement as "Placement" {
         1 => instance,
         2 => step,
-        3 => is_anew,
+        3 => is_restart,
         4 => wait,
         5 => open_goals,
         6 => early_matches,
@@ -104,7 +104,7 @@ message! {
         3 => step,
         4 => is_parked,
         5 => is_revived,
-        6 => is_beside,
+        6 => is_secondary,
         7 => n_endings,
         8 => reached,
     }
@@ -119,7 +119,7 @@ message! {
 }
 
 message! {
-    Steering as "Steering" {
+    Overrides as "Steering" {
         1 => pauses,
         2 => starts,
         3 => priorities,

@@ -6,8 +6,8 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use journey_customer::{
-    Deletion, EffectFact, EndedJourney, EntrySource, FactBody, Feed, HistoryFact, Instance,
-    InstanceFact, Interest, PausedTurn, Profile, ProfileFact, Standing, StandingFact, TurnFact,
+    ConditionFact, Conditions, Deletion, EffectFact, EndedJourney, EntrySource, FactBody, Feed,
+    HistoryFact, Instance, InstanceFact, Interest, PausedTurn, Profile, ProfileFact, TurnFact,
     Usage, WaitState,
 };
 use journey_types::{
@@ -74,7 +74,7 @@ fn interests() -> Bytes {
 }
 
 pub(super) fn interest_told() -> FactBody {
-    FactBody::Profile(ProfileFact::InterestTold {
+    FactBody::Profile(ProfileFact::InterestUpdated {
         name: "camping".to_owned(),
         weight: Some(1.5),
     })
@@ -105,10 +105,10 @@ fn looks() -> BTreeMap<ConditionId, Timestamp> {
 
 /// What journeys ask of every customer.
 pub(super) fn reviewed() -> FactBody {
-    FactBody::Standing(StandingFact::Reviewed {
+    FactBody::Conditions(ConditionFact::Reviewed {
         begun: vec![ConditionId::new(1 << 63)],
         ended: vec![ConditionId::new(9)],
-        looks: looks(),
+        rechecks: looks(),
         settled: vec![ConditionId::new(10)],
     })
 }
@@ -121,7 +121,7 @@ pub(super) fn operations() -> Vec<FactBody> {
             operation: 12,
             by: TimeSpan::from_hours(-1),
         }),
-        FactBody::Standing(StandingFact::OperationsFollowed { up_to: 12 }),
+        FactBody::Conditions(ConditionFact::OperationsApplied { up_to: 12 }),
     ]
 }
 
@@ -133,9 +133,9 @@ fn moved_instance() -> Bytes {
         ..running()
     }
     .write_fields(&mut out);
-    Standing {
+    Conditions {
         operation: 12,
-        ..Standing::default()
+        ..Conditions::default()
     }
     .write_fields(&mut out);
     out.into_bytes().into()
@@ -143,9 +143,9 @@ fn moved_instance() -> Bytes {
 
 fn standing() -> Bytes {
     let mut out = Writer::new(None);
-    Standing {
+    Conditions {
         met: BTreeSet::from([ConditionId::new(9), ConditionId::new(1 << 63)]),
-        looks: looks(),
+        rechecks: looks(),
         operation: 0,
     }
     .write_fields(&mut out);

@@ -2,8 +2,8 @@
 
 use bytes::Bytes;
 use journey_customer::{
-    Care, CareCounts, CareFact, CurvePoint, Emotion, Episode, Evidence, FactBody, IntentScore,
-    Level, NextMove, Sighting, StepCare, Struggles, SurveyCounts, UnscoredReason,
+    Care, CareCounts, CareFact, CurvePoint, DetectorHit, Emotion, Episode, Evidence, FactBody,
+    IntentScore, Level, NextMove, StepCare, Struggles, SurveyCounts, UnscoredReason,
 };
 use journey_model::Detector;
 use journey_proto::durable;
@@ -22,7 +22,7 @@ const EMOTION: Emotion = Emotion {
 };
 
 fn care() -> Care {
-    let sighting = Sighting {
+    let sighting = DetectorHit {
         at: at(2),
         about: "bill".to_owned(),
         channel: "chat".to_owned(),
@@ -53,7 +53,7 @@ fn care() -> Care {
             }],
             contagions: [((id("cart"), Level(7)), at(5))].into(),
             progress_due_at: Some(at(6)),
-            look_at: Some(at(7)),
+            recheck_at: Some(at(7)),
             ..Struggles::default()
         },
         sightings: (Detector::ALL.into_iter().filter(|it| !it.is_newer()))
@@ -112,7 +112,7 @@ pub(super) fn facts() -> Vec<FactBody> {
             span: TimeSpan::from_secs(9),
         },
         CareFact::StrugglesSet(care.struggles.into()),
-        CareFact::StruggleTold {
+        CareFact::StruggleReported {
             has_begun: true,
             words: "why".to_owned(),
             pauses: None,
@@ -175,7 +175,7 @@ pub(super) fn part() -> Bytes {
 
 #[test]
 fn the_schema_says_the_same() {
-    let pause = FactBody::Care(CareFact::StruggleTold {
+    let pause = FactBody::Care(CareFact::StruggleReported {
         has_begun: true,
         words: "why".to_owned(),
         pauses: Some(instance().number),

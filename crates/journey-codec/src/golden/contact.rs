@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use journey_customer::{
-    ConsentAnswer, ConsentScope, Contact, ContactFact, CountedMessage, Digest, EffectFact,
-    EffectStatus, EntrySource, FactBody, FallbackScope, GatheredMessage, InstanceFact, Suppression,
+    BatchedMessage, ConsentAnswer, ConsentScope, Contact, ContactFact, CountedMessage, Digest,
+    EffectFact, EffectStatus, EntrySource, FactBody, FallbackScope, InstanceFact, Suppression,
     TimerKind,
 };
 use journey_types::{EffectKey, TimeSpan};
@@ -32,7 +32,7 @@ fn answer() -> ConsentAnswer {
 }
 
 /// A message that waits for others.
-pub(super) fn gathered() -> Arc<GatheredMessage> {
+pub(super) fn gathered() -> Arc<BatchedMessage> {
     let scope = FallbackScope {
         shift: TimeSpan::ZERO,
         key: None,
@@ -40,8 +40,9 @@ pub(super) fn gathered() -> Arc<GatheredMessage> {
         entered_at: at(1_700_000_000_400),
         vars: BTreeMap::new(),
         requested_at: None,
+        envelope: None,
     };
-    Arc::new(GatheredMessage {
+    Arc::new(BatchedMessage {
         instance: instance(),
         step: id("remind"),
         scope: Arc::new(scope),
@@ -122,7 +123,7 @@ fn of_digests() -> Vec<(&'static str, FactBody)> {
     vec![
         (
             "message_gathered",
-            of(ContactFact::MessageGathered {
+            of(ContactFact::MessageBatched {
                 cap: id("news"),
                 due_at: at(1_700_000_900_000),
                 reason: "cap_reached: news".to_owned(),
@@ -132,7 +133,7 @@ fn of_digests() -> Vec<(&'static str, FactBody)> {
         ("digest_due", of(ContactFact::DigestDue { cap: id("news") })),
         (
             "gathered_withdrawn",
-            of(ContactFact::GatheredWithdrawn {
+            of(ContactFact::BatchedWithdrawn {
                 instance: instance().number,
             }),
         ),

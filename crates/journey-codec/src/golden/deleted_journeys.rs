@@ -1,6 +1,6 @@
 //! The removal of a deleted journey from a customer, which stored format 4 adds.
 
-use journey_customer::{FactBody, SteeringFact};
+use journey_customer::{FactBody, OverrideFact};
 use journey_proto::durable;
 
 use super::identity::through;
@@ -9,7 +9,7 @@ use crate::{decode_entry, encode_entry};
 
 pub(super) fn fact() -> FactBody {
     let journey = id("cart");
-    SteeringFact::JourneyForgotten { journey }.into()
+    OverrideFact::JourneyForgotten { journey }.into()
 }
 
 #[test]

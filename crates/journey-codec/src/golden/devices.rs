@@ -40,6 +40,8 @@ pub(super) fn facts() -> Vec<FactBody> {
         workspace: id("shop"),
         address: None,
         keywords: Vec::new(),
+        claims: Vec::new(),
+        chunk: None,
         restrictions: Restrictions {
             registered_at: Some(at(5)),
             ..Restrictions::default()

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use journey_customer::{
     ArmRef, ArmResults, CustomerState, Ending, EntrySource, ExperimentFact, FactBody, Instance,
-    InstanceFact, JourneyCounts, JourneyMemory, Participation,
+    InstanceFact, JourneyCounts, JourneyRecord, Participation,
 };
 use journey_types::{DefinitionVersion, InstanceNumber, Lsn};
 
@@ -50,7 +50,7 @@ pub(super) fn facts() -> Vec<(&'static str, FactBody)> {
     let ended = FactBody::Instance(InstanceFact::HoldoutEnded {
         instance: instance(),
         ending: Ending::Exited("moved".to_owned()),
-        is_inside_still: true,
+        still_enrolled: true,
     });
     let mut entered = facts::entered(EntrySource::Event(event()));
     if let FactBody::Instance(InstanceFact::Entered(entered)) = &mut entered {
@@ -78,10 +78,10 @@ fn customer() -> CustomerState {
         has_failed: false,
         was_upset: false,
     };
-    let memory = JourneyMemory {
+    let memory = JourneyRecord {
         newest: Some((instance.number, "held_out")),
         participations: BTreeMap::from([("greet".to_owned(), part)]),
-        ..JourneyMemory::default()
+        ..JourneyRecord::default()
     };
     state.journeys.memories.insert(id("cart"), memory);
     state

@@ -52,6 +52,7 @@ pub(super) fn fallback() -> Arc<FallbackScope> {
         vars: every_value(),
         shift: TimeSpan::ZERO,
         requested_at: None,
+        envelope: None,
     })
 }
 
@@ -73,7 +74,7 @@ pub(super) fn ended(ending: Ending) -> FactBody {
         left: Some(id("wait")),
         was_parked: true,
         ending,
-        is_inside_still: false,
+        still_enrolled: false,
     })
 }
 
@@ -106,7 +107,7 @@ pub(super) fn entered(entry: EntrySource) -> FactBody {
             ("seen".to_owned(), None),
         ]),
         remembered_until: Some(at(80)),
-        is_beside: false,
+        is_secondary: false,
         n_endings: 0,
         paused_total: TimeSpan::ZERO,
         held_out_until: None,

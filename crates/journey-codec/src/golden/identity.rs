@@ -5,8 +5,8 @@ use std::sync::Arc;
 use bytes::Bytes;
 use journey_customer::{
     AwaitedMerge, Erasure, FactBody, Feed, Holdings, Identity, IdentityChange, IdentityFact,
-    IngestMode, Join, Link, Member, Merges, MovedEffect, Outcome, ProfileFact, RelayBody,
-    RelayMessage, Remains, Share, Stretch, Transfer,
+    IngestMode, Join, Link, Member, MergePeriod, Merges, MovedEffect, Outcome, ProfileFact,
+    RelayBody, RelayMessage, Share, TombstoneData, Transfer,
 };
 use journey_proto::durable;
 use journey_types::{AggregateId, CatalogRevision, ConditionId, EffectKey, Fingerprint, Sequence};
@@ -27,8 +27,8 @@ const FEED: Feed = Feed {
     window_rank: None,
 };
 
-fn stretch() -> Stretch {
-    Stretch {
+fn stretch() -> MergePeriod {
+    MergePeriod {
         since: at(1),
         until: at(2),
         through: NUMBER,
@@ -144,12 +144,12 @@ fn bodies() -> [RelayBody; 17] {
         RelayBody::Return(transfer(Holdings::default())),
         RelayBody::Erase,
         RelayBody::Forget { link: Some(NUMBER) },
-        RelayBody::Disown {
+        RelayBody::Redact {
             identifiers: vec![id("a")],
         },
         RelayBody::Earlier {
             member: id("a"),
-            is_of_its_past: true,
+            is_historical: true,
             counted: vec![(at(1), vec![FEED])],
         },
         RelayBody::Readmit,
@@ -163,8 +163,8 @@ fn bodies() -> [RelayBody; 17] {
     ]
 }
 
-fn remains() -> Arc<Remains> {
-    Arc::new(Remains {
+fn remains() -> Arc<TombstoneData> {
+    Arc::new(TombstoneData {
         generation: customer().generation,
         next_instance: instance().number,
         next_id_segment: 2,
@@ -233,10 +233,10 @@ pub(super) fn facts() -> Vec<FactBody> {
         },
         IdentityFact::InstanceTransferred {
             instance: instance(),
-            has_come: true,
+            incoming: true,
             step: Some(id("wait")),
             is_parked: true,
-            is_beside: true,
+            is_secondary: true,
             is_branch: false,
         },
         IdentityFact::IdsRemembered { ids: vec![ID] },
@@ -249,12 +249,12 @@ pub(super) fn facts() -> Vec<FactBody> {
         IdentityFact::ErasureSet(identity().erasure),
         IdentityFact::Forgotten,
         IdentityFact::Pseudonymized(remains()),
-        IdentityFact::Exhumed(remains()),
-        IdentityFact::Disowned {
+        IdentityFact::TombstoneSet(remains()),
+        IdentityFact::Redacted {
             identifiers: vec![id("a")],
             named: [(id("b"), id("a"))].into(),
         },
-        IdentityFact::HandedOn {
+        IdentityFact::EventsForwarded {
             down_to: identity().handed_on,
         },
         IdentityFact::Changed {
@@ -262,7 +262,7 @@ pub(super) fn facts() -> Vec<FactBody> {
             detail: "a".to_owned(),
         },
     ];
-    let told = ProfileFact::TraitsToldBy {
+    let told = ProfileFact::TraitsSourceSet {
         names: vec!["name".to_owned()],
         source: id("app"),
     };

@@ -6,9 +6,9 @@ use std::sync::Arc;
 use bytes::Bytes;
 use journey_customer::{
     AddressBook, AddressChange, AddressFact, AddressLookup, AddressRecord, AddressRequest,
-    AddressStatus, AddressSuppression, Addresses, ConsentAnswer, ConsentScope, Contact,
-    ContactFact, Count, DigestItems, EffectBody, EffectFact, EffectStatus, EntrySource, FactBody,
-    FallbackScope, GatheredMessage, Holder, JourneyCounts, MessageBody, MessageGranted, OutboxRow,
+    AddressStatus, AddressSuppression, Addresses, BatchedMessage, ConsentAnswer, ConsentScope,
+    Contact, ContactFact, Count, DigestItems, EffectBody, EffectFact, EffectStatus, EntrySource,
+    FactBody, FallbackScope, Holder, JourneyCounts, MessageBody, MessageGranted, OutboxRow,
     Recipient, RelayBody, RelayMessage, Restrictions, SuppressionReason, TrackedMessage,
 };
 use journey_proto::durable;
@@ -55,6 +55,7 @@ fn lookup() -> AddressLookup {
             opt_outs: BTreeMap::from([(scope(), at(6))]),
             registered_at: None,
         },
+        claim: None,
     }
 }
 
@@ -64,12 +65,17 @@ fn addresses() -> Addresses {
         book: AddressBook {
             current: BTreeMap::from([(ADDRESS, lookup())]),
             former: vec![AddressId::new([8; 10])],
+            replacements: Vec::new(),
+            watched: BTreeMap::new(),
+            unwatched: Vec::new(),
         },
         record: Some(Box::new(AddressRecord {
             workspace: id("shop"),
             address: lookup().address,
             restrictions: lookup().restrictions,
             keywords: Vec::new(),
+            claims: Vec::new(),
+            chunk: None,
         })),
         holders: BTreeMap::from([(id("ann"), Holder { released_at })]),
     }
@@ -83,8 +89,9 @@ fn granted() -> MessageGranted {
         entered_at: at(4),
         vars: BTreeMap::new(),
         requested_at: None,
+        envelope: None,
     });
-    let item = GatheredMessage {
+    let item = BatchedMessage {
         instance: instance(),
         step: id("tell"),
         scope: Arc::clone(&scope),
@@ -174,6 +181,7 @@ pub(super) fn tracked(status: MessageStatus) -> Arc<TrackedMessage> {
         fallback: (status == MessageStatus::Sent).then(|| Arc::new(row())),
         cohort: None,
         has_complaint: false,
+        n_soft_bounces: 0,
         created_at: at(0),
         depth: 0,
         step: None,
@@ -267,6 +275,7 @@ fn relay_messages() -> Vec<RelayMessage> {
         AddressChange::OptOut {
             scopes: vec![scope()],
             at: at(6),
+            unless_shared: false,
         },
     ];
     let requests = changes.map(|change| {
@@ -358,6 +367,7 @@ fn safety_brake_and_log_fields_are_read_through_the_generated_code() {
     let message = Arc::new(TrackedMessage {
         cohort: Some(at(8)),
         has_complaint: true,
+        n_soft_bounces: 3,
         created_at: at(7),
         depth: 2,
         tone: Some("warm".to_owned()),
@@ -403,7 +413,7 @@ fn safety_brake_and_log_fields_are_read_through_the_generated_code() {
 
 #[test]
 fn the_times_of_digest_items_are_read_through_the_generated_code() {
-    let mut item = GatheredMessage::clone(&super::contact::gathered());
+    let mut item = BatchedMessage::clone(&super::contact::gathered());
     Arc::make_mut(&mut item.scope).requested_at = Some(at(7));
     item.failed_channels = vec![id("email")];
     super::devices::expect_same_through::<durable::GatheredMessage, _>(&item);

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use journey_customer::{
-    CustomerState, Ending, EntrySource, FactBody, HeldBack, Instance, InstanceFact,
+    CustomerState, Ending, EntrySource, FactBody, Instance, InstanceFact, PauseHold,
 };
 use journey_types::{CatalogRevision, InstanceNumber, Lsn, StoredFormat, TimeSpan};
 
@@ -23,16 +23,16 @@ pub(super) fn facts() -> Vec<(&'static str, FactBody)> {
     let retried = FactBody::Instance(InstanceFact::Retried {
         instance: instance(),
     });
-    let held_back = FactBody::Instance(InstanceFact::HeldBack {
+    let held_back = FactBody::Instance(InstanceFact::PauseHold {
         instance: number,
         runs_step: true,
-        look_at: at(90),
+        recheck_at: at(90),
     });
-    let kept = FactBody::Instance(InstanceFact::EventKept {
+    let kept = FactBody::Instance(InstanceFact::EventBuffered {
         instance: number,
         event: event(),
     });
-    let not_kept = FactBody::Instance(InstanceFact::EventNotKept {
+    let not_kept = FactBody::Instance(InstanceFact::EventDropped {
         instance: instance(),
         event: id("cart_added"),
     });
@@ -42,19 +42,16 @@ pub(super) fn facts() -> Vec<(&'static str, FactBody)> {
         delayed_by: hour,
         timers: facts::rest().timers,
     });
-    let taken = FactBody::Instance(InstanceFact::KeptEventTaken { instance: number });
+    let taken = FactBody::Instance(InstanceFact::BufferedEventTaken { instance: number });
     let mut entered = facts::entered(EntrySource::Event(event()));
     if let FactBody::Instance(InstanceFact::Entered(entered)) = &mut entered {
-        entered.is_beside = true;
+        entered.is_secondary = true;
         entered.n_endings = 2;
         entered.paused_total = hour;
     }
     let mut ended = facts::ended(Ending::Completed);
-    if let FactBody::Instance(InstanceFact::Ended {
-        is_inside_still, ..
-    }) = &mut ended
-    {
-        *is_inside_still = true;
+    if let FactBody::Instance(InstanceFact::Ended { still_enrolled, .. }) = &mut ended {
+        *still_enrolled = true;
     }
     vec![
         ("instance_retried", retried),
@@ -89,14 +86,14 @@ fn entries() -> Vec<(&'static str, JournalEntry)> {
 
 fn customer() -> CustomerState {
     let mut state = CustomerState::new(key());
-    let held_back = HeldBack {
-        look_at: at(90),
+    let held_back = PauseHold {
+        recheck_at: at(90),
         runs_step: true,
         events: VecDeque::from([event()]),
     };
     let instance = Instance {
         delayed_by: TimeSpan::from_hours(1),
-        is_beside: true,
+        is_secondary: true,
         n_endings: 2,
         paused_total: TimeSpan::from_hours(3),
         held_back: Some(Arc::new(held_back)),
@@ -116,8 +113,8 @@ fn control() -> Control {
 
 fn counts() -> JourneyCounts {
     JourneyCounts {
-        n_beside: 3,
-        n_beside_ended: 1,
+        n_secondary: 3,
+        n_secondary_ended: 1,
         events_not_kept: 5,
         ..rows::counts()
     }

@@ -1,6 +1,6 @@
 //! The stored bytes of entries that wait for a resume.
 
-use journey_customer::{EntrySource, FactBody, PendingEntry, PendingFact, StandingFact};
+use journey_customer::{ConditionFact, EntrySource, FactBody, PendingEntry, PendingFact};
 use journey_types::DefinitionVersion;
 
 use super::{at, event, hex, id};
@@ -16,7 +16,7 @@ pub(super) fn facts() -> Vec<FactBody> {
             n_endings: 2,
         },
         PendingFact::Removed { position: 1 },
-        PendingFact::EventKept {
+        PendingFact::EventBuffered {
             position: 1,
             event: event(),
         },
@@ -24,14 +24,14 @@ pub(super) fn facts() -> Vec<FactBody> {
             journey: id("a"),
             version: DefinitionVersion::new(3),
         },
-        PendingFact::EventNotKept {
+        PendingFact::EventDropped {
             journey: id("a"),
             version: DefinitionVersion::new(3),
             event: id("e"),
         },
     ];
     facts
-        .map(|it| FactBody::Standing(StandingFact::Pending(it)))
+        .map(|it| FactBody::Conditions(ConditionFact::Pending(it)))
         .into()
 }
 

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use journey_customer::{
     Aggregate, Attempt, CustomerState, DeadLetter, Dedupe, DedupeChunk, EarlyMatch, EffectBody,
-    EffectStatus, EntrySource, IdSegment, Instance, JourneyMemory, MessageBody, OutboxRow, Parking,
+    EffectStatus, EntrySource, IdSegment, Instance, JourneyRecord, MessageBody, OutboxRow, Parking,
     PausedTurn, RaisedEvent, WatchedGoal, WorkBody, WorkKind,
 };
 use journey_types::{
@@ -57,7 +57,7 @@ pub(super) fn running() -> Instance {
         delayed_by: TimeSpan::ZERO,
         moved_by: BTreeMap::new(),
         shifts: BTreeMap::new(),
-        is_beside: false,
+        is_secondary: false,
         n_endings: 0,
         paused_total: TimeSpan::ZERO,
         held_back: None,
@@ -130,8 +130,8 @@ fn effect(
     (effect, Arc::new(row))
 }
 
-fn memory() -> JourneyMemory {
-    JourneyMemory {
+fn memory() -> JourneyRecord {
+    JourneyRecord {
         newest: Some((InstanceNumber::new(4), "parked")),
         outcome: "exited:left".to_owned(),
         entries: BTreeMap::from([("k".to_owned(), (at(50), at(80)))]),

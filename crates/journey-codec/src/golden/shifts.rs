@@ -1,6 +1,6 @@
 //! The shift of a rescheduled instance, which stored format 4 adds.
 
-use journey_customer::{FactBody, SteeringFact};
+use journey_customer::{FactBody, OverrideFact};
 use journey_proto::durable;
 use journey_types::{InstanceNumber, TimeSpan};
 
@@ -9,7 +9,7 @@ use super::{hex, turn_of};
 use crate::{decode_entry, encode_entry};
 
 pub(super) fn fact() -> FactBody {
-    SteeringFact::Shifted {
+    OverrideFact::Shifted {
         instance: InstanceNumber::new(7),
         operation: 12,
         by: TimeSpan::from_ms(-3),

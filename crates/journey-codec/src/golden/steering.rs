@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use journey_customer::{
-    FactBody, InstanceChange, InstancePause, Placement, Restoration, Savepoint, Steering,
-    SteeringFact,
+    FactBody, InstanceChange, InstancePause, OverrideFact, Overrides, Placement, Restoration,
+    Savepoint,
 };
 use journey_types::TimeSpan;
 
@@ -26,66 +26,66 @@ pub(super) fn facts() -> Vec<FactBody> {
     let (number, operation, until) = (instance().number, 12, at(9));
     let exited = || Some("stopped".to_owned());
     let facts = [
-        SteeringFact::Touched {
+        OverrideFact::Touched {
             instance: instance(),
             operation,
             step: id("wait"),
             change: InstanceChange::Migrated,
             is_first: true,
         },
-        SteeringFact::PauseSet {
+        OverrideFact::PauseSet {
             instance: number,
             pause: Some(pause()),
             held_for: TimeSpan::from_hours(1),
         },
-        SteeringFact::StartDeferred {
+        OverrideFact::StartDeferred {
             instance: number,
             until,
         },
-        SteeringFact::PrioritySet {
+        OverrideFact::PrioritySet {
             instance: number,
             operation,
             priority: Some(90),
         },
-        SteeringFact::Saved {
+        OverrideFact::Saved {
             instance: number,
             operation,
             until,
             exited: exited(),
         },
-        SteeringFact::SavepointDropped {
+        OverrideFact::SavepointDropped {
             instance: number,
             operation,
         },
-        SteeringFact::Left {
+        OverrideFact::Left {
             instance: instance(),
             step: id("wait"),
             was_parked: true,
         },
-        SteeringFact::Placed(Box::new(Placement {
+        OverrideFact::Placed(Box::new(Placement {
             instance: instance(),
             step: id("wait"),
-            is_anew: true,
+            is_restart: true,
             wait: running().wait,
             open_goals: running().open_goals,
             early_matches: running().early_matches,
         })),
-        SteeringFact::Restored(Box::new(Restoration {
+        OverrideFact::Restored(Box::new(Restoration {
             instance: instance(),
             operation,
             step: id("wait"),
             is_parked: true,
             is_revived: true,
-            is_beside: true,
+            is_secondary: true,
             n_endings: 2,
             reached: vec!["bought".to_owned()],
         })),
-        SteeringFact::ExitUndone {
+        OverrideFact::ExitUndone {
             instance: instance(),
             reason: "stopped".to_owned(),
         },
     ];
-    facts.map(FactBody::Steering).into()
+    facts.map(FactBody::Overrides).into()
 }
 
 /// The part of a customer's state.
@@ -97,7 +97,7 @@ pub(super) fn part() -> Bytes {
         exited: Some((instance().version, "stopped".to_owned())),
     };
     let mut out = Writer::new(None);
-    Steering {
+    Overrides {
         pauses: BTreeMap::from([(number, pause())]),
         starts: BTreeMap::from([(number, at(8))]),
         priorities: BTreeMap::from([((number, 12), 90)]),

@@ -1,11 +1,15 @@
-//! The records of transactional messages, which stored format 4 adds.
+//! The records of transactional messages, which stored format 4 adds, and the envelopes of format 5.
 
 use std::sync::Arc;
 
-use journey_customer::{ContactFact, FactBody, SendRecord, TrackedMessage};
+use journey_customer::{
+    AddressBook, AddressChange, AddressLookup, AttachmentChunk, AttachmentInfo, ContactFact,
+    Envelope, FactBody, NamedRecipient, SendRecord, TrackedMessage,
+};
 use journey_proto::durable;
-use journey_types::{EffectKey, Fingerprint, InstanceNumber, MessageStatus};
+use journey_types::{AddressId, EffectKey, Fingerprint, InstanceNumber, MessageStatus};
 
+use super::devices::expect_same_through;
 use super::identity::through;
 use super::messaging::tracked;
 use super::{at, hex, id, turn_of};
@@ -24,6 +28,8 @@ fn record() -> Arc<SendRecord> {
         accepted_at: at(3),
         attempt: 4,
         allows_log: true,
+        is_for_other: false,
+        copies: Vec::new(),
     })
 }
 
@@ -55,4 +61,48 @@ fn a_send_record_keeps_its_bytes_and_is_read_through_the_generated_code() {
     );
     let entry = through::<durable::JournalEntry>(&bytes);
     assert_eq!(decode_entry(&entry).unwrap(), turn);
+}
+
+#[test]
+fn an_envelope_and_its_chunks_are_read_through_the_generated_code() {
+    let (address, upload) = (AddressId::new([7; 10]), Fingerprint::from_bytes([1; 16]));
+    let recipient = |address_text: &str, is_own| NamedRecipient {
+        address: address_text.to_owned(),
+        id: address,
+        spellings: vec![address],
+        is_own,
+    };
+    expect_same_through::<durable::Envelope, _>(&Envelope {
+        to: [(id("email"), recipient("ann@example.org", true))].into(),
+        cc: vec![recipient("ben@example.org", false)],
+        bcc: vec![recipient("cat@example.org", false)],
+        headers: [("X-Order".to_owned(), "7".to_owned())].into(),
+        attachments: vec![AttachmentInfo {
+            filename: "logo.png".to_owned(),
+            content_type: "image/png".to_owned(),
+            content_id: "logo".to_owned(),
+            size_bytes: 2,
+        }],
+        chunks: vec![address],
+        upload: Some(upload),
+    });
+    expect_same_through::<durable::SendRecord, _>(&SendRecord {
+        is_for_other: true,
+        copies: vec![address],
+        ..SendRecord::clone(&record())
+    });
+    expect_same_through::<durable::AddressBook, _>(&AddressBook {
+        watched: [(address, AddressLookup::default())].into(),
+        unwatched: vec![address],
+        ..AddressBook::default()
+    });
+    let store = AddressChange::Store(AttachmentChunk {
+        upload,
+        index: 1,
+        expires_at: at(3),
+        content: vec![0, 255].into(),
+    });
+    for change in [AddressChange::Watch, store] {
+        expect_same_through::<durable::AddressChange, _>(&change);
+    }
 }

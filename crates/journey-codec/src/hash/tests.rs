@@ -18,7 +18,7 @@ fn customer(double: f64) -> CustomerState {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(64))]
+    #![proptest_config(ProptestConfig::with_cases(journey_test_env::case_count(64)))]
 
     #[test]
     fn customers_that_differ_hash_differently(

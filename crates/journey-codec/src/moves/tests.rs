@@ -96,6 +96,8 @@ fn a_checkpoint_keeps_the_moves() {
         }),
         frozen_at: Lsn::new(60),
         not_activated: vec![slots(1, 4), slots(6, 8)],
+        damaged: vec![slots(5, 6)],
+        damaged_through: Lsn::new(70),
     };
     let control = Control {
         moves,

@@ -140,6 +140,8 @@ impl Field for Moves {
                 self.arriving.write(4, out);
                 self.frozen_at.write(5, out);
                 self.not_activated.write(6, out);
+                self.damaged.write(7, out);
+                self.damaged_through.write(8, out);
             });
         }
     }
@@ -162,5 +164,7 @@ fn read_moves(fields: Fields<'_>) -> Result<Moves, CodecError> {
         4 => arriving,
         5 => frozen_at,
         6 => not_activated,
+        7 => damaged,
+        8 => damaged_through,
     }))
 }

@@ -22,7 +22,7 @@ use tokio::time::{Instant, sleep};
 use super::quiescence::Quiescence;
 use crate::adapter::RaftGroup;
 use crate::limits::QUIESCENCE_ELECTIONS;
-use crate::options::{heartbeat_interval, silence_max};
+use crate::options::silence_max;
 use crate::peers::{Lane, Peers, Recipient, vote_to_wire};
 use crate::{GroupId, ReplicaId};
 
@@ -145,9 +145,10 @@ impl Heartbeats {
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();
         let voters = metrics.membership_config.membership().voter_ids();
-        match voters.eq([metrics.id]) {
-            true => Duration::ZERO,
-            false => (metrics.last_quorum_acked).map_or(Duration::MAX, |at| at.elapsed()),
+        if voters.eq([metrics.id]) {
+            Duration::ZERO
+        } else {
+            (metrics.last_quorum_acked).map_or(Duration::MAX, |at| at.elapsed())
         }
     }
 
@@ -155,7 +156,7 @@ impl Heartbeats {
     fn timings(&self) -> (Duration, Duration, Duration) {
         let config = self.raft.config();
         (
-            heartbeat_interval(config),
+            Duration::from_millis(config.heartbeat_interval),
             Duration::from_millis(config.election_timeout_min),
             Duration::from_millis(config.election_timeout_max),
         )

@@ -3,13 +3,14 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
 
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use openraft::async_runtime::watch::WatchReceiver as _;
 use openraft::errors::{ChangeMembershipError, ClientWriteError, RaftError};
 use openraft::raft::ClientWriteResponse;
-use openraft::{ChangeMembers, Instant as _, ServerState};
+use openraft::{ChangeMembers, EntryPayload, Instant as _, Precondition, ServerState};
 use tokio::time::timeout;
 
 use super::quiescence::Quiescence;
@@ -18,7 +19,7 @@ use crate::adapter::RaftGroup;
 use crate::limits::{
     HEARD_AGE_MAX, MEMBERSHIP_CHANGE_WAIT_MAX, TRANSFER_LAG_MAX, TRANSFER_WAIT_MAX,
 };
-use crate::raft_types::{Membership, Types};
+use crate::raft_types::{Membership, StoredMembership, Types};
 use crate::{ConsensusError, GroupId, ReplicaId};
 
 /// A group's membership according to the local log. It may be about to change.
@@ -111,13 +112,11 @@ async fn run(group: GroupId, raft: &RaftGroup, change: Change) -> Result<(), Con
     for _ in 0..STEPS_MAX {
         must_lead(group, raft)?;
         // Query the Raft core, because its metrics lag behind.
-        let now = raft
+        let (now, newest) = raft
             .with_raft_state(|state| {
-                let known = &state.membership_state;
-                described(
-                    known.effective().membership(),
-                    known.committed().membership(),
-                )
+                let newest = Arc::clone(state.membership_state.effective());
+                let committed = state.membership_state.committed().membership();
+                (described(newest.membership(), committed), newest)
             })
             .await
             .map_err(|fatal| ConsensusError::Stopped {
@@ -135,9 +134,13 @@ async fn run(group: GroupId, raft: &RaftGroup, change: Change) -> Result<(), Con
                 if now.voters == *voters && !now.is_joint {
                     return Ok(());
                 }
-                let ids: BTreeSet<u64> = voters.iter().map(|voter| voter.get()).collect();
-                // A demoted voter remains a learner until it is explicitly removed.
-                raft.change_membership(ids, true).await
+                let next = step_toward(voters, &newest)
+                    .map_err(|reason| ConsensusError::ChangeRefused { group, reason })?;
+                let unchanged = Precondition::LastMembershipLogId {
+                    last_membership_log_id: *newest.log_id(),
+                };
+                raft.append_membership(next, EntryPayload::Blank, [unchanged])
+                    .await
             }
             Change::RemoveLearner(replica) => {
                 if now.voters.contains(replica) {
@@ -162,6 +165,23 @@ async fn run(group: GroupId, raft: &RaftGroup, change: Change) -> Result<(), Con
     })
 }
 
+/// The next membership on the way to these voters. A demoted voter remains a learner.
+///
+/// Every change passes through joint consensus, which `Raft::change_membership` skips if it can.
+/// Readmission and placement rely on the newest membership to list the old voters until the new
+/// ones are committed.
+fn step_toward(
+    voters: &BTreeSet<ReplicaId>,
+    from: &StoredMembership,
+) -> Result<Membership, String> {
+    let wanted: BTreeSet<u64> = voters.iter().map(|voter| voter.get()).collect();
+    let sets = from.membership().get_joint_config();
+    let old = sets.last().filter(|_| !sets.contains(&wanted));
+    let sets = old.cloned().into_iter().chain([wanted]).collect();
+    let replicas: BTreeSet<u64> = from.nodes().map(|(id, ())| *id).collect();
+    Membership::new(sets, replicas).map_err(|error| error.to_string())
+}
+
 fn outcome_of(group: GroupId, written: WriteResult) -> Result<(), ConsensusError> {
     match written {
         Ok(_) => Ok(()),
@@ -172,7 +192,7 @@ fn outcome_of(group: GroupId, written: WriteResult) -> Result<(), ConsensusError
             })
         }
         Err(RaftError::APIError(ClientWriteError::ChangeMembershipError(
-            ChangeMembershipError::InProgress(_),
+            ChangeMembershipError::InProgress(_) | ChangeMembershipError::UncommittedLeaderLog(_),
         ))) => Err(ConsensusError::ChangeUnderWay { group }),
         Err(RaftError::APIError(error)) => Err(ConsensusError::ChangeRefused {
             group,
@@ -203,6 +223,7 @@ async fn transfer(
     // All replicas of a quiescent group are responding, but only to keepalives.
     let was_quiescent = quiescence.is_quiescent();
     quiescence.wake(&raft).await;
+    await_first_response(&raft, to).await;
     // Proposals are rejected during a transfer, so the target must be responsive and nearly caught
     // up.
     if !was_quiescent && !was_heard_lately(&raft, to) {
@@ -237,6 +258,22 @@ async fn transfer(
     }
 }
 
+/// Waits for up to one election timeout. A new leader's metrics can lack a response that the replica
+/// has already sent.
+async fn await_first_response(raft: &RaftGroup, replica: ReplicaId) {
+    let wait_max = Duration::from_millis(raft.config().election_timeout_min);
+    let (wait, id) = (raft.wait(Some(wait_max)), replica.get());
+    let responded = wait.metrics(
+        |metrics| {
+            let matched = metrics.replication.as_ref().and_then(|it| *it.get(&id)?);
+            let heard = metrics.heartbeat.as_ref().and_then(|it| *it.get(&id)?);
+            matched.is_some() && heard.is_some()
+        },
+        "the replica has responded",
+    );
+    drop(responded.await);
+}
+
 fn must_lead(group: GroupId, raft: &RaftGroup) -> Result<(), ConsensusError> {
     let metrics = raft.server_metrics();
     let metrics = metrics.borrow_watched();
@@ -268,7 +305,7 @@ fn described(newest: &Membership, committed: &Membership) -> GroupMembership {
     GroupMembership {
         voters: newest.voter_ids().map(ReplicaId::new).collect(),
         settled_voters: settled.map(ReplicaId::new).collect(),
-        learners: newest.learner_ids().map(ReplicaId::new).collect(),
+        learners: newest.non_write_voter_ids().map(ReplicaId::new).collect(),
         is_joint: newest.get_joint_config().len() > 1,
     }
 }

@@ -13,7 +13,7 @@ use crate::peers::{
     PeerRecollection, answer_to_append, answer_to_recall, answer_to_transfer, answer_to_vote,
     append_of, holding_of, transfer_of, vote_question_of,
 };
-use crate::raft_types::LeaderId;
+use crate::raft_types::{LeaderId, Vote};
 use crate::{LeadershipProof, Payload, ProposeOutcome, ReplicaId};
 
 type PeerAnswer = Result<peer_answer::Body, String>;
@@ -41,7 +41,9 @@ impl Running {
             body @ (peer_request::Body::Append(_)
             | peer_request::Body::Vote(_)
             | peer_request::Body::PreVote(_)
-            | peer_request::Body::Transfer(_)) => answer_raft(self.raft.clone(), body).boxed(),
+            | peer_request::Body::Transfer(_)) => {
+                answer_raft(self.raft.clone(), self.log.vote(), body).boxed()
+            }
         }
     }
 
@@ -151,7 +153,11 @@ impl Running {
     }
 }
 
-async fn answer_raft(raft: RaftGroup, body: peer_request::Body) -> PeerAnswer {
+async fn answer_raft(
+    raft: RaftGroup,
+    own_vote: Option<Vote>,
+    body: peer_request::Body,
+) -> PeerAnswer {
     let stopped = |fatal: &dyn std::error::Error| format!("the group has stopped: {fatal}");
     match body {
         peer_request::Body::Append(append) => {
@@ -161,13 +167,13 @@ async fn answer_raft(raft: RaftGroup, body: peer_request::Body) -> PeerAnswer {
                 .map_err(|fatal| stopped(&fatal))
         }
         peer_request::Body::Vote(question) => {
-            let response = raft.vote(vote_question_of(question)?).await;
+            let response = raft.vote(vote_question_of(question, own_vote)?).await;
             response
                 .map(|response| answer_to_vote(&response))
                 .map_err(|fatal| stopped(&fatal))
         }
         peer_request::Body::PreVote(question) => {
-            let response = raft.pre_vote(vote_question_of(question)?).await;
+            let response = raft.pre_vote(vote_question_of(question, own_vote)?).await;
             response
                 .map(|response| answer_to_vote(&response))
                 .map_err(|fatal| stopped(&fatal))
@@ -184,3 +190,6 @@ async fn answer_raft(raft: RaftGroup, body: peer_request::Body) -> PeerAnswer {
         | peer_request::Body::Recall(_) => Err("the request reached the wrong handler".to_owned()),
     }
 }
+
+#[cfg(test)]
+mod tests;

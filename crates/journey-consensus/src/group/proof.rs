@@ -4,15 +4,13 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use openraft::async_runtime::watch::WatchReceiver as _;
 use openraft::raft::ReadPolicy;
 use openraft::raft::linearizable_read::Linearizer;
-use tokio::time::{Instant, timeout};
+use tokio::time::timeout;
 
 use super::quiescence::Quiescence;
 use super::running::Running;
 use crate::LeadershipProof;
-use crate::acknowledgments::Acknowledgments;
 use crate::adapter::RaftGroup;
 use crate::raft_types::Types;
 
@@ -20,7 +18,6 @@ use crate::raft_types::Types;
 pub(super) struct Prover {
     raft: RaftGroup,
     quiescence: Arc<Quiescence>,
-    acknowledgments: Arc<Acknowledgments>,
 }
 
 impl Running {
@@ -28,7 +25,6 @@ impl Running {
         Prover {
             raft: self.raft.clone(),
             quiescence: Arc::clone(&self.quiescence),
-            acknowledgments: Arc::clone(&self.acknowledgments),
         }
     }
 }
@@ -43,12 +39,7 @@ impl Prover {
     }
 
     async fn read_index(&self) -> Result<u64, String> {
-        let asked_at = Instant::now();
-        let mut linearizer = self.round().await?;
-        // A late response to an earlier append can end openraft's round.
-        while !self.has_quorum(&linearizer, asked_at) {
-            linearizer = self.round().await?;
-        }
+        let linearizer = self.round().await?;
         let ready = linearizer.await_ready(&self.raft).await;
         // Not from the metrics: they may lag behind what was acknowledged.
         let ready = ready.map_err(|error| error.to_string())?;
@@ -60,22 +51,14 @@ impl Prover {
             return Err("no quorum has responded to this leader".to_owned());
         }
         let mut pending = pin!(self.raft.get_read_linearizer(ReadPolicy::ReadIndex));
-        let round_max = Duration::from_millis(self.raft.config().heartbeat_interval);
+        let round_max = Duration::from_millis(self.raft.config().election_timeout_min) / 2;
         let answered = if let Ok(answered) = timeout(round_max, &mut pending).await {
             answered
         } else {
-            // openraft has given up on that round. Only an awake leader sends further ones.
+            // That round may have failed. Only an awake leader sends further ones.
             self.quiescence.when_awake(&self.raft, |_| {});
             pending.await
         };
         answered.map_err(|error| error.to_string())
-    }
-
-    fn has_quorum(&self, linearizer: &Linearizer<Types>, since: Instant) -> bool {
-        let leader = *linearizer.read_log_id().committed_leader_id();
-        let metrics = self.raft.metrics();
-        let membership = Arc::clone(&metrics.borrow_watched().membership_config);
-        let voter_sets = membership.membership().get_joint_config();
-        self.acknowledgments.has_quorum(leader, voter_sets, since)
     }
 }

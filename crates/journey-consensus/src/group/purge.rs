@@ -98,9 +98,10 @@ impl Purge {
 
     /// The size up to which the log keeps entries that a checkpoint covers.
     pub(super) fn retained_bytes(&self, log_bytes_max: u64) -> u64 {
-        match self.is_replicated() {
-            true => log_bytes_max,
-            false => log_bytes_max / UNREPLICATED_LOG_DIVISOR,
+        if self.is_replicated() {
+            log_bytes_max
+        } else {
+            log_bytes_max / UNREPLICATED_LOG_DIVISOR
         }
     }
 

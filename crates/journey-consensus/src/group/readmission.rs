@@ -22,7 +22,6 @@ use futures::future::join_all;
 use journey_proto::internal as wire;
 use openraft::LogIdOptionExt as _;
 use openraft::async_runtime::watch::WatchReceiver as _;
-use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout_at};
 use wire::{peer_answer, peer_request, read_index_answer};
@@ -48,12 +47,12 @@ enum Participation {
 
 /// The gate for requests from peers.
 #[derive(Debug)]
-pub(super) struct Admission(Mutex<Participation>);
+pub(super) struct Admission(watch::Sender<Participation>);
 
 impl Admission {
     /// A replica with peers rejects appends and votes until [`Readmission::run`] admits it.
     pub(super) fn of(has_peers: bool) -> Self {
-        Self(Mutex::new(if has_peers {
+        Self(watch::Sender::new(if has_peers {
             Participation::None(None)
         } else {
             Participation::Whole
@@ -62,7 +61,7 @@ impl Admission {
 
     /// Describes the loss of acknowledged entries, if any.
     pub(super) fn lacks(&self) -> Option<Arc<str>> {
-        match &*self.0.lock() {
+        match &*self.0.borrow() {
             Participation::None(reason) => reason.clone(),
             Participation::Follows(_, reason) => Some(Arc::clone(reason)),
             Participation::Whole => None,
@@ -71,7 +70,7 @@ impl Admission {
 
     /// Checks that the replica may accept entries from that leader.
     pub(super) fn follows(&self, vote: Option<wire::Vote>) -> Result<(), String> {
-        match &*self.0.lock() {
+        match &*self.0.borrow() {
             Participation::Whole => Ok(()),
             Participation::Follows(since, _) if vote_of(vote)?.leader_id >= *since => Ok(()),
             part @ (Participation::None(_) | Participation::Follows(..)) => Err(part.refusal()),
@@ -80,14 +79,26 @@ impl Admission {
 
     /// Checks that the replica may vote and become leader.
     pub(super) fn votes(&self) -> Result<(), String> {
-        match &*self.0.lock() {
+        match &*self.0.borrow() {
             Participation::Whole => Ok(()),
             part @ (Participation::None(_) | Participation::Follows(..)) => Err(part.refusal()),
         }
     }
 
+    /// Whether the replica may start an election.
+    pub(super) fn is_whole(&self) -> bool {
+        *self.0.borrow() == Participation::Whole
+    }
+
+    /// Completes when the replica may start an election.
+    pub(super) async fn until_whole(&self) {
+        let mut participation = self.0.subscribe();
+        let whole = participation.wait_for(|it| *it == Participation::Whole);
+        drop(whole.await);
+    }
+
     fn set(&self, part: Participation) {
-        *self.0.lock() = part;
+        self.0.send_replace(part);
     }
 }
 
@@ -127,7 +138,6 @@ impl Readmission {
             () = self.come_back() => {}
         }
         self.admission.set(Participation::Whole);
-        self.raft.runtime_config().elect(true);
     }
 
     async fn come_back(&self) {

@@ -47,7 +47,7 @@ impl Running {
             let received = receive(&applier, parts).await?;
             let snapshot = Snapshot {
                 meta: meta_of(&position),
-                snapshot: Box::new(SnapshotContent::Received(received)),
+                snapshot: SnapshotContent::Received(received),
             };
             let installed = raft.install_full_snapshot(vote, snapshot).await;
             drop(turn);

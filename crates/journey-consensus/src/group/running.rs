@@ -9,14 +9,13 @@ use futures::future::BoxFuture;
 use journey_proto::internal::{
     SnapshotAnswer, SnapshotOpening, SnapshotPart, peer_answer, peer_request,
 };
-use openraft::LogIdOptionExt as _;
 use openraft::async_runtime::watch::WatchReceiver as _;
 use openraft::errors::{ClientWriteError, RaftError};
 use openraft::raft::ClientWriteResponse;
+use openraft::{Instant as _, LogIdOptionExt as _};
 use tokio::runtime::Handle;
 use tokio::sync::{Semaphore, watch};
 use tokio::task::JoinHandle;
-use tokio::time::Instant;
 use tonic::Streaming;
 
 use super::leadership::LeaderContact;
@@ -24,7 +23,6 @@ use super::purge::PurgeGoal;
 use super::quiescence::Quiescence;
 use super::readmission::Admission;
 use super::{Change, GroupCore, GroupMembership, GroupMetrics, Leadership, PurgeOutcome, purge};
-use crate::acknowledgments::Acknowledgments;
 use crate::adapter::Progress;
 use crate::adapter::RaftGroup;
 use crate::applier::WeakApplier;
@@ -52,7 +50,6 @@ pub(super) struct Running {
     /// This replica's level of participation in Raft.
     pub(super) admission: Arc<Admission>,
     pub(super) heard: Arc<Holdings>,
-    pub(super) acknowledgments: Arc<Acknowledgments>,
     pub(super) peers: Peers,
     /// Held during a membership change.
     pub(super) changing: Arc<tokio::sync::Mutex<()>>,
@@ -128,10 +125,10 @@ impl GroupCore for Running {
         if !has_all || is_transferring {
             return false;
         }
-        let voter_sets = metrics.membership_config.membership().get_joint_config();
         let lease = Duration::from_millis(self.raft.config().election_timeout_min);
-        let since = Instant::now().checked_sub(lease);
-        since.is_some_and(|since| self.acknowledgments.has_quorum(leader, voter_sets, since))
+        // The only voter is its own quorum.
+        (metrics.last_quorum_acked).is_some_and(|at| at.elapsed() < lease)
+            || metrics.membership_config.voter_ids().eq([leader.node_id])
     }
 
     fn leadership(&self) -> watch::Receiver<Leadership> {

@@ -8,7 +8,7 @@ use futures::future::BoxFuture;
 use openraft::{Config, LogIdOptionExt as _, Raft};
 use tokio::runtime::{Handle, RuntimeFlavor};
 use tokio::sync::{Semaphore, watch};
-use tokio::time::{Instant, sleep_until};
+use tokio::time::Instant;
 
 use super::heartbeats::Heartbeats;
 use super::leadership::LeaderContact;
@@ -37,8 +37,6 @@ pub(crate) struct Start {
     pub(crate) runtime: Handle,
     pub(crate) peers: Peers,
     pub(crate) timeouts: PeerTimeouts,
-    /// The earliest time at which a replica with peers may participate.
-    pub(crate) quiet_until: Instant,
     /// The instant from which all groups of the node count their heartbeat intervals.
     pub(crate) heartbeat_origin: Instant,
 }
@@ -89,24 +87,19 @@ async fn start_on(
     }
     let weak_applier = applier.downgrade();
     let named = peers_on_disk(start, log, &position);
-    if !named.is_empty() {
-        // Just before it stopped, the replica may have granted a lease: no vote for another
-        // candidate for one election timeout. Leases are not persisted, so wait that long.
-        sleep_until(start.quiet_until).await;
-    }
     // A replica with an empty log may be a former member whose directory was rolled back.
     let joins = is_pristine(log) && start.options.start != GroupStart::Found;
     let has_peers = joins || !named.is_empty();
     let held = Holding::by(log.vote(), log.last());
     let connections = connections(start, log);
     let adapter = Adapter::new(applier, Arc::clone(log), position);
-    let (raft, progress) = start_raft(start, adapter, connections.clone(), has_peers).await?;
+    let (raft, progress) = start_raft(start, adapter, connections.clone()).await?;
 
     let election_max = Duration::from_millis(start.config.election_timeout_max);
     let leader_contact = Arc::new(LeaderContact::at_most(silence_max(election_max)));
     let quiescence = Arc::new(Quiescence::default());
-    let leadership = spawn_timers(start, &raft, &leader_contact, &quiescence);
     let admission = Arc::new(Admission::of(has_peers));
+    let leadership = spawn_timers(start, &raft, &leader_contact, &quiescence, &admission);
     if has_peers {
         let coming_back = Readmission {
             group,
@@ -129,7 +122,6 @@ async fn start_on(
         quiescence,
         admission,
         heard: connections.heard,
-        acknowledgments: connections.acknowledgments,
         peers: start.peers.clone(),
         changing: Arc::default(),
         transferred_in: Arc::default(),
@@ -152,7 +144,6 @@ fn connections(start: &Start, log: &Arc<GroupLog>) -> Connections {
         peers: start.peers.clone(),
         timeouts: start.timeouts,
         heard: Arc::default(),
-        acknowledgments: Arc::default(),
         log: Arc::clone(log),
     }
 }
@@ -163,6 +154,7 @@ fn spawn_timers(
     raft: &RaftGroup,
     contact: &Arc<LeaderContact>,
     quiescence: &Arc<Quiescence>,
+    admission: &Arc<Admission>,
 ) -> watch::Receiver<Leadership> {
     let (tell, leadership) = watch::channel(leadership::unknown());
     start.runtime.spawn(leadership::follow(
@@ -179,7 +171,11 @@ fn spawn_timers(
         quiescence: Arc::clone(quiescence),
         origin: start.heartbeat_origin,
     };
-    tokio::spawn(timers::run(heartbeats, Arc::clone(contact)));
+    tokio::spawn(timers::run(
+        heartbeats,
+        Arc::clone(contact),
+        Arc::clone(admission),
+    ));
     leadership
 }
 
@@ -194,28 +190,20 @@ fn spawn_applier(
     Applier::spawn(start.group, state_machine)
 }
 
-/// Starts the openraft instance. A replica with peers starts no election until it is known to have
-/// all entries that it acknowledged.
+/// Starts the openraft instance.
 async fn start_raft(
     start: &Start,
     adapter: Adapter,
     connections: Connections,
-    has_peers: bool,
 ) -> Result<(RaftGroup, Arc<Progress>), ConsensusError> {
     let (group, log) = (start.group, Arc::clone(&connections.log));
     let is_pristine = is_pristine(&log);
-    let config = Config {
-        enable_elect: !has_peers,
-        ..start.config.as_ref().clone()
-    };
     let progress = adapter.progress();
     let (id, log) = (start.replica.get(), RaftLog(log));
-    let raft: RaftGroup = Raft::new(id, Arc::new(config), connections, log, adapter)
+    let raft: RaftGroup = Raft::new(id, Arc::clone(&start.config), connections, log, adapter)
         .await
-        .map_err(|fatal| stopped(group, &fatal))?;
+        .map_err(|error| stopped(group, &error))?;
     progress.has_started();
-    // `timers` sends the heartbeats, at the same instants in all groups.
-    raft.runtime_config().heartbeat(false);
     if let Err(error) = take_part(&raft, start, is_pristine).await {
         if raft.shutdown().await.is_err() {
             tracing::warn!(group_id = %group, "group task panicked");

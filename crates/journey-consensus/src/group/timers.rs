@@ -1,8 +1,8 @@
 //! Runs a replica's Raft timers only while they can have an effect.
 //!
-//! openraft ticks five times per heartbeat timeout in every group, only to check the election
-//! timeout. A leader needs no ticks, and a follower needs them only after its leader has fallen
-//! silent. A group with one replica needs no heartbeats either, so it causes no wake-ups.
+//! openraft does not see keepalives, so it would start an election in every quiescent group.
+//! Elections are therefore enabled only on a readmitted replica whose leader has fallen silent. A
+//! group with one replica needs no heartbeats, so it causes no wake-ups.
 
 use std::future::pending;
 use std::sync::Arc;
@@ -14,7 +14,8 @@ use tokio::time::sleep;
 
 use super::heartbeats::Heartbeats;
 use super::leadership::LeaderContact;
-use crate::limits::KEEPALIVE_ELECTIONS;
+use super::readmission::Admission;
+use crate::limits::{ELECTION_GRACE, KEEPALIVE_ELECTIONS};
 
 /// The followers of quiescent groups start elections at this many different times, so that a node's
 /// failure does not start all of them at once.
@@ -29,12 +30,16 @@ enum Timer {
     Heartbeat,
     /// It follows a leader, and no election can be due for this long.
     Following(Duration),
-    /// An election may be due at any tick.
+    /// An election may be due, and openraft decides when.
     Election,
 }
 
 /// Runs until the replica stops.
-pub(super) async fn run(heartbeats: Heartbeats, contact: Arc<LeaderContact>) {
+pub(super) async fn run(
+    heartbeats: Heartbeats,
+    contact: Arc<LeaderContact>,
+    admission: Arc<Admission>,
+) {
     let raft = &heartbeats.raft;
     let election_max = Duration::from_millis(raft.config().election_timeout_max);
     let election_min = Duration::from_millis(raft.config().election_timeout_min);
@@ -44,13 +49,17 @@ pub(super) async fn run(heartbeats: Heartbeats, contact: Arc<LeaderContact>) {
     let delay = election_max.saturating_sub(election_min) / 2 * step / ELECTION_STEPS;
     let keepalive_timeout = election_max * KEEPALIVE_ELECTIONS + delay;
     let mut server = raft.server_metrics();
+    let mut was_silent = false;
     loop {
         let timer = {
             let metrics = server.borrow_and_update();
             let has_peers = metrics.membership_config.membership().nodes().count() > 1;
             let has_leader = metrics.current_leader.is_some_and(|id| id != metrics.id);
             let left = election_min.saturating_sub(contact.since_followed());
-            let left = left.max(keepalive_timeout.saturating_sub(contact.since_keepalive()));
+            let mut left = left.max(keepalive_timeout.saturating_sub(contact.since_keepalive()));
+            if !std::mem::replace(&mut was_silent, left.is_zero()) && left.is_zero() {
+                left = ELECTION_GRACE;
+            }
             match metrics.state {
                 ServerState::Leader if has_peers => Timer::Heartbeat,
                 ServerState::Leader => Timer::None,
@@ -65,14 +74,19 @@ pub(super) async fn run(heartbeats: Heartbeats, contact: Arc<LeaderContact>) {
                 | ServerState::Shutdown => Timer::Election,
             }
         };
-        raft.runtime_config().tick(timer == Timer::Election);
+        let may_elect = timer == Timer::Election && admission.is_whole();
+        // Each call wakes the Raft core, and each append changes a follower's server metrics.
+        if raft.runtime_config().is_elect_enabled() != may_elect {
+            raft.runtime_config().elect(may_elect);
+        }
         let due = async {
             match timer {
                 Timer::None => pending().await,
                 Timer::Heartbeat => heartbeats.run().await,
                 Timer::Following(left) => sleep(left).await,
-                // The same leader may resume, which changes no server metric.
-                Timer::Election => sleep(election_min).await,
+                // The same leader may resume its keepalives, which change no server metric.
+                Timer::Election if may_elect => sleep(election_min).await,
+                Timer::Election => admission.until_whole().await,
             }
         };
         let is_running = tokio::select! {

@@ -33,8 +33,8 @@ impl RaftLogReader<Types> for RaftLog {
         self.0.read(start..end, READ_BYTES_MAX)
     }
 
-    /// Reads lazily: after a restart everything above the checkpoint index is applied in one
-    /// stream.
+    /// Reads in pieces. After a restart, openraft reads all entries above the checkpoint index at
+    /// once, which must not delay the heartbeats of other groups.
     async fn entries_stream<RB>(
         &mut self,
         range: RB,
@@ -48,7 +48,7 @@ impl RaftLogReader<Types> for RaftLog {
             entries: VecDeque::new(),
         };
         Box::pin(stream::try_unfold(reading, |mut reading| async move {
-            Ok(reading.next()?.map(|entry| (entry, reading)))
+            Ok(reading.next().await?.map(|entry| (entry, reading)))
         }))
     }
 
@@ -65,11 +65,14 @@ struct Reading {
 }
 
 impl Reading {
-    fn next(&mut self) -> io::Result<Option<Entry>> {
+    async fn next(&mut self) -> io::Result<Option<Entry>> {
         if self.entries.is_empty() && !self.rest.is_empty() {
             self.entries = self.log.read(self.rest.clone(), READ_BYTES_MAX)?.into();
             let last = self.entries.back();
             self.rest.start = last.map_or(self.rest.end, |entry| entry.log_id.index() + 1);
+            if !self.rest.is_empty() {
+                tokio::task::yield_now().await;
+            }
         }
         Ok(self.entries.pop_front())
     }

@@ -21,7 +21,8 @@ use super::{GroupLog, LogStorage, RaftLog, keys};
 use crate::limits::{LOG_READ_SIZE_BYTES_MAX, LOG_VALUE_SIZE_BYTES_MAX};
 use crate::log_trial::noise;
 use crate::raft_types::{
-    Entry, EntryResponder, LeaderId, LogId, Proposal, SnapshotMeta, StoredMembership, Types, Vote,
+    Entry, EntryResponder, LeaderId, LogId, Membership, Proposal, SnapshotMeta, StoredMembership,
+    Types, Vote,
 };
 use crate::record::Position;
 use crate::testing::{GatedEngine, memory, payload};
@@ -102,7 +103,7 @@ impl RaftStateMachine<Types> for SuiteMachine {
 
     async fn get_current_snapshot(
         &mut self,
-    ) -> io::Result<Option<Snapshot<LeaderId, u64, (), ()>>> {
+    ) -> io::Result<Option<Snapshot<LeaderId, Membership, ()>>> {
         let meta = self.snapshot.clone();
         Ok(meta.map(|meta| Snapshot { meta, snapshot: () }))
     }
@@ -111,7 +112,7 @@ impl RaftStateMachine<Types> for SuiteMachine {
 impl RaftSnapshotBuilder<Types> for SuiteSnapshots {
     type SnapshotData = ();
 
-    async fn build_snapshot(&mut self) -> io::Result<Snapshot<LeaderId, u64, (), ()>> {
+    async fn build_snapshot(&mut self) -> io::Result<Snapshot<LeaderId, Membership, ()>> {
         let meta = self.0.clone();
         Ok(Snapshot { meta, snapshot: () })
     }

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use super::{TrialOutcome, log_trial};
 
-const TRIALS: u64 = 300;
+const TRIALS: u32 = 300;
 const TIME_SLOW: Duration = Duration::from_secs(600);
 const SCRIPT_BYTES_MAX: u64 = 200;
 
@@ -43,10 +43,11 @@ fn recovered_log_is_what_was_written_or_is_refused_with_odd_seeds() {
 
 fn try_every_other_seed(first: u64) {
     let is_slow = journey_test_env::slow_tests_wanted();
+    let n_wanted = u64::from(journey_test_env::case_count(TRIALS / 2));
     let started = now();
     let mut sum = TrialOutcome::default();
     let mut n_trials = 0;
-    while n_trials < TRIALS / 2 || is_slow && started.elapsed() < TIME_SLOW {
+    while n_trials < n_wanted || is_slow && started.elapsed() < TIME_SLOW {
         let seed = first + 2 * n_trials;
         // Shown when it panics.
         println!("seed {seed}");

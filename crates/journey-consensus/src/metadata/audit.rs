@@ -12,7 +12,7 @@ use crate::limits::{AUDIT_ENTRIES_MAX, AUDIT_TEXT_SIZE_BYTES_MAX};
 /// A digest of an entry and, through it, of all before.
 pub type AuditDigest = [u8; 32];
 
-/// The audit record of a change. Fields: 1 at (UTC ms), 2 caller, 3 call, 4 subject.
+/// The audit record of a change. Fields: 1 at (UTC ms), 2 caller, 3 call, 4 subject, 5 call ID.
 #[derive(Clone, PartialEq, Eq, Message)]
 pub struct AuditNote {
     /// When it was asked for, UTC milliseconds.
@@ -27,6 +27,10 @@ pub struct AuditNote {
     /// The object of the call.
     #[prost(string, tag = "4")]
     pub subject: String,
+    /// A random number by which the node finds the entry if the call fails. 0 if the outcome is not
+    /// tracked. Since stored format 5.
+    #[prost(fixed64, tag = "5")]
+    pub call_id: u64,
 }
 
 /// A link of the chain. Fields: 1 number, 2 note, 3 digest of the one before.

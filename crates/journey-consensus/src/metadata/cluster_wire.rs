@@ -501,6 +501,9 @@ const fn kind_number(kind: SettingKind) -> u32 {
         SettingKind::StreamConsumer => 8,
         SettingKind::Layout => 9,
         SettingKind::Draft => 10,
+        SettingKind::WarmUp => 11,
+        SettingKind::User => 12,
+        SettingKind::Connector => 13,
     }
 }
 
@@ -516,6 +519,9 @@ fn kind_of(number: u32) -> Result<SettingKind, String> {
         8 => SettingKind::StreamConsumer,
         9 => SettingKind::Layout,
         10 => SettingKind::Draft,
+        11 => SettingKind::WarmUp,
+        12 => SettingKind::User,
+        13 => SettingKind::Connector,
         _ => {
             return Err(format!(
                 "setting kind {number} is not known to this release"

@@ -18,7 +18,7 @@ use crate::{ConsensusError, GroupId, LogStorage, ReplicaId, record};
 const KEY: &[u8] = &[3];
 
 /// A recovery that is not yet reported to the cluster.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct MajorityLoss {
     /// The nodes that were lost.
     pub lost: Vec<NodeId>,
@@ -28,9 +28,13 @@ pub struct MajorityLoss {
     pub recovered: String,
     /// Whether all groups are recovered. Until then, no node may start on the directory.
     pub is_done: bool,
+    /// The newest timestamp in the checkpoints of this node's partitions, in Unix milliseconds.
+    pub data_up_to_ms: i64,
+    /// Whether the cluster sends again as soon as the restore log is applied.
+    pub skips_review: bool,
 }
 
-/// Fields: 1 lost nodes, 2 what was recovered, 3 partitions among it, 4 whether it is done.
+/// The stored form of [`MajorityLoss`].
 #[derive(Clone, PartialEq, Eq, Message)]
 struct MajorityLossRow {
     #[prost(uint64, repeated, tag = "1")]
@@ -41,6 +45,10 @@ struct MajorityLossRow {
     partitions: Vec<u32>,
     #[prost(bool, tag = "4")]
     is_done: bool,
+    #[prost(int64, tag = "5")]
+    data_up_to_ms: i64,
+    #[prost(bool, tag = "6")]
+    skips_review: bool,
 }
 
 impl MajorityLoss {
@@ -58,6 +66,8 @@ impl MajorityLoss {
             partitions: row.partitions.into_iter().map(PartitionId::new).collect(),
             recovered: row.recovered,
             is_done: row.is_done,
+            data_up_to_ms: row.data_up_to_ms,
+            skips_review: row.skips_review,
         }))
     }
 
@@ -71,6 +81,8 @@ impl MajorityLoss {
             recovered: self.recovered.clone(),
             partitions: self.partitions.iter().map(|it| it.get()).collect(),
             is_done: self.is_done,
+            data_up_to_ms: self.data_up_to_ms,
+            skips_review: self.skips_review,
         });
         engine.tree(TREE)?.put_ordered(&[Put::set(KEY, row)])?;
         engine.flush_durable()

@@ -5,8 +5,9 @@ use std::collections::BTreeMap;
 
 use crate::MetadataError;
 use crate::limits::{
-    DRAFT_SIZE_BYTES_MAX, LAYOUT_SIZE_BYTES_MAX, SETTING_NAME_SIZE_BYTES_MAX,
-    SETTING_VALUE_SIZE_BYTES_MAX, SETTINGS_MAX, STREAM_CONSUMER_SIZE_BYTES_MAX,
+    CONNECTOR_SIZE_BYTES_MAX, DRAFT_SIZE_BYTES_MAX, LAYOUT_SIZE_BYTES_MAX,
+    SETTING_NAME_SIZE_BYTES_MAX, SETTING_VALUE_SIZE_BYTES_MAX, SETTINGS_MAX,
+    STREAM_CONSUMER_SIZE_BYTES_MAX,
 };
 
 /// The kind of a setting.
@@ -32,11 +33,17 @@ pub enum SettingKind {
     Layout,
     /// An unpublished draft, by its id. Stored apart from the others. Needs stored format 4.
     Draft,
+    /// The progress of a channel's warm-up, by the channel. Needs stored format 5.
+    WarmUp,
+    /// A user account, by its email address. Needs stored format 5.
+    User,
+    /// The encrypted settings of a connector, by its name. Needs stored format 5.
+    Connector,
 }
 
 impl SettingKind {
     /// Every kind.
-    pub const ALL: [Self; 10] = [
+    pub const ALL: [Self; 13] = [
         Self::Quota,
         Self::FeatureGate,
         Self::Token,
@@ -47,10 +54,13 @@ impl SettingKind {
         Self::StreamConsumer,
         Self::Layout,
         Self::Draft,
+        Self::WarmUp,
+        Self::User,
+        Self::Connector,
     ];
 
     /// The kinds that a restore must not bring back after they were revoked.
-    pub const CREDENTIALS: [Self; 2] = [Self::Token, Self::WriteKey];
+    pub const CREDENTIALS: [Self; 3] = [Self::Token, Self::WriteKey, Self::User];
 
     /// The display name.
     #[must_use]
@@ -60,12 +70,15 @@ impl SettingKind {
             Self::Quota => "quota",
             Self::FeatureGate => "gate",
             Self::Token => "token",
+            Self::User => "user",
             Self::Approval => "approval",
             Self::Backfill => "fill",
             Self::WriteKey => "write key",
             Self::StreamConsumer => "stream consumer",
             Self::Layout => "layout",
             Self::Draft => "draft",
+            Self::WarmUp => "warm-up",
+            Self::Connector => "connector",
         }
     }
 }
@@ -104,14 +117,17 @@ pub(super) fn check(
     let size_bytes = value.map_or(0, str::len);
     let size_bytes_max = match kind {
         SettingKind::StreamConsumer => STREAM_CONSUMER_SIZE_BYTES_MAX,
+        SettingKind::Connector => CONNECTOR_SIZE_BYTES_MAX,
         SettingKind::Layout => LAYOUT_SIZE_BYTES_MAX,
         SettingKind::Draft => DRAFT_SIZE_BYTES_MAX,
         SettingKind::Quota
         | SettingKind::FeatureGate
         | SettingKind::Token
+        | SettingKind::User
         | SettingKind::Approval
         | SettingKind::Backfill
         | SettingKind::Secret
+        | SettingKind::WarmUp
         | SettingKind::WriteKey => SETTING_VALUE_SIZE_BYTES_MAX,
     };
     if size_bytes > size_bytes_max {

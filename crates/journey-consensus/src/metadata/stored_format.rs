@@ -1,4 +1,5 @@
-//! The cluster's active stored format: a feature gate that only increases.
+//! The feature gates of a cluster: the active stored format, which only increases, and the safe
+//! defaults of a new cluster.
 
 use journey_types::StoredFormat;
 
@@ -7,8 +8,17 @@ use crate::MetadataError;
 
 /// The gate's name.
 pub(super) const FORMAT: &str = "format";
+/// The gate of the safe defaults. Backups contain it, so a restored cluster keeps its behavior.
+const SAFE_DEFAULTS: &str = "safe-defaults";
 
 impl MetadataState {
+    /// Whether the cluster was created with safe defaults. No upgrade changes this.
+    #[must_use]
+    pub fn has_safe_defaults(&self) -> bool {
+        self.setting(SettingKind::FeatureGate, SAFE_DEFAULTS)
+            .is_some()
+    }
+
     /// The active stored format. Before finalizing a later one, the caller must ensure that every
     /// node can read it.
     #[must_use]
@@ -20,6 +30,26 @@ impl MetadataState {
 }
 
 impl MetadataHandle {
+    /// Activates the format of a new cluster, and its safe defaults if the format has them.
+    ///
+    /// # Errors
+    /// As [`MetadataHandle::set_setting`].
+    ///
+    /// # Cancel safety
+    /// If the future is dropped, call it again.
+    pub async fn initialize_gates(&self, format: StoredFormat) -> Result<(), MetadataError> {
+        let current = self.current();
+        let is_new =
+            current.setting(SettingKind::FeatureGate, FORMAT).is_none() && current.revision() == 0;
+        // Before the format, whose change makes every node compile its catalog again.
+        if is_new && format >= StoredFormat::SAFEGUARDS && !current.has_safe_defaults() {
+            let value = Some("on".to_owned());
+            self.set_setting(SettingKind::FeatureGate, SAFE_DEFAULTS, 0, value)
+                .await?;
+        }
+        self.finalize_format(format).await
+    }
+
     /// Puts a later stored format in effect; one that is in effect already stays.
     ///
     /// # Errors

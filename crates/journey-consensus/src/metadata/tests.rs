@@ -397,7 +397,7 @@ async fn bounds_are_named_before_anything_is_written() {
                 "a",
                 &"x".repeat(DOCUMENT_SOURCE_SIZE_BYTES_MAX + 1),
             )],
-            "journey a from a.yaml has 262145 bytes, above the limit of 262144; split it",
+            "journey a from a.yaml has 524289 bytes, above the limit of 524288; split it",
         ),
         (
             (0..10)
@@ -422,7 +422,7 @@ async fn bounds_are_named_before_anything_is_written() {
     }
     assert_eq!(metadata.current().revision(), 0);
     // The largest publish that passes the check also passes the log.
-    let largest = (0..7).map(|id| {
+    let largest = (0..3).map(|id| {
         document(
             "journey",
             &id.to_string(),

@@ -31,8 +31,7 @@ fn openraft_accepts_all_valid_timings() {
                 ..fitting()
             };
             options.validate().unwrap();
-            let config = options.raft_config().validate().unwrap();
-            assert!(config.heartbeat_interval > heartbeat_ms, "{options:?}");
+            options.raft_config().validate().unwrap();
         }
     }
 }

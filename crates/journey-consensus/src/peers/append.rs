@@ -9,11 +9,11 @@ use std::collections::VecDeque;
 use std::pin::Pin;
 
 use futures::future::BoxFuture;
-use futures::{FutureExt as _, Stream, StreamExt as _};
+use futures::{Stream, StreamExt as _};
 use openraft::OptionalSend;
 use openraft::base::BoxStream;
 use openraft::errors::RPCError;
-use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse, StreamAppendResult};
+use openraft::raft::{AppendEntriesRequest, AppendResult};
 use tokio::time::Instant;
 
 use super::Lane;
@@ -24,11 +24,10 @@ use crate::limits::{PEER_APPENDS_IN_FLIGHT_MAX, PEER_COMMIT_PAUSE};
 use crate::raft_types::{LeaderId, LogId, Types};
 
 /// The response stream that openraft expects for a stream of appends.
-pub(super) type AppendAnswers<'s> =
-    BoxStream<'s, Result<StreamAppendResult<Types>, RPCError<Types>>>;
+pub(super) type AppendAnswers<'s> = BoxStream<'s, Response>;
 
 type Request = AppendEntriesRequest<Types>;
-type Response = Result<AppendEntriesResponse<Types>, RPCError<Types>>;
+type Response = Result<AppendResult<Types>, RPCError<Types>>;
 
 /// Heartbeats use the control lane, so that they never queue behind entries.
 pub(super) fn lane_of(request: &Request) -> Lane {
@@ -39,31 +38,11 @@ pub(super) fn lane_of(request: &Request) -> Lane {
     }
 }
 
-/// Which entries a request is about.
-#[derive(Debug, Clone, Copy)]
-struct Range {
-    leader: LeaderId,
-    previous: Option<LogId>,
-    last: Option<LogId>,
-}
-
-impl Range {
-    fn of(request: &Request) -> Self {
-        let last = request.entries.last().map(|entry| entry.log_id);
-        Self {
-            leader: request.vote.leader_id,
-            previous: request.prev_log_id,
-            last: last.or(request.prev_log_id),
-        }
-    }
-}
-
 /// A request whose answer is awaited.
 struct PendingAppend<'s> {
-    range: Range,
-    sent_at: Instant,
-    /// Empty requests that are piggybacked on this one and share its response.
-    taken_along: Vec<Range>,
+    leader: LeaderId,
+    /// The log positions of the empty requests that are piggybacked on this one.
+    taken_along: Vec<Option<LogId>>,
     response: BoxFuture<'s, Response>,
 }
 
@@ -81,9 +60,9 @@ struct Pipeline<'s, S> {
     is_open: bool,
     n_begun: u64,
     held: Option<DeferredCommit>,
-    taken_along: Vec<Range>,
+    taken_along: Vec<Option<LogId>>,
     sent: VecDeque<PendingAppend<'s>>,
-    ready: VecDeque<Result<StreamAppendResult<Types>, RPCError<Types>>>,
+    ready: VecDeque<Response>,
 }
 
 /// Sends requests as they arrive, with at most [`PEER_APPENDS_IN_FLIGHT_MAX`] in flight. Responses
@@ -115,7 +94,7 @@ impl<S> Pipeline<'_, S>
 where
     S: Stream<Item = Request> + OptionalSend + Unpin + 'static,
 {
-    async fn next(&mut self) -> Option<Result<StreamAppendResult<Types>, RPCError<Types>>> {
+    async fn next(&mut self) -> Option<Response> {
         loop {
             if let Some(answer) = self.ready.pop_front() {
                 return Some(answer);
@@ -146,7 +125,7 @@ where
         self.n_begun += 1;
         let held = self.held.take();
         if let Some(held) = &held {
-            self.taken_along.push(Range::of(&held.request));
+            self.taken_along.push(held.request.prev_log_id);
         }
         if request.entries.is_empty() && !is_first {
             let until = held.map_or_else(|| Instant::now() + PEER_COMMIT_PAUSE, |held| held.until);
@@ -165,12 +144,9 @@ where
     }
 
     fn send(&mut self, request: &Request, lane: Lane) {
-        let sent_at = Instant::now();
-        let asked = self.connection.begin_append(request, lane);
-        let response = self.connection.append_response(asked, lane).boxed();
+        let response = self.connection.append(request, lane);
         self.sent.push_back(PendingAppend {
-            range: Range::of(request),
-            sent_at,
+            leader: request.vote.leader_id,
             taken_along: std::mem::take(&mut self.taken_along),
             response,
         });
@@ -181,36 +157,13 @@ where
         let Some(sent) = self.sent.pop_front() else {
             return;
         };
-        let response = match response {
-            Ok(response) => response,
-            Err(error) => return self.ready.push_back(Err(error)),
-        };
-        let is_whole = matches!(&response, AppendEntriesResponse::Success)
-            || matches!(&response, AppendEntriesResponse::PartialSuccess(through) if *through == sent.range.last);
-        if is_whole {
-            let along = sent.taken_along.iter();
-            self.ready.extend(along.map(|range| Ok(Ok(range.last))));
-        } else if matches!(&response, AppendEntriesResponse::PartialSuccess(_)) {
-            // Later requests no longer match the follower's log. openraft starts a new stream.
-            self.is_open = false;
-            self.held = None;
-            self.sent.clear();
-        }
-        let Range {
-            leader,
-            previous,
-            last,
-        } = sent.range;
-        if !matches!(response, AppendEntriesResponse::HigherVote(_)) {
-            let (replica, acknowledgments) =
-                (self.connection.replica, &self.connection.acknowledgments);
-            acknowledgments.record(replica.get(), leader, sent.sent_at);
-        }
-        let result = response.into_stream_result(previous, last);
-        if let Ok(last) = result {
+        if let Ok(Ok(last)) = response {
+            let leader = sent.leader;
             self.connection.acknowledged(Holding { leader, last });
+            let along = sent.taken_along.into_iter();
+            self.ready.extend(along.map(|last| Ok(Ok(last))));
         }
-        self.ready.push_back(Ok(result));
+        self.ready.push_back(response);
     }
 }
 

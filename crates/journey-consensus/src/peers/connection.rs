@@ -3,13 +3,13 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::future::BoxFuture;
+use futures::{FutureExt as _, TryFutureExt as _};
 use journey_proto::internal::{peer_answer, peer_request};
 use openraft::errors::{RPCError, Unreachable};
-use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse};
+use openraft::raft::{AppendEntriesRequest, AppendResult};
 
-use super::link::PendingAnswer;
 use super::{Lane, PeerFault, Peers, Recipient, convert};
-use crate::acknowledgments::Acknowledgments;
 use crate::holdings::{Holding, Holdings};
 use crate::limits::PEER_APPEND_WAIT_MAX;
 use crate::log_storage::GroupLog;
@@ -33,7 +33,6 @@ pub(crate) struct Connections {
     pub(crate) timeouts: PeerTimeouts,
     /// The log positions that peers have acknowledged.
     pub(crate) heard: Arc<Holdings>,
-    pub(crate) acknowledgments: Arc<Acknowledgments>,
     pub(crate) log: Arc<GroupLog>,
 }
 
@@ -45,7 +44,6 @@ pub(crate) struct Connection {
     pub(super) peers: Peers,
     pub(super) timeouts: PeerTimeouts,
     heard: Arc<Holdings>,
-    pub(super) acknowledgments: Arc<Acknowledgments>,
     log: Arc<GroupLog>,
 }
 
@@ -57,7 +55,6 @@ impl Connection {
             peers: connections.peers.clone(),
             timeouts: connections.timeouts,
             heard: Arc::clone(&connections.heard),
-            acknowledgments: Arc::clone(&connections.acknowledgments),
             log: Arc::clone(&connections.log),
         }
     }
@@ -75,12 +72,13 @@ impl Connection {
         answer.map_err(|fault| RPCError::Unreachable(self.unreachable(&fault)))
     }
 
-    /// Enqueues an append.
-    pub(super) fn begin_append(
+    /// Enqueues an append at once, and returns its pending response. Entries may take as long as a
+    /// disk needs.
+    pub(super) fn append(
         &self,
         request: &AppendEntriesRequest<Types>,
         lane: Lane,
-    ) -> Result<PendingAnswer, PeerFault> {
+    ) -> BoxFuture<'_, Result<AppendResult<Types>, RPCError<Types>>> {
         let mut append = convert::append_to_wire(request);
         if request.entries.is_empty() {
             let others = self.heard.all_but(self.replica);
@@ -100,27 +98,19 @@ impl Connection {
         }
         let body = peer_request::Body::Append(append);
         let to = Recipient::new(self.group, self.replica);
-        self.peers.begin(to, lane, body)
-    }
-
-    /// Waits for the response. openraft itself gives up on a heartbeat after its timeout; entries
-    /// take as long as a disk needs.
-    pub(super) async fn append_response(
-        &self,
-        asked: Result<PendingAnswer, PeerFault>,
-        lane: Lane,
-    ) -> Result<AppendEntriesResponse<Types>, RPCError<Types>> {
+        let asked = self.peers.begin(to, lane, body);
         let wait_max = match lane {
             Lane::Control => self.timeouts.control,
             Lane::Data => PEER_APPEND_WAIT_MAX,
         };
-        let answer = match asked {
-            Ok(asked) => asked.answer(wait_max).await,
-            Err(fault) => Err(fault),
+        let (previous, last) = (request.prev_log_id, request.last_log_id());
+        let result = async move {
+            let answer = asked?.answer(wait_max).await?;
+            convert::append_result_of(answer, previous, last).map_err(PeerFault::Unanswered)
         };
-        let read = |answer| convert::append_response_of(answer).map_err(PeerFault::Unanswered);
-        let response = answer.and_then(read);
-        response.map_err(|fault| RPCError::Unreachable(self.unreachable(&fault)))
+        result
+            .map_err(|fault| RPCError::Unreachable(self.unreachable(&fault)))
+            .boxed()
     }
 
     /// Records the replica's durable log position.

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use journey_proto::internal as wire;
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, TransferLeaderError, TransferLeaderRequest,
+    AppendEntriesRequest, AppendError, AppendResult, TransferLeaderError, TransferLeaderRequest,
     TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use wire::{append_answer, peer_answer, transfer_answer};
@@ -74,38 +74,37 @@ pub(crate) fn append_of(append: wire::Append) -> Result<AppendEntriesRequest<Typ
     })
 }
 
-pub(crate) fn answer_to_append(response: &AppendEntriesResponse<Types>) -> peer_answer::Body {
+pub(crate) fn answer_to_append(result: &AppendResult<Types>) -> peer_answer::Body {
     use append_answer::Outcome;
-    let outcome = match response {
-        AppendEntriesResponse::Success => Outcome::Stored(true),
-        AppendEntriesResponse::PartialSuccess(through) => {
-            Outcome::PartlyStored(wire::PartlyStored {
-                through: through.as_ref().map(position_to_wire),
-            })
-        }
-        AppendEntriesResponse::Conflict => Outcome::Conflict(true),
-        AppendEntriesResponse::HigherVote(vote) => Outcome::HigherVote(vote_to_wire(vote)),
+    let outcome = match result {
+        Ok(_) => Outcome::Stored(true),
+        Err(AppendError::Conflict { .. }) => Outcome::Conflict(true),
+        Err(AppendError::HigherVote(vote)) => Outcome::HigherVote(vote_to_wire(vote)),
     };
     peer_answer::Body::Append(wire::AppendAnswer {
         outcome: Some(outcome),
     })
 }
 
-pub(super) fn append_response_of(
+/// Decodes the response to an append of the entries after `previous` through `last`.
+pub(super) fn append_result_of(
     answer: peer_answer::Body,
-) -> Result<AppendEntriesResponse<Types>, String> {
+    previous: Option<LogId>,
+    last: Option<LogId>,
+) -> Result<AppendResult<Types>, String> {
     use append_answer::Outcome;
     let peer_answer::Body::Append(answer) = answer else {
         return Err(unexpected("an append"));
     };
     Ok(match answer.outcome {
-        Some(Outcome::Stored(_)) => AppendEntriesResponse::Success,
-        Some(Outcome::PartlyStored(partly)) => {
-            AppendEntriesResponse::PartialSuccess(partly.through.map(position_of))
-        }
-        Some(Outcome::Conflict(_)) => AppendEntriesResponse::Conflict,
-        Some(Outcome::HigherVote(vote)) => AppendEntriesResponse::HigherVote(vote_of(Some(vote))?),
-        None => return Err(unexpected("an append")),
+        Some(Outcome::Stored(_)) => Ok(last),
+        Some(Outcome::Conflict(_)) => Err(AppendError::Conflict {
+            log_id: previous.ok_or_else(|| unexpected("an append"))?,
+            hint: None,
+        }),
+        Some(Outcome::HigherVote(vote)) => Err(AppendError::HigherVote(vote_of(Some(vote))?)),
+        // A replica stores all entries of an append or none.
+        Some(Outcome::PartlyStored(_)) | None => return Err(unexpected("an append")),
     })
 }
 
@@ -113,14 +112,23 @@ pub(super) fn vote_question_to_wire(request: &VoteRequest<Types>) -> wire::VoteQ
     wire::VoteQuestion {
         vote: Some(vote_to_wire(&request.vote)),
         last: request.last_log_id.as_ref().map(position_to_wire),
-        leadership_transfer: request.leadership_transfer,
+        leadership_transfer: request.leadership_transfer_from.is_some(),
     }
 }
 
-pub(crate) fn vote_question_of(question: wire::VoteQuestion) -> Result<VoteRequest<Types>, String> {
+/// Decodes a vote request for a replica whose vote is `own_vote`.
+///
+/// The request does not name the leader that authorized a transfer, so every transfer overrides the
+/// lease of the leader that this replica follows. A delayed transfer from an older leader still
+/// cannot cause a stale read: a leader uses its lease only after its first entry is committed, and
+/// a candidate without that entry cannot win.
+pub(crate) fn vote_question_of(
+    question: wire::VoteQuestion,
+    own_vote: Option<Vote>,
+) -> Result<VoteRequest<Types>, String> {
     let last = question.last.map(position_of);
     let mut request = VoteRequest::new(vote_of(question.vote)?, last);
-    request.leadership_transfer = question.leadership_transfer;
+    request.leadership_transfer_from = own_vote.filter(|_| question.leadership_transfer);
     Ok(request)
 }
 

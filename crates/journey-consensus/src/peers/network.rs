@@ -8,7 +8,7 @@ use openraft::base::BoxFuture;
 use openraft::errors::{RPCError, ReplicationClosed, StreamingError};
 use openraft::network::{Backoff, RPCOption};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderRequest,
+    AppendEntriesRequest, AppendResult, SnapshotResponse, TransferLeaderRequest,
     TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use openraft::{OptionalSend, RaftNetworkFactory, RaftNetworkV2};
@@ -29,16 +29,14 @@ impl RaftNetworkFactory<Types> for Connections {
 }
 
 impl RaftNetworkV2<Types> for Connection {
-    type SnapshotData = Box<SnapshotContent>;
+    type SnapshotData = SnapshotContent;
 
     async fn append_entries(
         &mut self,
         request: AppendEntriesRequest<Types>,
         _option: RPCOption,
-    ) -> Result<AppendEntriesResponse<Types>, RPCError<Types>> {
-        let lane = lane_of(&request);
-        let asked = self.begin_append(&request, lane);
-        self.append_response(asked, lane).await
+    ) -> Result<AppendResult<Types>, RPCError<Types>> {
+        self.append(&request, lane_of(&request)).await
     }
 
     fn stream_append<'s, S>(
@@ -82,7 +80,7 @@ impl RaftNetworkV2<Types> for Connection {
         cancel: impl Future<Output = ReplicationClosed> + OptionalSend + 'static,
         _option: RPCOption,
     ) -> Result<SnapshotResponse<Types>, StreamingError<Types>> {
-        let (position, source) = match *snapshot.snapshot {
+        let (position, source) = match snapshot.snapshot {
             SnapshotContent::Stream(position, source) => (position, source),
             SnapshotContent::None(reason) => {
                 return Err(StreamingError::Unreachable(self.unreachable(&reason)));

@@ -474,12 +474,13 @@ async fn nothing_is_read_by_lease_while_the_leadership_is_transferred() {
     cluster.cut_off(&[to]);
     let (handing, handed_to) = (group.clone(), ReplicaId::new(to));
     let handing = tokio::spawn(async move { handing.transfer_leadership(handed_to).await });
-    until(|| {
-        // The leader rejects proposals during the transfer.
-        let mut outcome = proposed(&group, "two");
-        matches!(outcome.try_recv(), Ok(ProposeOutcome::Refused(_))).then_some(())
-    })
-    .await;
+    // The leader rejects proposals during the transfer.
+    while !matches!(
+        proposed(&group, "two").await,
+        Ok(ProposeOutcome::Refused(_))
+    ) {
+        assert!(!handing.is_finished(), "no proposal was rejected");
+    }
     assert!(!group.holds_lease());
     cluster.heal();
     drop(handing.await.unwrap());

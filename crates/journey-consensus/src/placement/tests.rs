@@ -207,7 +207,7 @@ impl World {
 
 const NOWHERE: (&str, u32) = ("", 100);
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(64))]
+    #![proptest_config(ProptestConfig::with_cases(journey_test_env::case_count(64)))]
 
     #[test]
     fn join_takes_its_share_and_little_more(

@@ -31,7 +31,7 @@ fn membership() -> Membership {
 
 #[test]
 fn entries_of_every_kind_read_back() {
-    let payloads: [EntryPayload<Proposal, u64, ()>; 3] = [
+    let payloads: [EntryPayload<Proposal, Membership>; 3] = [
         EntryPayload::Blank,
         EntryPayload::Normal(Proposal(Payload {
             bytes: Bytes::from_static(b"decision"),

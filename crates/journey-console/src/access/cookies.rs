@@ -91,7 +91,7 @@ impl Access {
         });
         let is_secure = match header(ORIGIN) {
             Some(origin) if origin != "null" => origin.starts_with("https://"),
-            Some(_) | None => self.has_tls || is_public_https,
+            Some(_) | None => self.options.has_tls || is_public_https,
         };
         let secure = if is_secure { "; Secure" } else { "" };
         let line = format!("{line}; Max-Age={seconds}; HttpOnly{secure}");

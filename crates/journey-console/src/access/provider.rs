@@ -16,7 +16,7 @@ use ring::digest::{SHA256, digest};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::{Session, now, random};
+use super::{Accounts, Session, now, random};
 use crate::address::{encoded, with_query};
 
 /// The path to which the provider redirects the browser.
@@ -103,14 +103,19 @@ type Renewing = Shared<BoxFuture<'static, Result<Session, ProviderError>>>;
 #[derive(Debug)]
 pub(crate) struct Provider {
     pub(crate) options: OpenIdOptions,
+    accounts: Option<Arc<dyn Accounts>>,
     /// Recent renewals with their start times, by the ID token that they replace.
     renewals: Mutex<HashMap<String, (i64, Renewing)>>,
 }
 
 impl Provider {
-    pub(super) fn new(options: OpenIdOptions) -> Arc<Self> {
+    pub(super) fn new(options: OpenIdOptions, accounts: Option<Arc<dyn Accounts>>) -> Arc<Self> {
         let renewals = Mutex::default();
-        Arc::new(Self { options, renewals })
+        Arc::new(Self {
+            options,
+            accounts,
+            renewals,
+        })
     }
 
     /// The scheme and host at which users reach the console.
@@ -167,7 +172,43 @@ impl Provider {
             ("code_verifier", &challenge.verifier),
         ];
         let tokens = self.post("token_endpoint", &fields).await?;
-        session_of(&tokens, &self.options.client_id, Some(&challenge.nonce))
+        self.session(&tokens, Some(&challenge.nonce)).await
+    }
+
+    /// Reads the response of the token endpoint. If its ID token grants no role, asks `userinfo`.
+    async fn session(&self, tokens: &Value, nonce: Option<&str>) -> Result<Session, ProviderError> {
+        let mut session = session_of(tokens, &self.options.client_id, nonce)?;
+        let id_token = session.caller.clone().unwrap_or_default();
+        let Some(accounts) = self
+            .accounts
+            .as_ref()
+            .filter(|it| it.lacks_roles(&id_token))
+        else {
+            return Ok(session);
+        };
+        let metadata = self.metadata().await?;
+        let url = endpoint(&metadata, "userinfo_endpoint").ok();
+        let Some((url, access_token)) = url.zip(tokens["access_token"].as_str()) else {
+            return Ok(session);
+        };
+        let form = PostedForm {
+            body: String::new(),
+            authorization: Some(format!("Bearer {access_token}")),
+        };
+        let response = self.options.http.request_json(url, Some(form)).await;
+        let (status, info) = response.map_err(ProviderError::Unavailable)?;
+        if matches!(status, 429 | 500..) {
+            return Err(ProviderError::Unavailable(format!(
+                "userinfo: HTTP {status}"
+            )));
+        }
+        // OpenID Connect Core 5.3.2: the response may be about another user.
+        let is_own = claims_of(&id_token)
+            .is_some_and(|it| it["sub"].is_string() && it["sub"] == info["sub"]);
+        if let Some(info) = info.as_object().filter(|_| is_own) {
+            session.caller = accounts.with_user_info(&id_token, info).or(session.caller);
+        }
+        Ok(session)
     }
 
     /// Replaces the ID token of a session. Concurrent requests share one call to the provider.
@@ -195,7 +236,7 @@ impl Provider {
         let token = token.ok_or_else(|| rejected("the session has no refresh token"))?;
         let fields = [("grant_type", "refresh_token"), ("refresh_token", &token)];
         let tokens = self.post("token_endpoint", &fields).await?;
-        let mut new = session_of(&tokens, &self.options.client_id, None)?;
+        let mut new = self.session(&tokens, None).await?;
         if let Some(renewal) = &mut new.renewal {
             renewal.refresh_token.get_or_insert(token);
         }
@@ -260,6 +301,11 @@ fn endpoint<'m>(metadata: &'m Value, name: &str) -> Result<&'m str, ProviderErro
     url.ok_or_else(|| rejected(&format!("the provider's metadata has no HTTPS `{name}`")))
 }
 
+fn claims_of(token: &str) -> Option<Value> {
+    let payload = token.split('.').nth(1)?;
+    serde_json::from_slice(&BASE64URL_NOPAD.decode(payload.as_bytes()).ok()?).ok()
+}
+
 /// Reads the response of the token endpoint. A renewed token need not repeat the nonce.
 pub(super) fn session_of(
     tokens: &Value,
@@ -267,11 +313,7 @@ pub(super) fn session_of(
     nonce: Option<&str>,
 ) -> Result<Session, ProviderError> {
     let token = tokens["id_token"].as_str().unwrap_or_default();
-    let claims = token.split('.').nth(1).and_then(|payload| {
-        let json = BASE64URL_NOPAD.decode(payload.as_bytes()).ok()?;
-        serde_json::from_slice::<Value>(&json).ok()
-    });
-    let claims = claims.ok_or_else(|| rejected("the response has no signed ID token"))?;
+    let claims = claims_of(token).ok_or_else(|| rejected("the response has no signed ID token"))?;
     if nonce.is_some_and(|nonce| claims["nonce"] != nonce) {
         return Err(rejected("the ID token belongs to another sign-in"));
     }

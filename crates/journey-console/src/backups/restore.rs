@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use axum::response::Redirect;
-use journey_client::{timestamp_to_wire, wire};
+use journey_client::{Pages, timestamp_to_wire, wire};
 use maud::{Markup, html};
 
 use crate::address::with_query;
@@ -74,7 +74,8 @@ pub(super) async fn review(
             h1 { (TITLE) }
             (ui::empty("The cluster is not held", "There is no restore to review.", &back))
         };
-        return Ok(Page::new(Section::Backups, TITLE, main));
+        return Ok(Page::new(Section::Backups, TITLE, main)
+            .help("docs/operations/backup.md#review-and-release"));
     };
     let key = crate::address::encoded(visit.part("key"));
     let address = with_stop(format!("{ADDRESS}/{key}"), &visit);
@@ -104,10 +105,12 @@ pub(super) async fn review(
             (facts(&hold, &visit))
         }
     };
-    let page = Page::new(Section::Backups, TITLE, main);
-    Ok(match review.is_complete {
-        true => page,
-        false => page.live_every(PAGE_INTERVAL),
+    let page = Page::new(Section::Backups, TITLE, main)
+        .help("docs/operations/backup.md#review-and-release");
+    Ok(if review.is_complete {
+        page
+    } else {
+        page.live_every(PAGE_INTERVAL)
     })
 }
 
@@ -146,7 +149,7 @@ fn facts(hold: &wire::RestoreHold, visit: &Visit) -> Markup {
     html! { section.panel {
         h2 { @if hold.drill { "Drill" } @else { "Restore" } }
         dl.facts {
-            dt { "Backup" } dd { code { (hold.backup) } }
+            @if !hold.backup.is_empty() { dt { "Backup" } dd { code { (hold.backup) } } }
             dt { "Data from" } dd { (instant(hold.backup_at.as_ref())) }
             dt { "Restored" } dd { (instant(hold.restored_at.as_ref())) }
             dt { "Sources" } dd { @if hold.reads_sources { "Running" } @else { "Held" } }
@@ -195,9 +198,10 @@ pub(super) async fn release(app: App, sent: Sent) -> Result<Done, Fault> {
     let request = wire::ReleaseRestoreRequest {
         sources_only: choice == "sources",
     };
-    let text = match app.client.release_restore(request).await?.was_held {
-        true => text,
-        false => "The cluster was already released.".to_owned(),
+    let text = if app.client.release_restore(request).await?.was_held {
+        text
+    } else {
+        "The cluster was already released.".to_owned()
     };
     Ok(Done::well(super::ADDRESS, text))
 }
@@ -207,12 +211,9 @@ async fn skip_duplicates(app: &App, sent: &Sent) -> Result<u64, Fault> {
     let mut request = request(sent.field("stopped"), sent.field("zone"))?;
     request.skip_duplicates = true;
     let mut n_skipped = 0;
-    loop {
-        let page = app.client.review_restore(request.clone()).await?;
+    let mut pages = Pages::new(request, |it| app.client.review_restore(it));
+    while let Some(page) = pages.next().await? {
         n_skipped += page.skipped;
-        if page.next_page_token.is_empty() {
-            return Ok(n_skipped);
-        }
-        request.page_token = page.next_page_token;
     }
+    Ok(n_skipped)
 }

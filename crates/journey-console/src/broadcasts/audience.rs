@@ -19,6 +19,7 @@ use crate::fault::Fault;
 use crate::format;
 use crate::live::Done;
 use crate::message_editor::preview::sentence;
+use crate::operations::Names;
 use crate::page::Page;
 use crate::ui::{field, select};
 use crate::visit::{Sent, Visit};
@@ -31,6 +32,7 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     let broadcast = &wizard.broadcast;
     let suggestions = condition::suggestions(&app).await;
     let counted = recipients(&app, broadcast, LIVE_COUNT_TIME_MAX).await;
+    let names = Names::load(&app).await;
     let chosen = &broadcast.audience.segments;
     let segments: BTreeSet<&String> = suggestions.segments.iter().chain(chosen).collect();
     let known = suggestions.purposes.iter().map(String::as_str);
@@ -45,7 +47,7 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
             legend { "Segments" }
             div.segment-choices { @for segment in &segments { label {
                 input type="checkbox" name="segment" value=(segment) checked[chosen.contains(segment)];
-                (segment)
+                (names.segment(segment))
             } } }
             small.hint {
                 @if segments.is_empty() {
@@ -113,6 +115,7 @@ pub(super) async fn recipients(
         condition: broadcast.audience.expression(),
         purpose: broadcast.purpose.clone(),
         channels: broadcast.channels.clone(),
+        deduplicate: true,
         ..Default::default()
     };
     app.client.estimate_audience(request, time_max).await
@@ -135,7 +138,8 @@ pub(super) fn breakdown(
         ("Paused their messages", counts.paused),
     ];
     let held_out = (counts.held_out > 0).then_some(("Global holdout", counts.held_out));
-    let rows = rows.into_iter().chain(held_out);
+    let duplicates = (counts.duplicates > 0).then_some(("Duplicate address", counts.duplicates));
+    let rows = rows.into_iter().chain(held_out).chain(duplicates);
     html! { div.recipients {
         p {
             b { @if counts.progress < 1.0 { "About " } (format::counted(counts.reachable, "recipient")) }

@@ -109,7 +109,8 @@ async fn start(app: &App, mut broadcast: Broadcast, message: &Value) -> Result<D
 
 /// The purpose that is selected at first. It is never `service`, which ignores unsubscribes.
 fn first_purpose(policies: &Policies) -> &str {
-    let declared = policies.purposes.keys();
+    let tracking = policies.tracking.as_ref().map(|it| &it.consent);
+    let declared = policies.purposes.keys().filter(|it| Some(*it) != tracking);
     let usual = declared.clone().filter(|it| *it == DEFAULT_PURPOSE);
     let mut candidates = policies.default_purpose.iter().chain(usual).chain(declared);
     let found = candidates.find(|it| *it != SERVICE_PURPOSE);

@@ -6,10 +6,10 @@ use maud::{Markup, html};
 
 use crate::condition::describe;
 use crate::graph::duration_words;
-use crate::links;
 use crate::message_editor::variants::channel_name;
+use crate::operations::Names;
 
-pub(super) fn facts(broadcast: &Broadcast) -> Markup {
+pub(super) fn facts(broadcast: &Broadcast, names: &Names) -> Markup {
     let audience = &broadcast.audience;
     let channels: Vec<&str> = broadcast
         .channels
@@ -24,7 +24,7 @@ pub(super) fn facts(broadcast: &Broadcast) -> Markup {
             } @else { "Members of " }
             @for (idx, segment) in audience.segments.iter().enumerate() {
                 @if idx > 0 { " or " }
-                (links::segment(segment))
+                (names.segment_link(segment))
             }
             @if !audience.condition.is_empty() { " who match: " (describe(&audience.condition)) }
         }

@@ -5,8 +5,11 @@ use std::time::Duration;
 use journey_client::Client;
 use journey_client::broadcast::{self, Results, State};
 use journey_client::wire::{self, ControlJourneyRequest};
+use journey_customer::engagement::{CLICKED, OPENED};
 use journey_edit::broadcast::{Broadcast, id_of};
 use journey_edit::document;
+use journey_model::Catalog;
+use journey_types::WorkspaceId;
 use journey_types::report::Metric;
 use maud::{Markup, html};
 
@@ -15,6 +18,7 @@ use super::facts::{facts, tag};
 use super::{BROADCASTS, address_of};
 use crate::address::path;
 use crate::app::App;
+use crate::condition::tracking::Untracked;
 use crate::fault::Fault;
 use crate::format::{count, counted, instant, share};
 use crate::journeys::report::number;
@@ -23,7 +27,7 @@ use crate::message_editor::preview::sentence;
 use crate::page::{Page, Section};
 use crate::ui::{heading, stat};
 use crate::visit::{Sent, Visit};
-use crate::{drafts, links};
+use crate::{drafts, links, prose};
 
 /// Each refresh asks every partition four times.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(2);
@@ -31,7 +35,7 @@ const REFRESH_INTERVAL: Duration = Duration::from_secs(2);
 pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     // Before the counts, which are complete only after the launch has finished.
     let listed = app.client.list_operations(Default::default()).await?;
-    let (journey, settings) = read(&app.client, &visit).await?;
+    let (journey, settings, warnings) = read(&app.client, &visit).await?;
     let id = &settings.id;
     let (now, missing) = (jiff::Timestamp::now(), app.client.partitions_missing());
     let open_until = settings.open_until();
@@ -39,16 +43,22 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     let has_results = journey.entered > 0 || state == State::Sent;
     let results = Results::read(&app.client, id).await?;
     let reasons = broadcast::skip_reasons(&app.client, id).await?;
+    let names = crate::operations::Names::load(&app).await;
+    let compiled = app
+        .published
+        .compiled(&app.client)
+        .await
+        .unwrap_or_default();
     let actions = html! { @if visit.may_change() { (controls(id, state, journey.active > 0)) } };
     let main = html! {
         p { a href=(BROADCASTS) { "All broadcasts" } }
         (heading(settings.display_name(), "", &actions))
         p #state { (tag(state)) " " span.quiet { (explanation(state, &journey)) } }
-        div { @if has_results { (cards(&results, &settings)) } }
+        div { (prose::warnings(&warnings)) @if has_results { (cards(&results, &settings, &compiled.catalog)) } }
         div.halves {
             section.panel aria-label="Details" {
                 h2 { "Details" }
-                (facts(&settings))
+                (facts(&settings, &names))
                 div.actions {
                     a.button href=(path(&["console", "messages", id])) { "View message" }
                     @if visit.may_change() && matches!(state, State::Scheduled | State::Paused) {
@@ -68,7 +78,7 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
 pub(super) async fn control(app: App, sent: Sent) -> Result<Done, Fault> {
     // The counts are not used, so an unavailable partition must not block a pause or a stop.
     let reader = app.client.clone().with_partial_results();
-    let (journey, settings) = read(&reader, &sent.visit).await?;
+    let (journey, settings, _) = read(&reader, &sent.visit).await?;
     let (id, by) = (&settings.id, sent.visit.user().unwrap_or_default());
     let request = ControlJourneyRequest {
         id: id.clone(),
@@ -111,7 +121,11 @@ pub(super) async fn control(app: App, sent: Sent) -> Result<Done, Fault> {
     Ok(Done::well(address_of(id), text))
 }
 
-async fn read(client: &Client, visit: &Visit) -> Result<(wire::Journey, Broadcast), Fault> {
+/// The broadcast's journey, its settings and the node's warnings about it.
+async fn read(
+    client: &Client,
+    visit: &Visit,
+) -> Result<(wire::Journey, Broadcast, Vec<String>), Fault> {
     let id = id_of(visit.part("name"))?;
     let found = broadcast::get(client, &id).await?;
     let journey = document(&found.source, "journey", &id)?.value;
@@ -120,7 +134,7 @@ async fn read(client: &Client, visit: &Visit) -> Result<(wire::Journey, Broadcas
         let fault = Fault::unusable("This journey has settings that a broadcast does not have.");
         return Err(fault.with_link("Open the journey", path(&["console", "journeys", &id])));
     }
-    Ok((found.journey.unwrap_or_default(), settings))
+    Ok((found.journey.unwrap_or_default(), settings, found.warnings))
 }
 
 fn explanation(state: State, journey: &wire::Journey) -> Markup {
@@ -172,10 +186,18 @@ fn controls(id: &str, state: State, has_waiting: bool) -> Markup {
     }
 }
 
-fn cards(results: &Results, settings: &Broadcast) -> Markup {
+fn cards(results: &Results, settings: &Broadcast, catalog: &Catalog) -> Markup {
     let rated = |label: &str, n: u64| {
         let note = html! { @if results.sent > 0 { (share(n, results.sent)) " of sent" } };
         stat(label, &count(n), &note)
+    };
+    let catalog = catalog.around(WorkspaceId::new(&settings.workspace).ok().as_ref());
+    let tracked = |label: &str, n: u64, event: &str| {
+        if n == 0 && Untracked::of(catalog, event, &settings.id).is_some() {
+            stat(label, "–", &html! { "Not tracked" })
+        } else {
+            rated(label, n)
+        }
     };
     let unsent = html! {
         (count(results.skipped)) " skipped"
@@ -185,8 +207,8 @@ fn cards(results: &Results, settings: &Broadcast) -> Markup {
         div.cards #results {
             (stat("Sent", &count(results.sent), &unsent))
             (rated("Delivered", results.delivered))
-            (rated("Opened", results.opened))
-            (rated("Clicked", results.clicked))
+            (tracked("Opened", results.opened, OPENED))
+            (tracked("Clicked", results.clicked, CLICKED))
             (rated("Bounced", results.bounced))
             (rated("Unsubscribed", results.unsubscribed))
         }

@@ -6,7 +6,9 @@ use jiff::Timestamp;
 use journey_client::broadcast::{self, PublishError};
 use journey_client::wire::diagnostic::Severity;
 use journey_client::wire::{CheckJourneysRequest, PlanEditRequest};
+use journey_customer::engagement::{CLICKED, OPENED};
 use journey_edit::broadcast::check_message;
+use journey_types::WorkspaceId;
 use maud::{Markup, html};
 
 use super::audience::{breakdown, recipients};
@@ -14,6 +16,8 @@ use super::facts::facts;
 use super::wizard::{Step, Wizard};
 use super::{address_of, step_address};
 use crate::app::App;
+use crate::condition;
+use crate::condition::tracking::{Untracked, settings_link};
 use crate::drafts;
 use crate::fault::Fault;
 use crate::forecast;
@@ -54,6 +58,10 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     let blocker = blocker.map(|text| (text.to_owned(), Some(Step::Audience)));
     findings.errors.extend(blocker);
     let previews = previews(&app, &wizard).await?;
+    let suggestions = condition::suggestions(&app).await;
+    let warnings = condition::warnings(&app, &wizard.draft.text, &suggestions).await;
+    let names = crate::operations::Names::load(&app).await;
+    let tracking = tracking_note(&app, &wizard).await?;
     let body = html! { div #review .halves {
         div.fields {
             section.panel aria-label="Recipients" {
@@ -64,8 +72,10 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
                 }
             }
             section.panel aria-label="Summary" {
-                (facts(broadcast))
+                (facts(broadcast, &names))
                 (list(&findings, &wizard))
+                @for it in &warnings { (it.callout()) }
+                (tracking)
                 @if visit.may_change() { (button(&findings, &wizard)) }
             }
             @if visit.may_change() && findings.errors.is_empty() && !findings.is_taken { (forecast_of(&wizard)) }
@@ -73,6 +83,30 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
         section.panel aria-label="Preview" { (previews) }
     } };
     Ok(wizard.page(Step::Review, &visit, &body))
+}
+
+/// Names the results that the report will lack. Sending without tracking is not a mistake.
+async fn tracking_note(app: &App, wizard: &Wizard) -> Result<Markup, Fault> {
+    let compiled = app
+        .published
+        .with_draft(&app.client, &wizard.draft.text)
+        .await?;
+    let workspace = WorkspaceId::new(&wizard.broadcast.workspace).ok();
+    let catalog = compiled.catalog.around(workspace.as_ref());
+    let [opens, clicks] =
+        [OPENED, CLICKED].map(|it| Untracked::of(catalog, it, &wizard.broadcast.id));
+    let (cause, results) = match (opens, clicks) {
+        (Some(Untracked::OtherChannel(_)), _) | (None, None) => return Ok(html! {}),
+        (Some(Untracked::Off), Some(Untracked::Off)) => {
+            ("Tracking is off".to_owned(), "opens or clicks")
+        }
+        (Some(_), Some(it)) => (it.cause(CLICKED), "opens or clicks"),
+        (Some(it), None) => (it.cause(OPENED), "opens"),
+        (None, Some(it)) => (it.cause(CLICKED), "clicks"),
+    };
+    Ok(
+        html! { p.callout { (cause) ", so the report will show no " (results) ". " (settings_link()) } },
+    )
 }
 
 /// The forecast of what [`send`] does.
@@ -91,12 +125,13 @@ pub(super) async fn send(app: App, sent: Sent) -> Result<Done, Fault> {
         Ok(draft) => draft,
         Err(fault) => {
             let is_gone = drafts::find(&app, &sent.visit).await?.is_none();
-            return match is_gone && broadcast::get(&app.client, id).await.is_ok() {
-                true => Ok(Done::well(
+            return if is_gone && broadcast::get(&app.client, id).await.is_ok() {
+                Ok(Done::well(
                     address_of(id),
                     "This broadcast was already confirmed.",
-                )),
-                false => Err(fault),
+                ))
+            } else {
+                Err(fault)
             };
         }
     };
@@ -173,9 +208,10 @@ async fn findings(app: &App, wizard: &Wizard, may_change: bool) -> Findings {
         Ok(mut checked) => {
             crate::advice::reword(&wizard.draft.text, &mut checked.diagnostics);
             for diagnostic in checked.diagnostics {
-                match diagnostic.severity() == Severity::Error {
-                    true => findings.errors.push((diagnostic.message, None)),
-                    false => findings.warnings.push(diagnostic.message),
+                if diagnostic.severity() == Severity::Error {
+                    findings.errors.push((diagnostic.message, None))
+                } else {
+                    findings.warnings.push(diagnostic.message)
                 }
             }
         }

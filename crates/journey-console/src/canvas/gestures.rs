@@ -1,7 +1,7 @@
 //! The forms of the canvas. Each one changes the draft's text and shows the canvas again.
 
 use journey_edit::Value;
-use journey_edit::journey::{self, Gesture};
+use journey_edit::journey::{self, Edge, Gesture, edges, kind_of};
 
 use super::selection::{Canvas, Selection};
 use crate::app::App;
@@ -24,11 +24,52 @@ pub(super) async fn add(app: App, sent: Sent) -> Result<Done, Fault> {
     drafts::change(&app, &sent, |text| {
         let applied = journey::apply_avoiding(text, canvas.journey, &gesture, &taken)?;
         added = applied.step;
-        Ok(applied.text)
+        match &added {
+            Some(step) => as_variant(applied.text, canvas.journey, step),
+            None => Ok(applied.text),
+        }
     })
     .await?;
     let selection = added.map_or(Selection::None, Selection::Step);
     Ok(Done::quiet(canvas.address(&selection)))
+}
+
+/// Makes a new message in one arm of an A/B test an alternative to the message of another arm. If it
+/// led on to that message, its customers would get both.
+pub(super) fn as_variant(text: String, id: &str, added: &str) -> Result<String, Fault> {
+    let value = journey_edit::document(&text, "journey", id)?.value;
+    let edges = edges(&value);
+    let kind = |step: &str| kind_of(value.get("steps")?.get(step)?);
+    let next = |step: &str| {
+        let mut leaving = edges.iter().filter(|it| it.from.as_deref() == Some(step));
+        leaving.find(|it| !it.is_fallback)
+    };
+    let tests_before = |step: &str| -> Vec<&str> {
+        let is_arm = |it: &&Edge| it.to.as_deref() == Some(step) && !it.is_fallback;
+        let sources = edges
+            .iter()
+            .filter(is_arm)
+            .filter_map(|it| it.from.as_deref());
+        sources
+            .filter(|it| kind(it) == Some("experiment"))
+            .collect()
+    };
+    let bypass = || {
+        let own = next(added)?;
+        let other = own.to.as_deref()?;
+        let are_arms = tests_before(other).contains(tests_before(added).first()?);
+        let are_messages = [added, other].map(kind) == [Some("message"); 2];
+        let gesture = Gesture::Reconnect {
+            from: own.from.clone(),
+            port: own.port.clone(),
+            to: next(other)?.to.clone(),
+        };
+        (are_arms && are_messages).then_some(gesture)
+    };
+    match bypass() {
+        Some(gesture) => Ok(journey::apply(&text, id, &gesture)?.text),
+        None => Ok(text),
+    }
 }
 
 /// Leads the edge `from` and `port` to the step `to`. An empty `to` is the end.

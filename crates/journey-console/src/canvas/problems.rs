@@ -10,6 +10,7 @@ use maud::{Markup, html};
 
 use super::selection::{Canvas, Selection};
 use crate::advice;
+use crate::condition::Warning;
 use crate::drafts::{self, Editor};
 use crate::format::counted;
 use crate::graph::{Diagram, Trouble};
@@ -30,7 +31,7 @@ struct Problem {
     /// The index of the journey test that has this error.
     test: Option<usize>,
     message: String,
-    suggestion: String,
+    suggestion: Markup,
 }
 
 pub(super) async fn check(client: &Client, text: &str) -> Result<Vec<Diagnostic>, ClientError> {
@@ -77,7 +78,7 @@ impl Problems {
             let mut problem = Problem::at(canvas, diagram, part, &it.message, &it.suggestion);
             problem.is_error = is_error;
             if let Some(advice) = location.as_ref().and_then(advice_for_blank) {
-                (problem.message, problem.suggestion) = (advice.to_owned(), String::new());
+                (problem.message, problem.suggestion) = (advice.to_owned(), html! {});
             }
             let own = location
                 .as_ref()
@@ -93,6 +94,26 @@ impl Problems {
         }
         problems.sort_by_key(|problem| !problem.is_error);
         Self(problems)
+    }
+
+    /// Adds the console's own warnings.
+    pub(super) fn with(
+        mut self,
+        canvas: Canvas<'_>,
+        diagram: &Diagram,
+        warnings: Vec<Warning>,
+    ) -> Self {
+        for warning in warnings {
+            let (at, message) = (&warning.location, &warning.message);
+            let mut problem =
+                Problem::at(canvas, diagram, part_at(canvas, diagram, at), message, "");
+            (problem.is_error, problem.suggestion) = (false, warning.advice);
+            if at.kind == "content" {
+                problem.link.1 = drafts::address(canvas.draft, Editor::Message(&at.id));
+            }
+            self.0.push(problem);
+        }
+        self
     }
 
     /// The indexes of the journey's tests that have errors, for example after a step was deleted.
@@ -130,7 +151,7 @@ impl Problems {
                 li.callout.bad[it.is_error].warn[!it.is_error] {
                     @if is_all { a href=(it.link.1) data-enhance { (it.link.0) } }
                     p.sentence { (prose(&it.message)) }
-                    @if !it.suggestion.is_empty() { p.sentence.hint { (prose(&it.suggestion)) } }
+                    @if !it.suggestion.0.is_empty() { p.sentence.hint { (it.suggestion) } }
                 }
             } }
         } }
@@ -153,9 +174,10 @@ impl Problem {
             Selection::Step(step) => diagram.name_of(step),
             Selection::Edge { .. } => "Add the first step".to_owned(),
         };
-        let address = match part == Selection::None {
-            true => drafts::address(canvas.draft, Editor::Yaml),
-            false => canvas.address(&part),
+        let address = if part == Selection::None {
+            drafts::address(canvas.draft, Editor::Yaml)
+        } else {
+            canvas.address(&part)
         };
         Self {
             part,
@@ -163,7 +185,7 @@ impl Problem {
             is_error: true,
             test: None,
             message: message.to_owned(),
-            suggestion: fix.to_owned(),
+            suggestion: prose(fix),
         }
     }
 }

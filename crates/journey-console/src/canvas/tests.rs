@@ -1,10 +1,10 @@
 //! The problems of a draft are assigned to the parts of the canvas.
 
 use journey_client::wire;
-use journey_edit::journey::{Gesture, apply};
+use journey_edit::journey::{Gesture, apply, edges};
 use journey_model::{Catalog, Severity, Source, check};
 
-use super::gestures::without_test;
+use super::gestures::{as_variant, without_test};
 use super::problems::Problems;
 use super::selection::{Canvas, Selection};
 use crate::graph::{Diagram, Subjects};
@@ -57,6 +57,10 @@ fn a_blank_field_gets_plain_advice() {
 #[test]
 fn a_test_that_names_a_deleted_step_can_be_removed() {
     let sample = include_str!("../../../../cluster/journeys/dunning.yaml");
+    let documents = sample
+        .split("---\n")
+        .filter(|it| !it.contains("journey: settled"));
+    let sample = documents.collect::<Vec<_>>().join("---\n");
     let sample = sample.replace("journey: dunning", "journey: j");
     let step = "call".to_owned();
     let text = apply(&sample, "j", &Gesture::DeleteStep { step })
@@ -78,7 +82,7 @@ fn a_test_that_names_a_deleted_step_can_be_removed() {
 }
 
 #[test]
-fn only_the_undeclared_purpose_marketing_gets_advice_about_consent() {
+fn an_undeclared_purpose_is_a_warning_except_for_marketing() {
     let list = |purpose: &str| {
         let text = format!(
             "journey: j\nentry: [ {{ event: e }} ]\npolicy: {{ purpose: {purpose} }}\nsteps: {{ a: {{ delay: 1d }} }}\n\
@@ -87,7 +91,7 @@ fn only_the_undeclared_purpose_marketing_gets_advice_about_consent() {
         problems(&text).list(&Selection::Settings).0
     };
     let (marketing, typo) = (list("marketing"), list("nwes"));
-    assert!(marketing.contains("Import consent"), "{marketing}");
+    assert_eq!(marketing, "");
     assert!(typo.contains("no policy declares"), "{typo}");
 }
 
@@ -118,4 +122,28 @@ variants: [ { channel: email, subject: '{{ oops', body: x } ]
     assert_eq!(of_step("dangling").matches("<li").count(), 1, "{all}");
     assert!(of_step("orphan").contains("No customer can reach"), "{all}");
     assert_eq!(problems.trouble_of(&Selection::Trigger), None, "{all}");
+}
+
+#[test]
+fn a_message_in_one_arm_replaces_the_message_of_the_other_arm() {
+    let text = "\
+journey: j
+steps:
+  test: { experiment: { arms: { a: { weight: 50 }, b: { weight: 50 } } }, next: offer }
+  offer: { message: { content: offer }, next: rest }
+  rest: { delay: 1d }
+";
+    for (kind, expected) in [("message", "rest"), ("delay", "offer")] {
+        let gesture = Gesture::AddStep {
+            from: Some("test".to_owned()),
+            port: "experiment.b".to_owned(),
+            kind: kind.to_owned(),
+        };
+        let applied = apply(text, "j", &gesture).unwrap();
+        let changed = as_variant(applied.text, "j", applied.step.as_ref().unwrap()).unwrap();
+        let journey = journey_edit::document(&changed, "journey", "j").unwrap();
+        let mut edges = edges(&journey.value).into_iter();
+        let next = edges.find(|it| it.from == applied.step).unwrap().to;
+        assert_eq!(next.as_deref(), Some(expected), "{changed}");
+    }
 }

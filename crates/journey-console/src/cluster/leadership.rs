@@ -43,12 +43,13 @@ pub(super) async fn transfer(app: App, sent: Sent) -> Result<Done, Fault> {
     let to_node = to_node.map_err(|_| Fault::unusable("Select a node."))?;
     let request = TransferLeaderRequest { partition, to_node };
     let handed = app.client.transfer_leader(request).await?;
-    let text = match handed.changed {
-        true => format!(
+    let text = if handed.changed {
+        format!(
             "Node {} now leads partition {partition}. The previous leader was node {}.",
             handed.to_node, handed.from_node
-        ),
-        false => format!("Node {to_node} already leads partition {partition}."),
+        )
+    } else {
+        format!("Node {to_node} already leads partition {partition}.")
     };
     Ok(Done::well(partition_address(partition), text))
 }

@@ -65,6 +65,9 @@ fn summary(status: &GetStatusResponse) -> String {
     let meaning = match status.health() {
         ClusterHealth::Unspecified => "The status is not known yet",
         ClusterHealth::Healthy => "Fully available and fully replicated",
+        ClusterHealth::Degraded if journey_client::are_nodes_healthy(&status.findings) => {
+            "Fully available, but some messages or calls are not delivered"
+        }
         ClusterHealth::Degraded => "Fully available, with reduced fault tolerance",
         ClusterHealth::Unhealthy => "Not fully available",
     };

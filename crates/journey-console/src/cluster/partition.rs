@@ -63,9 +63,12 @@ pub(super) fn render(partition: &Partition, may_change: bool) -> Markup {
 }
 
 fn row(replica: &PartitionReplica) -> Markup {
-    let entries = |n: u64| match replica.answers {
-        true => count(n),
-        false => "–".to_owned(),
+    let entries = |n: u64| {
+        if replica.answers {
+            count(n)
+        } else {
+            "–".to_owned()
+        }
     };
     html! { tr {
         th scope="row" { (node_link(replica.node)) }

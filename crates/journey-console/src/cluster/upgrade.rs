@@ -40,7 +40,9 @@ pub(super) fn line(upgrade: &Upgrade) -> Markup {
 pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     let upgrade = app.client.get_upgrade(GetUpgradeRequest {}).await?;
     let main = render(&upgrade, visit.may_change());
-    Ok(Page::new(Section::Cluster, "Upgrade", main).live())
+    Ok(Page::new(Section::Cluster, "Upgrade", main)
+        .help("docs/operations/upgrade.md")
+        .live())
 }
 
 pub(super) fn render(upgrade: &Upgrade, may_change: bool) -> Markup {

@@ -4,12 +4,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use journey_client::wire::{self, FieldType};
-use journey_edit::condition::{Group, Subject};
+use journey_customer::engagement::SENT;
+use journey_edit::condition::{Group, Subject, message_name};
+use journey_edit::{Document, Value};
 use journey_model::{Catalog, SERVICE_PURPOSE};
 use journey_types::IDENTIFY;
 use maud::{Markup, html};
 use tokio::time::timeout;
 
+use super::warnings::BUILT_IN_EVENTS;
 use crate::app::App;
 
 /// How long a page waits for the sample. After that, it has no suggestions of fields.
@@ -19,6 +22,10 @@ const FIELDS_WAIT_MAX: Duration = Duration::from_secs(3);
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Suggestions {
     pub(crate) events: Vec<String>,
+    /// The events that have occurred in the sample. `None` if the sample could not be read.
+    pub(crate) seen_events: Option<BTreeSet<String>>,
+    /// The label of each message, by content id.
+    pub(crate) messages: BTreeMap<String, String>,
     pub(crate) segments: Vec<String>,
     pub(crate) contents: Vec<String>,
     pub(crate) journeys: Vec<String>,
@@ -31,6 +38,29 @@ pub(crate) struct Suggestions {
     pub(crate) properties: Vec<wire::Field>,
 }
 
+impl Suggestions {
+    /// Adds the messages of a draft.
+    pub(crate) fn with_draft(mut self, documents: &[Document]) -> Self {
+        for content in documents.iter().filter(|it| it.kind == "content") {
+            let variants = content.value.get("variants").map_or(&[][..], Value::items);
+            let subjects = variants
+                .iter()
+                .filter_map(|it| it.get("subject")?.as_text());
+            self.messages
+                .insert(content.id.clone(), message_label(&content.id, subjects));
+        }
+        self
+    }
+}
+
+/// Names a message by its id, and by its first subject that has no variables.
+fn message_label<'s>(id: &str, mut subjects: impl Iterator<Item = &'s str>) -> String {
+    match subjects.find(|it| !it.is_empty() && !it.contains('{')) {
+        Some(subject) => format!("{}: {subject}", message_name(id)),
+        None => message_name(id),
+    }
+}
+
 /// The suggestions for the caller. Those that cannot be read are left out.
 pub(crate) async fn suggestions(app: &App) -> Suggestions {
     let fields = timeout(FIELDS_WAIT_MAX, app.fields.get(&app.client));
@@ -39,7 +69,17 @@ pub(crate) async fn suggestions(app: &App) -> Suggestions {
         app.published.compiled(&app.client),
     ))
     .await;
-    let fields = fields.ok().and_then(Result::ok).unwrap_or_default();
+    let fields = fields.ok().and_then(Result::ok);
+    let seen_events = fields.as_ref().map(|fields| {
+        let seen = fields.events.iter().filter(|it| it.count > 0);
+        seen.map(|it| it.name.clone()).collect()
+    });
+    let fields = fields.unwrap_or_default();
+    let listed = fields.events.iter().map(|it| it.name.as_str());
+    let events: BTreeSet<&str> = listed
+        .chain(BUILT_IN_EVENTS)
+        .filter(|it| *it != SENT)
+        .collect();
     let mut properties = BTreeMap::new();
     for event in fields.events.iter().filter(|it| it.name != IDENTIFY) {
         for property in &event.properties {
@@ -47,7 +87,8 @@ pub(crate) async fn suggestions(app: &App) -> Suggestions {
         }
     }
     Suggestions {
-        events: fields.events.iter().map(|it| it.name.clone()).collect(),
+        events: events.into_iter().map(str::to_owned).collect(),
+        seen_events,
         properties: properties.into_values().cloned().collect(),
         traits: fields.traits,
         ..of_documents(&compiled.unwrap_or_default().catalog)
@@ -68,7 +109,16 @@ fn of_documents(catalog: &Catalog) -> Suggestions {
     }
     let variants = catalog.contents.values().flat_map(|it| it.variants.keys());
     channels.extend(variants.map(ToString::to_string));
+    let messages = catalog.contents.iter().map(|(id, content)| {
+        let variants = content.variants.values().flatten();
+        let subjects = variants.filter_map(|it| it.fields.get("subject"));
+        (
+            id.to_string(),
+            message_label(id.as_str(), subjects.map(String::as_str)),
+        )
+    });
     Suggestions {
+        messages: messages.collect(),
         segments: catalog.segments.keys().map(ToString::to_string).collect(),
         contents: catalog.contents.keys().map(ToString::to_string).collect(),
         journeys: catalog.journeys.keys().map(ToString::to_string).collect(),
@@ -78,7 +128,7 @@ fn of_documents(catalog: &Catalog) -> Suggestions {
     }
 }
 
-/// The id of the list with the names of a subject. A subject without one takes no name.
+/// The id of the list with the names of a subject. A subject without one takes no typed name.
 pub(super) const fn list_of(subject: Subject) -> Option<&'static str> {
     match subject {
         Subject::Trait => Some("traits"),
@@ -87,9 +137,11 @@ pub(super) const fn list_of(subject: Subject) -> Option<&'static str> {
         Subject::Segment => Some("condition-segments"),
         Subject::Journey => Some("condition-journeys"),
         Subject::Consent => Some("condition-purposes"),
-        Subject::Lifecycle | Subject::EventChannel | Subject::EventSource | Subject::Expression => {
-            None
-        }
+        Subject::Message
+        | Subject::Lifecycle
+        | Subject::EventChannel
+        | Subject::EventSource
+        | Subject::Expression => None,
     }
 }
 

@@ -10,7 +10,7 @@ use crate::app::App;
 use crate::fault::Fault;
 use crate::links;
 use crate::live::Done;
-use crate::visit::Sent;
+use crate::visit::{Sent, Visit};
 
 /// Whom answers given here come from.
 const SOURCE: &str = "console";
@@ -25,29 +25,35 @@ pub(super) async fn answer_consent(app: App, sent: Sent) -> Result<Done, Fault> 
     let (workspace, id) = (sent.visit.part("workspace"), sent.visit.part("id"));
     let answer = read_answer(["purpose", "channel", "granted"].map(|name| sent.field(name)))?;
     let noted = noted(&answer);
+    let next = links::customer_address(workspace, id);
+    Ok(
+        match record(&app, &sent.visit, answer.into_event()).await? {
+            None => Done::well(next, noted),
+            Some(why) => Done::badly(next, format!("The consent change was rejected: {why}")),
+        },
+    )
+}
+
+/// Sends an event for the customer in the path. Returns the reason if the event is rejected.
+pub(super) async fn record(
+    app: &App,
+    visit: &Visit,
+    event: CustomerEvent,
+) -> Result<Option<String>, Fault> {
     let event = CustomerEvent {
-        workspace: workspace.to_owned(),
-        customer_id: id.to_owned(),
+        workspace: visit.part("workspace").to_owned(),
+        customer_id: visit.part("id").to_owned(),
         source: SOURCE.to_owned(),
-        id: format!("consent-{}", jiff::Timestamp::now().as_nanosecond()),
-        ..answer.into_event()
+        id: format!("{}-{}", event.name, jiff::Timestamp::now().as_nanosecond()),
+        ..event
     };
     let request = IngestRequest {
         events: vec![event],
         ..Default::default()
     };
     let results = app.client.ingest(request).await?.results;
-    let next = links::customer_address(workspace, id);
-    let refused = results
-        .iter()
-        .find(|result| result.status() == Status::Rejected);
-    Ok(match refused {
-        None => Done::well(next, noted),
-        Some(refused) => {
-            let why = format!("{} ({})", refused.message, refused.reason);
-            Done::badly(next, format!("The consent change was rejected: {why}"))
-        }
-    })
+    let rejected = results.iter().find(|it| it.status() == Status::Rejected);
+    Ok(rejected.map(|it| format!("{} ({})", it.message, it.reason)))
 }
 
 /// An answer as it was typed. The node passes over one that names nothing it knows, so that is told
@@ -55,7 +61,7 @@ pub(super) async fn answer_consent(app: App, sent: Sent) -> Result<Done, Fault> 
 pub(super) fn read_answer([purpose, channel, granted]: [&str; 3]) -> Result<ConsentAnswer, Fault> {
     let (purpose, channel) = (purpose.trim(), channel.trim());
     if purpose.is_empty() || purpose.len() > PURPOSE_SIZE_BYTES_MAX {
-        let text = "Enter a short purpose name, such as `marketing`.";
+        let text = "Enter a short topic name, such as `marketing`.";
         return Err(Fault::unusable(text));
     }
     if !channel.is_empty() {
@@ -78,9 +84,10 @@ pub(super) fn read_answer([purpose, channel, granted]: [&str; 3]) -> Result<Cons
 }
 
 fn noted(answer: &ConsentAnswer) -> String {
-    let what = match answer.is_granted {
-        true => "opted in to",
-        false => "opted out of",
+    let what = if answer.is_granted {
+        "opted in to"
+    } else {
+        "opted out of"
     };
     let channel = answer.channel.as_ref();
     let on = channel.map_or_else(String::new, |channel| format!(" by {channel}"));
@@ -98,9 +105,10 @@ pub(super) async fn release(app: App, sent: Sent) -> Result<Done, Fault> {
         customer_id: id.to_owned(),
     };
     let answer = app.client.release_customer(request).await?;
-    let text = match answer.was_parked {
-        true => "The customer was released.",
-        false => "The customer was not parked.",
+    let text = if answer.was_parked {
+        "The customer was released."
+    } else {
+        "The customer was not parked."
     };
     Ok(Done::well(links::customer_address(workspace, id), text))
 }

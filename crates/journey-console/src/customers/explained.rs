@@ -5,19 +5,21 @@ use maud::{Markup, html};
 
 use super::one::Known;
 use super::timeline::journey_choice;
+use crate::condition::describe;
 use crate::format::{counted, instant};
 use crate::limits::SENTENCES_SHOWN;
 use crate::links;
+use crate::operations::Names;
 use crate::prose::prose;
 
 pub(super) fn section(known: &Known) -> Markup {
-    let explained = &known.explained;
+    let (explained, names) = (&known.explained, &known.names);
     html! {
         h2 #why { "Journey history" }
         @match &known.why {
             None => {}
             Some(Ok(answer)) => {
-                @for journey in &answer.journeys { (one(journey, true)) }
+                @for journey in &answer.journeys { (one(journey, true, names)) }
             }
             Some(Err(error)) => p.trouble { (error) }
         }
@@ -28,13 +30,13 @@ pub(super) fn section(known: &Known) -> Markup {
             }
         }
         @for journey in &explained.journeys {
-            (one(journey, matches!(&*journey.state, "inside" | "parked")))
+            (one(journey, matches!(&*journey.state, "inside" | "parked"), names))
         }
         @if !explained.contacts.is_empty() {
             h3 { "Contacts by other tools" }
             (sentences(&explained.contacts))
         }
-        (form(&known.customer, known.journeys.as_deref()))
+        (form(&known.customer, known.journeys.as_deref(), names))
         p.quiet {
             "Covers all activity since " (instant(explained.complete_since.as_ref())) "."
         }
@@ -42,22 +44,26 @@ pub(super) fn section(known: &Known) -> Markup {
 }
 
 /// Asks about a journey that the customer may never have come to.
-fn form(customer: &Customer, journeys: Option<&[String]>) -> Markup {
+fn form(customer: &Customer, journeys: Option<&[String]>, names: &Names) -> Markup {
     let address = links::customer_address(&customer.workspace, &customer.customer_id);
     html! {
         form.inline action=(address) data-keep {
-            label { "Check journey " (journey_choice("why", "", "select a journey", journeys)) }
+            label { "Check journey " (journey_choice("why", "", "select a journey", journeys, names)) }
             button { "Explain" }
         }
     }
 }
 
-fn one(journey: &JourneyExplanation, is_open: bool) -> Markup {
+fn one(journey: &JourneyExplanation, is_open: bool, names: &Names) -> Markup {
     let name = match journey.title.as_str() {
         "" => &journey.journey,
         title => title,
     };
-    let (first, others) = match journey.sentences.split_first() {
+    let all = journey.sentences.iter();
+    let all: Vec<String> = all
+        .map(|it| in_words(it, &journey.journey, names))
+        .collect();
+    let (first, others) = match all.split_first() {
         Some((first, others)) => (first.as_str(), others),
         None => ("", &[][..]),
     };
@@ -65,9 +71,39 @@ fn one(journey: &JourneyExplanation, is_open: bool) -> Markup {
         details.why open[is_open] {
             summary { h3 { (name) } " " (state(&journey.state)) " " (prose(first)) }
             (sentences(others))
-            p.quiet { "Journey " (links::journey(&journey.journey)) }
+            p.quiet { "Journey " (links::titled_journey(&journey.journey, name)) }
         }
     }
+}
+
+/// A sentence of the node, which is written for the command line, in the terms of the console. The
+/// word before a name in backticks tells its kind. Any other name stays as it is.
+pub(super) fn in_words(sentence: &str, journey: &str, names: &Names) -> String {
+    if sentence.contains("`journeyctl journey launch ") {
+        return "To enroll the customers who match now, select Launch on the journey’s page. This \
+                needs the trigger “Manual launch or API”."
+            .to_owned();
+    }
+    let pieces: Vec<&str> = sentence.split('`').collect();
+    if pieces.len().is_multiple_of(2) {
+        return sentence.to_owned();
+    }
+    let mut text = String::new();
+    for pair in pieces.chunks(2) {
+        text.push_str(&pair[0].replace("an enroll call", "a launch or the API"));
+        let Some(&id) = pair.get(1) else { break };
+        let word = pair[0].rsplit([' ', '(']).nth(1).unwrap_or_default();
+        text.push_str(&match word {
+            "if" | "as" => describe(id),
+            "condition" | "matches" => format!("({})", describe(id)),
+            "Message" | "message" | "UTC" => format!("“{}”", names.message(id)),
+            "step" | "to" => format!("“{}”", names.step(journey, id)),
+            "segment" => format!("“{}”", names.segment(id)),
+            "event" | "reached" | "Reached" | "arm" => format!("“{id}”"),
+            _ => format!("`{id}`"),
+        });
+    }
+    text
 }
 
 /// The first and the last of them; what stands between opens by a click.

@@ -1,12 +1,13 @@
 //! Lists of customers: of a workspace, a segment, or a journey and its step.
 
 use journey_client::wire::{Customer, ListCustomersRequest, ListCustomersResponse};
-use journey_client::{ClientError, read_map};
+use journey_client::{ClientError, ConsentRow, Pages, read_map};
 use journey_types::{Timestamp, Value};
 use maud::{Markup, html};
 use tokio::time::Instant;
 
-use super::one::name_and_address;
+use super::one::{name, name_and_address};
+use super::subscriptions;
 use crate::address::with_query;
 use crate::app::App;
 use crate::download::{self, Cell, Download, Row};
@@ -14,7 +15,7 @@ use crate::fault::Fault;
 use crate::format::{count, instant};
 use crate::limits::{CUSTOMERS_PER_PAGE, LISTED_AT_ONCE, LOOK_FOR_MAX, LOOK_FURTHER_MAX};
 use crate::links;
-use crate::page::{Page, Section};
+use crate::operations::Names;
 use crate::visit::Visit;
 
 /// Which customers are meant; what is empty makes no difference.
@@ -71,6 +72,7 @@ impl Choice {
             only_ids: false,
             journey: self.journey.clone(),
             step: self.step.clone(),
+            is_export: false,
         }
     }
 
@@ -102,15 +104,11 @@ async fn look(
         _ => LOOK_FURTHER_MAX,
     };
     let until = Instant::now() + patience;
-    let mut request = choice.request(CUSTOMERS_PER_PAGE, from);
-    loop {
-        let page = app.client.list_customers(request.clone()).await?;
-        let is_done = !page.customers.is_empty() || page.next_page_token.is_empty();
-        if is_done || Instant::now() >= until {
-            return Ok(page);
-        }
-        request.page_token = page.next_page_token;
-    }
+    let request = choice.request(CUSTOMERS_PER_PAGE, from);
+    let pages = Pages::new(request, |it| app.client.list_customers(it));
+    pages
+        .until(|it| !it.customers.is_empty() || Instant::now() >= until)
+        .await
 }
 
 /// Renders the customers with their download links, unless the page's totals were partial. A list
@@ -130,40 +128,30 @@ pub(crate) async fn table_if_available(
     Ok(html! { (render(&page)) (download::links(&choice.download_address())) })
 }
 
-/// The page of a list.
-pub(super) async fn show(app: &App, visit: &Visit, choice: &Choice) -> Result<Page, Fault> {
+/// The title and the content of a list's page.
+pub(super) async fn content(
+    app: &App,
+    visit: &Visit,
+    choice: &Choice,
+) -> Result<(String, Markup), Fault> {
     let page = look(app, choice, visit).await?;
-    let title = choice.title();
-    let main = html! {
-        h1 { (title) }
-        (search_form("", "", choice))
-        (table(&page, &choice.with_query("/console/customers")))
+    let names = Names::load(app).await;
+    let content = html! {
+        (table(&page, &choice.with_query("/console/customers"), &names))
         (download::links(&choice.download_address()))
     };
-    Ok(Page::new(Section::Customers, title, main))
-}
-
-/// The form of the customer search.
-pub(super) fn search_form(query: &str, condition: &str, choice: &Choice) -> Markup {
-    html! {
-        form.inline action="/console/customers" role="search" {
-            label { "Email, phone, name or id " input type="search" name="id" value=(query); }
-            label {
-                "Condition "
-                input name="where" value=(condition) size="24" placeholder="customer.traits.plan == 'pro'";
-            }
-            label { "Workspace " input name="workspace" value=(choice.workspace_name()) size="10"; }
-            button { "Search" }
-        }
-    }
+    Ok((choice.title(), content))
 }
 
 /// Customers with the way to the next page, which is `address` from a token on.
-pub(crate) fn table(page: &ListCustomersResponse, address: &str) -> Markup {
+pub(crate) fn table(page: &ListCustomersResponse, address: &str, names: &Names) -> Markup {
     let next = with_query(address, &[("from", &page.next_page_token)]);
     html! {
         @if page.customers.is_empty() && page.next_page_token.is_empty() {
-            p { "No customers found. A customer is created by the first event with their id." }
+            p {
+                "No customers found. " a href="/console/import" { "Import a list" }
+                ", or send an event from your app."
+            }
         } @else if page.customers.is_empty() {
             p {
                 "No matches among the customers scanned so far. " a href=(next) { "Load more" }
@@ -172,29 +160,59 @@ pub(crate) fn table(page: &ListCustomersResponse, address: &str) -> Markup {
         } @else {
             div.scroll tabindex="0" { table.stacked {
                 thead { tr {
-                    th { "Customer" } th { "Contact" } th { "Lifecycle" } th { "Segments" } th.n { "Journeys" }
-                    th { "Last updated" }
+                    th { "Customer" } th { "Subscriptions" } th { "Lifecycle" } th { "Segments" }
+                    th.n { "Journeys" } th { "Last updated" }
                 } }
-                tbody { @for customer in &page.customers { (row(customer)) } }
+                tbody { @for customer in &page.customers { (row(customer, names)) } }
             } }
             @if !page.next_page_token.is_empty() { p { a href=(next) { "Next page" } } }
         }
     }
 }
 
-fn row(customer: &Customer) -> Markup {
-    let (name, address) = name_and_address(customer);
+/// A customer, by name.
+pub(crate) fn link(customer: &Customer) -> Markup {
+    let address = links::customer_address(&customer.workspace, &customer.customer_id);
+    html! { a href=(address) { (name(customer)) } }
+}
+
+pub(super) fn segments(customer: &Customer, names: &Names) -> Markup {
+    html! { @for (idx, segment) in customer.segments.iter().enumerate() {
+        @if idx > 0 { ", " }
+        (names.segment_link(segment))
+    } }
+}
+
+fn row(customer: &Customer, names: &Names) -> Markup {
+    let address = name_and_address(customer)
+        .1
+        .filter(|it| *it != name(customer));
     html! { tr {
-        th scope="row" { (links::customer(&customer.workspace, &customer.customer_id)) }
-        td {
-            @if let Some(name) = name { (name) " " }
-            @if let Some(address) = address { span.quiet { (address) } }
+        th scope="row" {
+            (link(customer))
+            @if let Some(address) = address { small.hint { (address) } }
         }
+        td { (subscriptions::summary(customer)) }
         td { (customer.lifecycle) }
-        td { @for segment in &customer.segments { (links::segment(segment)) " " } }
+        td { (segments(customer, names)) }
         td.n data-label="Journeys" { (count(customer.instances.into())) }
         td data-label="Last updated" { (instant(customer.updated_at.as_ref())) }
     } }
+}
+
+fn has_same_purpose(one: &ConsentRow, other: &ConsentRow) -> bool {
+    one.purpose == other.purpose
+}
+
+/// One value if all channels of a purpose agree, or else a list such as `email: no, sms: yes`.
+fn summary(rows: &[ConsentRow], value: fn(&ConsentRow) -> &str) -> String {
+    if rows.iter().all(|it| value(it) == value(&rows[0])) {
+        return value(&rows[0]).to_owned();
+    }
+    let values = rows
+        .iter()
+        .map(|it| format!("{}: {}", it.status.channel, value(it)));
+    values.collect::<Vec<_>>().join(", ")
 }
 
 /// All of them as a file.
@@ -204,18 +222,17 @@ pub(super) async fn download(
     mut download: Download,
 ) -> Result<Download, Fault> {
     let choice = Choice::asked(&visit);
-    let mut request = choice.request(LISTED_AT_ONCE, "");
-    loop {
-        let page = app.client.list_customers(request).await?;
-        let has_room = page
-            .customers
-            .iter()
-            .all(|customer| download.push(customer));
-        if !has_room || page.next_page_token.is_empty() {
-            return Ok(download.named(choice.title()));
+    let request = ListCustomersRequest {
+        is_export: true,
+        ..choice.request(LISTED_AT_ONCE, "")
+    };
+    let mut pages = Pages::new(request, |it| app.client.list_customers(it));
+    while let Some(page) = pages.next().await? {
+        if !page.customers.iter().all(|it| download.push(it)) {
+            break;
         }
-        request = choice.request(LISTED_AT_ONCE, &page.next_page_token);
     }
+    Ok(download.named(choice.title()))
 }
 
 impl Row for Customer {
@@ -232,6 +249,12 @@ impl Row for Customer {
             ("journeys".to_owned(), Cell::Count(self.instances.into())),
             ("last change".to_owned(), text_of(updated_at).into()),
         ];
+        for rows in ConsentRow::all(self).chunk_by(has_same_purpose) {
+            let head = format!("consent {}", rows[0].purpose);
+            let source = summary(rows, |it| it.source.as_str());
+            cells.push((head.clone(), summary(rows, |it| it.answer).into()));
+            cells.push((format!("{head} source"), source.into()));
+        }
         let traits = traits(self).into_iter();
         cells.extend(traits.map(|(name, value)| (format!("trait {name}"), plain(&value).into())));
         cells

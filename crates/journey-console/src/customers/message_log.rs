@@ -1,21 +1,24 @@
 //! The message log of a journey or a customer, and one message with its text.
 
-use journey_client::ClientError;
 use journey_client::message_status_name;
 use journey_client::wire::{
     CustomerMessage, GetMessageRequest, GetMessageResponse, ListMessagesRequest,
     ListMessagesResponse, MessageStatus,
 };
+use journey_client::{ClientError, Pages};
+use journey_types::ChannelKind;
 use maud::{Markup, html};
 use tokio::time::Instant;
 
+use super::timeline;
 use crate::address::{path, with_query};
 use crate::app::App;
-use crate::email::{self, EMAIL, Frames};
+use crate::email::{self, Frames};
 use crate::fault::Fault;
-use crate::format::{instant, message_status};
+use crate::format::{channel_label, instant, message_status};
 use crate::limits::{CUSTOMERS_PER_PAGE, SEARCH_FOR_MAX};
 use crate::links;
+use crate::operations::Names;
 use crate::page::{Page, Section};
 use crate::visit::Visit;
 
@@ -54,14 +57,21 @@ pub(super) async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
         page_token: visit.asked("from").to_owned(),
         read: None,
     };
-    let page = match journey.is_empty() && customer.is_empty() {
-        true => None,
-        false => Some(read(&app, request).await?),
+    let page = if journey.is_empty() && customer.is_empty() {
+        None
+    } else {
+        Some(read(&app, request).await?)
     };
+    let (names, journeys) = futures::join!(Names::load(&app), timeline::journeys(&app.client));
+    // A transactional message has no journey document, but can be selected by a link.
+    let journeys = journeys
+        .ok()
+        .filter(|all| journey.is_empty() || all.iter().any(|it| it == journey));
+    let choice = timeline::journey_choice("journey", journey, "any", journeys.as_deref(), &names);
     let main = html! {
         h1 { "Message log" }
         form.inline action=(LOG) {
-            label { "Journey " input name="journey" value=(journey); }
+            label { "Journey " (choice) }
             label { "Customer " input name="customer" value=(customer); }
             label { "Workspace " input name="workspace" value=(workspace); }
             label { "Status " select name="status" {
@@ -73,32 +83,30 @@ pub(super) async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
             button { "Filter" }
         }
         @if let Some(page) = &page {
-            (table(workspace, page, &with_query(LOG, &filters)))
-        } @else { p { "Enter a journey or a customer." } }
+            (table(workspace, page, &with_query(LOG, &filters), &names))
+        } @else { p { "Select a journey or enter a customer." } }
         p.quiet {
             "Each customer keeps the last 10 finished messages. A policy with " code { "message_log" }
             " keeps more messages, and their text."
         }
     };
-    Ok(Page::new(Section::Messages, "Message log", main))
+    Ok(Page::new(Section::Messages, "Message log", main)
+        .help("docs/journeys/troubleshooting.md#message-log"))
 }
 
 /// Skips the empty pages of a scan, until the time is up.
 async fn read(
     app: &App,
-    mut request: ListMessagesRequest,
+    request: ListMessagesRequest,
 ) -> Result<ListMessagesResponse, ClientError> {
     let until = Instant::now() + SEARCH_FOR_MAX;
-    loop {
-        let page = app.client.list_messages(request.clone()).await?;
-        if !page.messages.is_empty() || page.next_page_token.is_empty() || Instant::now() >= until {
-            return Ok(page);
-        }
-        request.page_token = page.next_page_token;
-    }
+    let pages = Pages::new(request, |it| app.client.list_messages(it));
+    pages
+        .until(|it| !it.messages.is_empty() || Instant::now() >= until)
+        .await
 }
 
-fn table(workspace: &str, page: &ListMessagesResponse, address: &str) -> Markup {
+fn table(workspace: &str, page: &ListMessagesResponse, address: &str, names: &Names) -> Markup {
     let next = with_query(address, &[("from", &page.next_page_token)]);
     let is_last = page.next_page_token.is_empty();
     html! {
@@ -109,14 +117,14 @@ fn table(workspace: &str, page: &ListMessagesResponse, address: &str) -> Markup 
                 thead { tr {
                     th { "Message" } th { "Customer" } th { "Journey" } th { "Status" } th { "Since" }
                 } }
-                tbody { @for message in &page.messages { (row(workspace, message)) } }
+                tbody { @for message in &page.messages { (row(workspace, message, names)) } }
             } }
         }
         @if !is_last { p { a href=(next) { "Next page" } } }
     }
 }
 
-fn row(workspace: &str, message: &CustomerMessage) -> Markup {
+fn row(workspace: &str, message: &CustomerMessage, names: &Names) -> Markup {
     let parts = [
         "console",
         "customers",
@@ -127,20 +135,20 @@ fn row(workspace: &str, message: &CustomerMessage) -> Markup {
     ];
     html! { tr {
         th scope="row" {
-            a href=(path(&parts)) { (title(message)) }
-            @if !message.channel.is_empty() { " " span.quiet { (message.channel) } }
+            a href=(path(&parts)) { (title(message, names)) }
+            @if !message.channel.is_empty() { " " span.quiet { (channel_label(&message.channel)) } }
         }
         td data-label="Customer" { (links::customer(workspace, &message.customer_id)) }
-        td data-label="Journey" { (links::journey(&message.journey)) }
+        td data-label="Journey" { (names.journey_link(&message.journey)) }
         td data-label="Status" { (message_status(message.status())) " " span.quiet { (message.detail) } }
         td data-label="Since" { (instant(message.since.as_ref())) }
     } }
 }
 
-fn title(message: &CustomerMessage) -> &str {
+fn title(message: &CustomerMessage, names: &Names) -> String {
     match message.subject.as_str() {
-        "" => &message.content,
-        subject => subject,
+        "" => names.message(&message.content),
+        subject => subject.to_owned(),
     }
 }
 
@@ -154,29 +162,40 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     };
     let found = app.client.get_message(request).await?;
     let message = found.message.clone().unwrap_or_default();
+    let names = Names::load(&app).await;
+    let kind = app
+        .published
+        .kind_of(&app.client, workspace, &message.channel)
+        .await;
     let main = html! {
         p { a href=(address_of(workspace, &message.customer_id)) { "Message log" } }
-        h1 { (title(&message)) }
+        h1 { (title(&message, &names)) }
         dl.facts {
             dt { "Status" }
             dd { (message_status(message.status())) " since " (instant(message.since.as_ref())) }
             @if !message.detail.is_empty() { dt { "Reason" } dd { (message.detail) } }
             dt { "Customer" } dd { (links::customer(workspace, &message.customer_id)) }
             @if !message.address.is_empty() { dt { "To" } dd { (message.address) } }
-            dt { "Journey" } dd { (links::journey(&message.journey)) }
-            dt { "Content" } dd { (message.content) @if !message.channel.is_empty() { " by " (message.channel) } }
+            dt { "Journey" } dd { (names.journey_link(&message.journey)) }
+            @if !message.channel.is_empty() { dt { "Channel" } dd { (channel_label(&message.channel)) } }
             @if found.expires_at.is_some() { dt { "Kept until" } dd { (instant(found.expires_at.as_ref())) } }
         }
-        (text(&found, &message, &app.frames))
+        (text(&found, &message, kind, &app.frames))
     };
-    Ok(Page::new(Section::Messages, title(&message), main))
+    Ok(Page::new(Section::Messages, title(&message, &names), main)
+        .help("docs/journeys/troubleshooting.md#message-log"))
 }
 
-fn text(found: &GetMessageResponse, message: &CustomerMessage, frames: &Frames) -> Markup {
+fn text(
+    found: &GetMessageResponse,
+    message: &CustomerMessage,
+    kind: ChannelKind,
+    frames: &Frames,
+) -> Markup {
     html! {
         @if !message.has_text {
             p { "The text is not stored. A policy with " code { "message_log" } " stores the text of sent messages." }
-        } @else if message.channel == EMAIL {
+        } @else if kind == ChannelKind::Email {
             (email::composed(&found.rendered, frames, "message"))
             p.quiet {
                 "Unsubscribe links are samples, and tracking is removed."

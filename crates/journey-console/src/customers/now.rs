@@ -2,24 +2,16 @@
 
 use journey_client::wire::instance_wait::Kind;
 use journey_client::wire::{
-    ExplainCustomerResponse, GetCustomerJourneyMapResponse, Instance, InstanceProgress,
-    ParkedCustomer,
+    GetCustomerJourneyMapResponse, Instance, InstanceProgress, ParkedCustomer,
 };
 use maud::{Markup, html};
 
+use crate::condition::describe;
 use crate::format::instant;
-use crate::links;
+use crate::operations::Names;
 use crate::prose::prose;
 
-pub(super) fn section(
-    running: &GetCustomerJourneyMapResponse,
-    explained: &ExplainCustomerResponse,
-) -> Markup {
-    let title_of = |instance: &Instance| {
-        let mut journeys = explained.journeys.iter();
-        let found = journeys.find(|journey| journey.journey == instance.journey);
-        found.map_or("", |journey| &*journey.title)
-    };
+pub(super) fn section(running: &GetCustomerJourneyMapResponse, names: &Names) -> Markup {
     html! {
         h2 { "Active journeys" }
         @if running.instances.is_empty() {
@@ -29,9 +21,9 @@ pub(super) fn section(
                 thead { tr { th { "Journey" } th { "Step" } th { "Waiting for" } th { "Until" } } }
                 tbody { @for progress in &running.instances {
                     @if let Some(root) = &progress.instance {
-                        (row(root, title_of(root), Some(progress)))
+                        (row(root, names, Some(progress)))
                     }
-                    @for branch in &progress.branches { (row(branch, title_of(branch), None)) }
+                    @for branch in &progress.branches { (row(branch, names, None)) }
                 } }
             } }
             @if !running.next_page_token.is_empty() { p.quiet { "More instances are not shown." } }
@@ -39,17 +31,17 @@ pub(super) fn section(
     }
 }
 
-fn row(instance: &Instance, title: &str, progress: Option<&InstanceProgress>) -> Markup {
+fn row(instance: &Instance, names: &Names, progress: Option<&InstanceProgress>) -> Markup {
     let step = (&*instance.journey, &*instance.step);
     html! { tr {
         th scope="row" {
-            (links::titled_journey(&instance.journey, title))
+            (names.journey_link(&instance.journey))
             @if !instance.key.is_empty() { br; span.quiet { "for " (instance.key) } }
         }
         td data-label="Step" {
-            (links::step(step.0, step.1))
+            (names.step_link(step.0, step.1))
             span.quiet { " since " (instant(instance.step_entered_at.as_ref())) }
-            @if let Some(progress) = progress { (super::progress::lines(step.0, progress)) }
+            @if let Some(progress) = progress { (super::progress::lines(step.0, progress, names)) }
         }
         td data-label="Waiting for" {
             @if instance.state == "parked" {
@@ -75,12 +67,15 @@ fn reason(instance: &Instance) -> String {
         .waits
         .iter()
         .filter(|wait| wait.kind() != Kind::Timer);
-    let texts = waits.map(|wait| match wait.kind() == Kind::DeferredMessage {
-        true => "the send time of its message",
-        false => wait.text.as_str(),
+    let texts = waits.map(|wait| match wait.text.strip_prefix("when ") {
+        Some(condition) if wait.kind() == Kind::Condition => {
+            format!("when {}", describe(condition))
+        }
+        _ if wait.kind() == Kind::DeferredMessage => "the send time of its message".to_owned(),
+        _ => wait.text.clone(),
     });
     match texts.collect::<Vec<_>>().as_slice() {
-        [] => "a timer".to_owned(),
+        [] => "the end of the wait".to_owned(),
         texts => texts.join(" or "),
     }
 }

@@ -15,13 +15,17 @@ use journey_client::{Client, ClientError, read_map};
 use journey_model::{Normaliser, Policies};
 use maud::{Markup, html};
 
-use super::{contact, emotion, explained, inbox, now, profile, timeline, waiting};
+use super::{
+    changes, contact, emotion, explained, inbox, now, profile, subscriptions, timeline, waiting,
+};
 use crate::app::App;
 use crate::fault::Fault;
-use crate::format::instant;
+use crate::format::{identifier, instant};
 use crate::links;
+use crate::operations::Names;
 use crate::page::{Page, Section};
 use crate::policies::rules;
+use crate::ui::{self, Icon, icon};
 use crate::visit::Visit;
 
 /// Shows the customer that the address names.
@@ -44,16 +48,13 @@ pub(super) struct Known {
     pub(super) policies: Option<Policies>,
     /// The ids of all journeys.
     pub(super) journeys: Option<Vec<String>>,
+    pub(super) names: Names,
 }
 
 impl Known {
     /// Asks for all of it at once. What only helps may be missing.
-    async fn of(
-        client: &Client,
-        workspace: &str,
-        id: &str,
-        journey: &str,
-    ) -> Result<Self, ClientError> {
+    async fn of(app: &App, workspace: &str, id: &str, journey: &str) -> Result<Self, ClientError> {
+        let client = &app.client;
         let customer = client.get_customer(GetCustomerRequest {
             workspace: workspace.to_owned(),
             customer_id: id.to_owned(),
@@ -80,7 +81,7 @@ impl Known {
                 journey => Some(explain(client, workspace, id, journey).await),
             }
         };
-        let (needed, why, parked, policies, journeys, emotion, inbox) = join!(
+        let (needed, why, parked, policies, journeys, emotion, inbox, names) = join!(
             async {
                 try_join!(
                     customer,
@@ -95,6 +96,7 @@ impl Known {
             timeline::journeys(client),
             emotion,
             inbox,
+            Names::load(app),
         );
         let (customer, instances, latest, explained) = needed?;
         Ok(Self {
@@ -108,6 +110,7 @@ impl Known {
             emotion: emotion.ok(),
             inbox: inbox.ok(),
             journeys: journeys.ok(),
+            names,
         })
     }
 }
@@ -184,33 +187,34 @@ pub(super) async fn page(
     workspace: &str,
     id: &str,
 ) -> Result<Page, ClientError> {
-    let known = Box::pin(Known::of(&app.client, workspace, id, visit.asked("why"))).await?;
+    let known = Box::pin(Known::of(app, workspace, id, visit.asked("why"))).await?;
     let main = render(&known, visit.may_change());
-    let (name, _) = name_and_address(&known.customer);
-    let title = name.as_deref().unwrap_or(id);
-    Ok(Page::new(Section::Customers, title, main).live())
+    Ok(Page::new(Section::Customers, name(&known.customer), main)
+        .help("docs/journeys/troubleshooting.md#investigate-one-customer")
+        .live())
 }
 
 /// The page, out of what is known.
 pub(super) fn render(known: &Known, may_change: bool) -> Markup {
-    let customer = &known.customer;
+    let (customer, names) = (&known.customer, &known.names);
     html! {
-        (heading(customer))
+        (heading(customer, names, may_change))
         @if let Some(parked) = &known.parked { (now::standstill(parked, may_change)) }
         div.customer {
             div {
-                (waiting::section(customer, &known.explained))
-                (now::section(&known.instances, &known.explained))
+                (waiting::section(customer, &known.explained, names))
+                (now::section(&known.instances, names))
                 (explained::section(known))
                 (inbox::section(known.inbox.as_ref()))
             }
             div {
-                (contact::section(customer, known.policies.as_ref(), may_change))
                 (profile::section(customer))
+                (subscriptions::section(customer, known.policies.as_ref(), may_change))
+                (contact::section(customer))
                 (super::predictions::section(customer.predictions.as_ref()))
                 (emotion::section(known.emotion.as_ref()))
             }
-            div { (timeline::latest(customer, &known.latest, known.journeys.as_deref())) }
+            div { (timeline::latest(customer, &known.latest, known.journeys.as_deref(), names)) }
         }
     }
 }
@@ -224,20 +228,33 @@ pub(super) fn name_and_address(customer: &Customer) -> (Option<String>, Option<S
     (Normaliser::display_name(&traits), address)
 }
 
-fn heading(customer: &Customer) -> Markup {
+/// The customer's name, or else an address, or else the id.
+pub(super) fn name(customer: &Customer) -> String {
     let (name, address) = name_and_address(customer);
+    let known = name.or(address);
+    known.unwrap_or_else(|| identifier(&customer.customer_id))
+}
+
+fn heading(customer: &Customer, names: &Names, may_change: bool) -> Markup {
+    let (name, address) = (name(customer), name_and_address(customer).1);
+    let ids = [&customer.customer_id]
+        .into_iter()
+        .chain(&customer.identifiers);
+    let mut ids: Vec<String> = ids.map(|id| identifier(id)).collect();
+    ids.retain(|id| *id != name && Some(id) != address.as_ref());
+    let edit = changes::address(&customer.workspace, &customer.customer_id, "edit");
+    let actions =
+        html! { @if may_change { a.button href=(edit) { (icon(Icon::Edit)) "Edit profile" } } };
     html! {
-        h1 { (name.as_ref().unwrap_or(&customer.customer_id)) }
-        p.quiet {
-            @if let Some(address) = address { b { (address) } " · " }
-            @if name.is_some() { "ID " (customer.customer_id) " · " }
-            "Workspace " (customer.workspace)
-            @if !customer.lifecycle.is_empty() { " · lifecycle " b { (customer.lifecycle) } }
-            @if !customer.identifiers.is_empty() { " · identifiers " (customer.identifiers.join(", ")) }
-            " · last updated " (instant(customer.updated_at.as_ref()))
+        (ui::heading(&name, "", &actions))
+        p.quiet.about {
+            @if let Some(address) = address.filter(|it| *it != name) { b { (address) } " · " }
+            @if !ids.is_empty() { "Also known as " (ids.join(", ")) " · " }
+            @if customer.workspace != "default" { "Workspace " (customer.workspace) " · " }
+            @if !customer.lifecycle.is_empty() { "Lifecycle stage " b { (customer.lifecycle) } " · " }
+            "Last updated " (instant(customer.updated_at.as_ref()))
             @if !customer.segments.is_empty() {
-                " · segments "
-                @for segment in &customer.segments { (links::segment(segment)) " " }
+                " · In the segments " (super::list::segments(customer, names))
             }
         }
         @if let Some(status) = customer.global_holdout.as_ref().filter(|it| it.held_out) {

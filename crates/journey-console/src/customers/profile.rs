@@ -1,33 +1,34 @@
 //! Who a customer is: traits, and what conditions count.
 
 use journey_client::wire::{Customer, HistoryAggregate};
+use journey_types::Value;
 use maud::{Markup, html};
 
 use super::list::{plain, traits};
-use crate::format::{count, instant};
+use crate::format::{capitalized, count, instant};
 use crate::limits::TRAITS_SHOWN;
 
 pub(super) fn section(customer: &Customer) -> Markup {
     let traits = traits(customer);
     let (first, others) = traits.split_at(traits.len().min(TRAITS_SHOWN));
-    let list = |traits: &[_]| {
-        html! { dl.facts { @for (name, value) in traits { dt { (name) } dd { (plain(value)) } } } }
+    let list = |traits: &[(String, Value)]| {
+        html! { dl.facts { @for (name, value) in traits { dt title=(name) { (capitalized(name)) } dd { (plain(value)) } } } }
     };
     html! {
         h2 { "Profile" }
         @if first.is_empty() {
-            p { "No traits yet. Send an " code { "identify" } " event to set traits such as a name." }
+            p { "No traits yet, such as a name or an email address." }
         } @else { (list(first)) }
         @if !others.is_empty() {
             details { summary { (others.len()) " more" } (list(others)) }
         }
-        @if !customer.history.is_empty() {
-            h3 { "Event aggregates" }
+        @if !customer.history.is_empty() { details {
+            summary { "Event aggregates" }
             div.scroll tabindex="0" { table {
                 thead { tr { th { "Aggregate" } th.n { "Events" } th.n { "Sum" } th { "Last event" } } }
                 tbody { @for counted in &customer.history { (row(counted)) } }
             } }
-        }
+        } }
     }
 }
 

@@ -6,13 +6,13 @@ use journey_client::wire::step_progress::State;
 use maud::{Markup, html};
 
 use crate::format::instant;
-use crate::links;
+use crate::operations::Names;
 
 /// Longer lists of steps are cut. The journey's diagram shows all steps.
 const STEPS_LISTED_MAX: usize = 6;
 
 /// The lines below the current step.
-pub(super) fn lines(journey: &str, progress: &InstanceProgress) -> Markup {
+pub(super) fn lines(journey: &str, progress: &InstanceProgress, names: &Names) -> Markup {
     let done = progress.steps.iter().filter(|it| it.state() == State::Done);
     let done = done.filter_map(|it| Some(it.step.as_ref()?.id.as_str()));
     let done: Vec<&str> = done.collect();
@@ -20,10 +20,10 @@ pub(super) fn lines(journey: &str, progress: &InstanceProgress) -> Markup {
     let mut milestones = progress.milestones.iter();
     let latest = milestones.rfind(|it| it.reached_at.is_some());
     html! {
-        @if !done.is_empty() { div.quiet { "Done: " (steps(journey, &done)) } }
+        @if !done.is_empty() { div.quiet { "Done: " (steps(journey, &done, names)) } }
         @if !next.is_empty() || progress.can_complete {
             div.quiet {
-                "Next: " (steps(journey, &next))
+                "Next: " (steps(journey, &next, names))
                 @if progress.can_complete { @if !next.is_empty() { ", " } "end" }
             }
         }
@@ -40,11 +40,11 @@ pub(super) fn lines(journey: &str, progress: &InstanceProgress) -> Markup {
     }
 }
 
-fn steps(journey: &str, ids: &[&str]) -> Markup {
+fn steps(journey: &str, ids: &[&str], names: &Names) -> Markup {
     html! {
         @for (idx, id) in ids.iter().take(STEPS_LISTED_MAX).enumerate() {
             @if idx > 0 { ", " }
-            (links::step(journey, id))
+            (names.step_link(journey, id))
         }
         @if ids.len() > STEPS_LISTED_MAX { " and " (ids.len() - STEPS_LISTED_MAX) " more" }
     }

@@ -3,16 +3,18 @@
 use std::collections::BTreeMap;
 
 use journey_client::wire::{
-    CapUse, Consent, Customer, CustomerMessage, ExplainCustomerResponse, GetTimelineResponse,
-    HistoryAggregate, Instance, JourneyExplanation, ListCustomersResponse, MessageStatus,
-    ParkedCustomer, Suppression, TimelineEntry,
+    CapUse, Consent, ConsentStatus, Customer, CustomerMessage, ExplainCustomerResponse,
+    GetTimelineResponse, HistoryAggregate, Instance, JourneyExplanation, ListCustomersResponse,
+    MessageStatus, ParkedCustomer, Suppression, TimelineEntry,
 };
 use journey_client::{struct_from_map, timestamp_to_wire};
 use journey_types::{Timestamp, Value};
 
 use super::one::{Known, render};
-use super::{changes, list, timeline_table, waiting};
+use super::{changes, edit, explained, list, subscriptions, timeline_table, waiting};
 use crate::download::Row;
+use crate::operations::Names;
+use crate::visit::Sent;
 
 /// What somebody may have typed wherever text is taken.
 const TYPED: &str = "<script>=1+1</script>\"'";
@@ -151,6 +153,7 @@ fn known() -> Known {
         }),
         policies: None,
         journeys: Some(vec!["offer".to_owned()]),
+        names: Names::default(),
     }
 }
 
@@ -175,7 +178,7 @@ fn forms_that_change_things_are_for_those_who_may() {
             .into_string()
             .matches("method=\"post\"")
             .count(),
-        2
+        3
     );
     assert!(
         !render(&known(), false)
@@ -216,14 +219,13 @@ fn an_answer_names_a_purpose_and_a_channel_that_there_may_be() {
 
 #[test]
 fn what_happened_names_messages_and_says_reasons_in_words() {
-    let mut sent = entry(7, "sent", &[("content", "welcome")]);
-    sent.text = "#2 message welcome granted on email: first".to_owned();
+    let sent = entry(7, "sent", &[("content", "welcome"), ("channel", "email")]);
     let mut delivery = entry(9, "delivery", &[("effect", "7"), ("reason", "no_consent")]);
     delivery.text = "effect 7 deferred until 2026-12-21T08:00:00Z: no_consent".to_owned();
-    let html = timeline_table::table(&[sent, delivery]).into_string();
+    let html = timeline_table::table(&[sent, delivery], &Names::default(), false).into_string();
     let delivery =
-        html.find("message welcome deferred until <time datetime=\"2026-12-21T08:00:00Z\">");
-    let sent = html.find("<td>message welcome granted on email: first</td>");
+        html.find("Message “welcome” deferred until <time datetime=\"2026-12-21T08:00:00Z\">");
+    let sent = html.find("<td>Message “welcome” was queued (Email).</td>");
     assert!(delivery.is_some() && delivery < sent, "{html}");
     assert!(html.contains("the customer has no consent"), "{html}");
 }
@@ -235,7 +237,7 @@ fn messages_html(journey: JourneyExplanation) -> String {
         complete_since: None,
         global_holdout: None,
     };
-    waiting::section(&customer(), &explained).into_string()
+    waiting::section(&customer(), &explained, &Names::default()).into_string()
 }
 
 /// The reasons of the deferrals that these entries leave in effect.
@@ -302,7 +304,8 @@ fn a_list_leads_to_each_customer_and_to_the_next_page() {
         customers: vec![customer()],
         next_page_token: "3:a&b".to_owned(),
     };
-    let html = list::table(&page, "/console/customers?segment=vip").into_string();
+    let html =
+        list::table(&page, "/console/customers?segment=vip", &Names::default()).into_string();
     assert!(
         html.contains("/console/customers?segment=vip&amp;from=3%3Aa%26b"),
         "{html}"
@@ -320,4 +323,101 @@ fn a_file_says_what_a_customer_typed() {
             .iter()
             .any(|(head, _)| *head == format!("trait {TYPED}"))
     );
+}
+
+#[test]
+fn the_download_has_the_consent_of_each_purpose_and_its_source() {
+    let status = |purpose: &str, channel: &str, granted, source: &str| ConsentStatus {
+        purpose: purpose.to_owned(),
+        channel: channel.to_owned(),
+        granted,
+        source: source.to_owned(),
+        since: None,
+    };
+    let customer = Customer {
+        consent_statuses: vec![
+            status("news", "email", false, "address"),
+            status("news", "sms", true, "default"),
+            status("tips", "email", false, "explicit"),
+            status("tips", "sms", false, "explicit"),
+        ],
+        ..customer()
+    };
+    let cells = customer.cells();
+    for (head, text) in [
+        ("consent news", "email: no, sms: yes"),
+        (
+            "consent news source",
+            "email: address opted out, sms: policy default",
+        ),
+        ("consent tips", "no"),
+        ("consent tips source", "customer's choice"),
+    ] {
+        assert!(cells.contains(&(head.to_owned(), text.into())), "{cells:?}");
+    }
+}
+
+#[test]
+fn an_opt_out_of_the_address_replaces_the_customers_own_opt_in() {
+    let customer = Customer {
+        consent_statuses: vec![ConsentStatus {
+            purpose: "product_news".to_owned(),
+            channel: "sms".to_owned(),
+            source: "address".to_owned(),
+            ..Default::default()
+        }],
+        ..customer()
+    };
+    let html = subscriptions::section(&customer, None, false).into_string();
+    assert_eq!(html.matches("<li>").count(), 1, "{html}");
+    for text in ["Product news (SMS)", ">Unsubscribed<", "another profile"] {
+        assert!(html.contains(text), "{html}");
+    }
+}
+
+#[test]
+fn explanations_show_conditions_in_words() {
+    let in_words = |text| explained::in_words(text, "offer", &Names::default());
+    assert_eq!(
+        in_words(
+            "The condition `customer.traits.plan == 'pro'` of segment `pro_plan` is true now."
+        ),
+        "The condition (plan is “pro”) of segment “Pro plan” is true now."
+    );
+    for unchanged in ["Active for `a_1` since today.", "Failed: a stray ` mark."] {
+        assert_eq!(in_words(unchanged), unchanged);
+    }
+}
+
+#[test]
+fn an_edit_sends_only_changed_traits_and_keeps_their_types() {
+    let shown = r#"{"email":"","note":"a\r\nb","phone":"","seats":3,"vip":true,"zip":"01067"}"#;
+    let changed = |fields: &[(&str, &str)]| {
+        let fields = fields.iter().copied().chain([("shown", shown)]);
+        let fields = fields.map(|(name, value)| (name.to_owned(), value.to_owned()));
+        let changed = edit::changed_traits(&Sent::of(fields.collect()));
+        changed.ok().map(|it| Value::Map(it).to_string())
+    };
+    let untouched = [("value.0", ""), ("value.1", "a\r\nb"), ("value.3", "3")];
+    assert_eq!(changed(&untouched).unwrap(), "{}");
+    let edited = [("value.3", " 4 "), ("value.4", ""), ("value.5", "007")];
+    assert_eq!(
+        changed(&edited).unwrap(),
+        r#"{"seats":4,"vip":null,"zip":"007"}"#
+    );
+    let added = [
+        ("new.name", "trial"),
+        ("new.type", "flag"),
+        ("new.value", "Yes"),
+    ];
+    assert_eq!(changed(&added).unwrap(), r#"{"trial":true}"#);
+    for invalid in [
+        &[("value.0", "not an address")][..],
+        &[("value.2", "0171 5550100")],
+        &[("value.3", "many")],
+        &[("new.value", "nameless")],
+        &[("new.name", "anonymous_id"), ("new.value", "a1")],
+    ] {
+        assert_eq!(changed(invalid), None, "{invalid:?}");
+    }
 }

@@ -5,7 +5,7 @@ use futures::join;
 use journey_client::wire::{
     Customer, GetTimelineRequest, GetTimelineResponse, ListDocumentsRequest, TimelineEntry,
 };
-use journey_client::{Client, ClientError};
+use journey_client::{Client, ClientError, Pages};
 use maud::{Markup, html};
 
 use super::timeline_table::table;
@@ -13,9 +13,10 @@ use crate::address::with_query;
 use crate::app::App;
 use crate::download::{self, Download};
 use crate::fault::Fault;
-use crate::format::instant;
+use crate::format::{identifier, instant};
 use crate::limits::{LISTED_AT_ONCE, TIMELINE_ENTRIES_PER_PAGE};
 use crate::links;
+use crate::operations::Names;
 use crate::page::{Page, Section};
 use crate::visit::Visit;
 
@@ -70,6 +71,8 @@ struct Choice<'v> {
     kinds: &'v str,
     /// Only what is older than this fact.
     before: Option<u64>,
+    /// Whether entries have the node's own text.
+    is_raw: bool,
 }
 
 impl<'v> Choice<'v> {
@@ -79,6 +82,7 @@ impl<'v> Choice<'v> {
             journey: visit.asked("journey"),
             kinds: visit.asked("kinds"),
             before: visit.asked("before").parse().ok(),
+            is_raw: !visit.asked("raw").is_empty(),
         }
     }
 
@@ -97,7 +101,12 @@ impl<'v> Choice<'v> {
 
     fn address(&self, more: &str) -> String {
         let address = links::customer_address(self.whom.0, self.whom.1);
-        let chosen = [("journey", self.journey), ("kinds", self.kinds)];
+        let raw = if self.is_raw { "on" } else { "" };
+        let chosen = [
+            ("journey", self.journey),
+            ("kinds", self.kinds),
+            ("raw", raw),
+        ];
         with_query(format!("{address}/timeline{more}"), &chosen)
     }
 }
@@ -105,14 +114,8 @@ impl<'v> Choice<'v> {
 /// Everything that is kept and asked for, oldest first. The node keeps some thousand entries of a
 /// customer at most, and gives them in that order alone.
 async fn kept(client: &Client, choice: &Choice<'_>) -> Result<GetTimelineResponse, ClientError> {
-    let mut request = choice.request();
-    let mut all = client.get_timeline(request.clone()).await?;
-    while !all.next_page_token.is_empty() {
-        request.page_token = all.next_page_token;
-        let next = client.get_timeline(request.clone()).await?;
-        all.entries.extend(next.entries);
-        all.next_page_token = next.next_page_token;
-    }
+    let pages = Pages::new(choice.request(), |it| client.get_timeline(it));
+    let mut all = pages.all().await?;
     let is_meant = |entry: &TimelineEntry| choice.before.is_none_or(|it| entry.sequence < it);
     all.entries.retain(is_meant);
     Ok(all)
@@ -136,13 +139,14 @@ pub(super) fn journey_choice(
     chosen: &str,
     none: &str,
     journeys: Option<&[String]>,
+    names: &Names,
 ) -> Markup {
     html! {
         @if let Some(journeys) = journeys {
             select name=(name) {
                 option value="" { (none) }
                 @for journey in journeys {
-                    option selected[journey == chosen] { (journey) }
+                    option value=(journey) selected[journey == chosen] { (names.journey(journey)) }
                 }
             }
         } @else {
@@ -154,17 +158,21 @@ pub(super) fn journey_choice(
 /// The page of everything that is kept.
 pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     let choice = Choice::asked(&visit);
-    let (kept, journeys) = join!(kept(&app.client, &choice), journeys(&app.client));
+    let (kept, journeys, names) = join!(
+        kept(&app.client, &choice),
+        journeys(&app.client),
+        Names::load(&app)
+    );
     let (kept, journeys) = (kept?, journeys.ok());
     let page = page_of(&kept.entries);
     let earlier = page.first().filter(|_| page.len() < kept.entries.len());
-    let customer = choice.whom.1;
+    let customer = identifier(choice.whom.1);
     let main = html! {
-        p { a href=(links::customer_address(choice.whom.0, customer)) { (customer) } }
+        p { a href=(links::customer_address(choice.whom.0, choice.whom.1)) { (customer) } }
         h1 { "Timeline" }
-        (filter(&choice, journeys.as_deref()))
+        (filter(&choice, journeys.as_deref(), &names))
         @if page.is_empty() { p { "No matching timeline entries are stored." } }
-        @else { (table(page)) }
+        @else { (table(page, &names, choice.is_raw)) }
         @if let Some(earlier) = earlier {
             @let before = earlier.sequence.to_string();
             p { a href=(with_query(choice.address(""), &[("before", &before)])) { "Older" } }
@@ -189,11 +197,11 @@ fn page_of(entries: &[TimelineEntry]) -> &[TimelineEntry] {
     &entries[entries.partition_point(|entry| entry.sequence < first.sequence)..]
 }
 
-fn filter(choice: &Choice<'_>, journeys: Option<&[String]>) -> Markup {
+fn filter(choice: &Choice<'_>, journeys: Option<&[String]>, names: &Names) -> Markup {
     let address = links::customer_address(choice.whom.0, choice.whom.1);
     html! {
         form.inline action={ (address) "/timeline" } data-keep {
-            label { "Journey " (journey_choice("journey", choice.journey, "all journeys", journeys)) }
+            label { "Journey " (journey_choice("journey", choice.journey, "all journeys", journeys, names)) }
             label { "Type "
                 select name="kinds" {
                     option value="" { "All types" }
@@ -202,6 +210,7 @@ fn filter(choice: &Choice<'_>, journeys: Option<&[String]>) -> Markup {
                     }
                 }
             }
+            label { input type="checkbox" name="raw" checked[choice.is_raw]; "Technical details" }
             button { "Filter" }
         }
     }
@@ -212,17 +221,19 @@ pub(super) fn latest(
     customer: &Customer,
     latest: &GetTimelineResponse,
     journeys: Option<&[String]>,
+    names: &Names,
 ) -> Markup {
     let choice = Choice {
         whom: (&customer.workspace, &customer.customer_id),
         journey: "",
         kinds: "",
         before: None,
+        is_raw: false,
     };
     html! {
         h2 { "Recent activity" }
-        (filter(&choice, journeys))
-        (table(&latest.entries))
+        (filter(&choice, journeys, names))
+        (table(&latest.entries, names, false))
         p { a href=(choice.address("")) { "Full timeline" } }
         (complete(latest))
     }

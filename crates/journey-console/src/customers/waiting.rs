@@ -4,57 +4,58 @@ use std::collections::BTreeMap;
 
 use journey_client::wire::{Customer, CustomerMessage, ExplainCustomerResponse, TimelineEntry};
 use journey_client::wire_to_timestamp;
-use journey_customer::words_of_refusal;
+use journey_customer::describe_reason;
 use journey_types::Timestamp;
 use maud::{Markup, html};
 
 use super::message_log::address_of;
-use crate::format::{counted, instant, message_status};
+use super::timeline_table::field;
+use crate::format::{channel_label, count, instant, message_status};
 use crate::limits::CUSTOMER_MESSAGES_MAX;
-use crate::links;
+use crate::operations::Names;
 use crate::prose::with_instants;
 
-pub(super) fn section(customer: &Customer, explained: &ExplainCustomerResponse) -> Markup {
+pub(super) fn section(
+    customer: &Customer,
+    explained: &ExplainCustomerResponse,
+    names: &Names,
+) -> Markup {
     let mut messages: Vec<(&str, &CustomerMessage)> = Vec::new();
     for journey in &explained.journeys {
         messages.extend(journey.messages.iter().map(|it| (&*journey.journey, it)));
     }
     messages.sort_by_key(|(_, it)| it.since.as_ref().map(wire_to_timestamp));
     let deferred = deferred(customer, explained);
-    let link = |id: &str| {
-        let journey = explained.journeys.iter().find(|it| it.journey == id);
-        links::titled_journey(id, journey.map_or("", |it| &it.title))
-    };
     html! {
         @if !messages.is_empty() {
             h2 { "Messages" }
             div.scroll tabindex="0" { table.stacked {
                 thead { tr { th { "Message" } th { "Status" } th { "Reason" } } }
-                tbody { @for (journey, it) in messages.iter().rev().take(CUSTOMER_MESSAGES_MAX) { (message_row(&link(journey), it)) } }
+                tbody { @for (journey, it) in messages.iter().rev().take(CUSTOMER_MESSAGES_MAX) { (message_row(journey, it, names)) } }
             } }
             p { a href=(address_of(&customer.workspace, &customer.customer_id)) { "Message log" } }
         }
         @if customer.open_effects > 0 {
             p.quiet {
-                (counted(customer.open_effects, "open effect")) " (messages, calls and tasks)."
+                "Messages, calls and tasks in progress: " (count(customer.open_effects.into())) "."
             }
         }
         @if !deferred.is_empty() {
             h2 { "Deferred messages" }
             div.scroll tabindex="0" { table.stacked {
                 thead { tr { th { "Message" } th { "Reason" } th { "Until" } } }
-                tbody { @for entry in deferred { (deferred_row(&link(&entry.journey), entry)) } }
+                tbody { @for entry in deferred { (deferred_row(entry, names)) } }
             } }
         }
     }
 }
 
-fn message_row(journey: &Markup, message: &CustomerMessage) -> Markup {
+fn message_row(journey: &str, message: &CustomerMessage, names: &Names) -> Markup {
     html! { tr {
         th scope="row" {
-            (message.content)
-            @if !message.channel.is_empty() { " by " (message.channel) }
-            br; span.quiet { (journey) }
+            (names.message(&message.content))
+            @if !message.channel.is_empty() { " (" (channel_label(&message.channel)) ")" }
+            br; span.quiet { (names.journey_link(journey)) }
         }
         td data-label="Status" {
             (message_status(message.status()))
@@ -68,27 +69,23 @@ fn message_row(journey: &Markup, message: &CustomerMessage) -> Markup {
     } }
 }
 
-fn deferred_row(journey: &Markup, entry: &TimelineEntry) -> Markup {
+fn deferred_row(entry: &TimelineEntry, names: &Names) -> Markup {
     let reason = match ["reason", "cap", "struggle"].map(|name| field(entry, name)) {
         ["", "", ""] => "waiting for the end of a pause".to_owned(),
         ["", "", struggle] => format!("waiting for the end of a struggle: {struggle}"),
         ["", cap, _] => format!("waiting for the digest of cap {cap}"),
-        [reason, ..] => words_of_refusal(reason),
+        [reason, ..] => describe_reason(reason),
     };
     let until = field(entry, "until");
     html! { tr {
         th scope="row" {
             // A digest item is named by its step.
-            (field(entry, "content")) (field(entry, "step"))
-            br; span.quiet { (journey) ", " (instant(entry.at.as_ref())) }
+            (names.message(field(entry, "content"))) (names.step(&entry.journey, field(entry, "step")))
+            br; span.quiet { (names.journey_link(&entry.journey)) ", " (instant(entry.at.as_ref())) }
         }
         td data-label="Reason" { (reason) }
         @if until.is_empty() { td {} } @else { td data-label="Until" { (with_instants(until)) } }
     } }
-}
-
-fn field<'e>(entry: &'e TimelineEntry, name: &str) -> &'e str {
-    entry.fields.get(name).map_or("", String::as_str)
 }
 
 /// The deferrals that are still in effect. A deferred message is not granted yet, so it has no

@@ -50,7 +50,7 @@ pub(super) fn table(connectors: &[wire::ConnectorStatus], may_change: bool) -> M
     html! { @if connectors.is_empty() {
         p.panel.quiet.none {
             "No connectors are configured. A connector sends email through your provider, or calls a webhook. "
-            "An administrator adds it under " code { "[connectors]" } " in the node's configuration."
+            a href=(crate::links::PROVIDERS) { "Add a provider" }
         }
     } @else {
         div.scroll tabindex="0" { table.stacked.delivery {
@@ -73,7 +73,7 @@ fn row(connector: &wire::ConnectorStatus, may_change: bool) -> Markup {
             div.quiet {
                 (connector.kind)
                 @for channel in &connector.channels { " · " (channel) }
-                @if connector.workspace != "default" { " · workspace " (connector.workspace) }
+                " · workspace " (connector.workspace)
             }
         }
         td {
@@ -118,11 +118,13 @@ pub(super) async fn test(app: App, sent: Sent) -> Result<Done, Fault> {
         text += &match stage.outcome() {
             Outcome::Passed => format!("\n{name}: OK ({detail})"),
             Outcome::Failed => format!("\n{name}: failed ({detail})\nFix: {}", stage.fix),
+            Outcome::Warning => format!("\n{name}: warning ({detail})\nFix: {}", stage.fix),
             Outcome::Skipped | Outcome::Unspecified => format!("\n{name}: skipped ({detail})"),
         };
     }
-    Ok(match has_failed {
-        true => Done::badly(ADDRESS, text),
-        false => Done::well(ADDRESS, text),
+    Ok(if has_failed {
+        Done::badly(ADDRESS, text)
+    } else {
+        Done::well(ADDRESS, text)
     })
 }

@@ -57,4 +57,12 @@ fn each_problem_is_reported_once() {
     let page = whole(&status, &Names::default(), false).into_string();
     assert!(page.contains("It is used by 1 journey."), "{page}");
     assert!(page.contains(">HTTP calls<"), "{page}");
+    status.destinations = vec![wire::DeliveryDestination {
+        connectors: vec!["mail".to_owned()],
+        unserved_workspaces: vec!["shop".to_owned()],
+        ..destination(Kind::Channel, "email", 0)
+    }];
+    assert!(problems(&status)[0].contains("“email” in the workspace “shop”"));
+    let page = whole(&status, &Names::default(), false).into_string();
+    assert!(page.contains("Not in every workspace"), "{page}");
 }

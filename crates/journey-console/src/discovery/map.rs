@@ -107,7 +107,7 @@ async fn page(state: &State, app: &App, visit: &Visit, question: &Question) -> R
             (draft(map))
         }
     };
-    Ok(Page::new(Section::Discovery, "Discovery", main))
+    Ok(Page::new(Section::Discovery, "Process mining", main))
 }
 
 fn slider(name: &str, label: &str, min: usize, value: usize, max: usize) -> Markup {

@@ -131,7 +131,7 @@ async fn read<S: Study>(
             for archived in page.events {
                 let event = event_from_archive(archived.event.unwrap_or_default());
                 let event = event.map_err(unusable)?;
-                if selection.takes(&event) {
+                if selection.matches(&event) {
                     n_events += 1;
                     analysis.push(&event).map_err(unusable)?;
                 }

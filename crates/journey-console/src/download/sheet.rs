@@ -87,13 +87,32 @@ impl Sheet {
         archive.into_bytes()
     }
 
-    fn xml(&self) -> String {
-        let mut xml = String::from(BEGINNING);
+    /// The table as CSV (RFC 4180). Excel needs the byte order mark to read it as UTF-8.
+    pub(super) fn csv(&self) -> String {
+        let heads = self.head_row();
+        let mut text = String::from('\u{feff}');
+        for row in [&heads].into_iter().chain(&self.rows) {
+            let cells = (0..heads.len()).map(|idx| row.get(idx).and_then(Option::as_ref));
+            let cells: Vec<_> = cells
+                .map(|it| it.map(csv_field).unwrap_or_default())
+                .collect();
+            text.push_str(&cells.join(","));
+            text.push_str("\r\n");
+        }
+        text
+    }
+
+    fn head_row(&self) -> Vec<Option<Cell>> {
         let mut heads: Vec<_> = self.heads.iter().map(|head| Some(head.into())).collect();
         if self.rows.iter().any(|row| row.len() > heads.len()) {
             heads.push(Some(OTHERS.into()));
         }
-        write_row(&mut xml, HEAD_STYLE, &heads);
+        heads
+    }
+
+    fn xml(&self) -> String {
+        let mut xml = String::from(BEGINNING);
+        write_row(&mut xml, HEAD_STYLE, &self.head_row());
         for row in &self.rows {
             write_row(&mut xml, TEXT_STYLE, row);
         }
@@ -126,6 +145,18 @@ const BEGINNING: &str = r#"<?xml version="1.0" encoding="UTF-8" standalone="yes"
 <worksheet xmlns="http://schemas.openxmlformats.org/spreadsheetml/2006/main"><sheetViews><sheetView workbookViewId="0"><pane ySplit="1" topLeftCell="A2" activePane="bottomLeft" state="frozen"/></sheetView></sheetViews><sheetFormatPr defaultRowHeight="15"/><cols><col min="1" max="16384" width="24" customWidth="1"/></cols><sheetData>"#;
 /// Nobody is asked whether `007` was meant as a number.
 const END: &str = r#"</sheetData><ignoredErrors><ignoredError sqref="A1:XFD1048576" numberStoredAsText="1"/></ignoredErrors></worksheet>"#;
+
+/// An apostrophe keeps a spreadsheet from running a customer's text as a formula.
+fn csv_field(cell: &Cell) -> String {
+    match cell {
+        Cell::Count(n) => n.to_string(),
+        Cell::Text(text) => {
+            let is_formula = text.trim_start().starts_with(['=', '+', '-', '@']);
+            let guard = if is_formula { "'" } else { "" };
+            format!("\"{guard}{}\"", text.replace('"', "\"\""))
+        }
+    }
+}
 
 fn put(row: &mut Vec<Option<Cell>>, column: usize, cell: Cell) {
     row.resize(row.len().max(column + 1), None);

@@ -112,3 +112,16 @@ fn a_long_file_name_keeps_its_truncation_mark() {
     let headers = format!("{:?}", download.into_response().headers());
     assert!(headers.contains(" (first 50000).jsonl"), "{headers}");
 }
+
+#[test]
+fn csv_has_full_rows_and_no_formulas() {
+    let mut download = Download::new("csv");
+    for row in [&["=1+1"][..], &["a \"b\",\nc", "Zoë"]] {
+        assert!(download.push(&Typed(row.iter().map(|it| (*it).to_owned()).collect())));
+    }
+    let Rows::Csv(sheet) = download.rows else {
+        panic!("CSV was requested");
+    };
+    let expected = "\u{feff}\"h0\",\"h1\"\r\n\"'=1+1\",\r\n\"a \"\"b\"\",\nc\",\"Zoë\"\r\n";
+    assert_eq!(sheet.csv(), expected);
+}

@@ -64,7 +64,11 @@ pub(super) fn is_broadcast(draft: &OpenDraft, document: &Document) -> bool {
 /// The name of a draft.
 pub(crate) fn name_of(draft: &OpenDraft) -> String {
     let documents = journey_edit::documents(&draft.text).unwrap_or_default();
-    let name = main_document(&documents).map(document_name);
+    let name = main_document(&documents).map(|it| match it.kind.as_str() {
+        "brand" => "Sender and brand".to_owned(),
+        "policy" => format!("Rules ({})", it.id),
+        _ => document_name(it),
+    });
     let name = name.or_else(|| Some(draft.bases.first()?.id.clone()));
     name.unwrap_or_else(|| "Untitled draft".to_owned())
 }

@@ -10,6 +10,7 @@ use crate::address::path;
 use crate::app::App;
 use crate::fault::Fault;
 use crate::format::instant;
+use crate::links::form_address;
 use crate::page::{Page, Section};
 use crate::ui::{empty, heading};
 use crate::visit::Visit;
@@ -79,7 +80,8 @@ pub(super) fn first_address(draft: &OpenDraft) -> String {
     let documents = journey_edit::documents(&draft.text).unwrap_or_default();
     match main_document(&documents) {
         Some(main) if is_broadcast(draft, main) => crate::broadcasts::draft_address(&draft.id),
-        Some(main) => address(&draft.id, Editor::of(&main.kind, &main.id)),
+        Some(main) => form_address(&main.kind, &main.id)
+            .unwrap_or_else(|| address(&draft.id, Editor::of(&main.kind, &main.id))),
         None => address(&draft.id, Editor::Yaml),
     }
 }

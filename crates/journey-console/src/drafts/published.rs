@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use futures::future::try_join_all;
-use journey_client::{Client, ClientError, wire};
+use journey_client::{Client, ClientError, Pages, wire};
 use journey_edit::Document;
 
 use crate::graph::{Diagram, Subjects};
@@ -69,26 +69,16 @@ pub(crate) async fn with_contents(
 
 /// The ids of the published and the archived documents of one kind.
 pub(super) async fn ids(client: &Client, kind: &str) -> Result<BTreeSet<String>, ClientError> {
-    let mut ids = BTreeSet::new();
-    for is_archived in [false, true] {
-        let mut request = wire::ListDocumentsRequest {
-            kind: kind.to_owned(),
-            page_size: LISTED_AT_ONCE,
-            page_token: String::new(),
-        };
-        loop {
-            let page = match is_archived {
-                true => client.list_archived_documents(request.clone()).await?,
-                false => client.list_documents(request.clone()).await?,
-            };
-            ids.extend(page.documents.into_iter().map(|it| it.id));
-            if page.next_page_token.is_empty() {
-                break;
-            }
-            request.page_token = page.next_page_token;
-        }
-    }
-    Ok(ids)
+    let request = wire::ListDocumentsRequest {
+        kind: kind.to_owned(),
+        page_size: LISTED_AT_ONCE,
+        page_token: String::new(),
+    };
+    let active = Pages::new(request.clone(), |it| client.list_documents(it));
+    let archived = Pages::new(request, |it| client.list_archived_documents(it));
+    let mut documents = active.all().await?.documents;
+    documents.extend(archived.all().await?.documents);
+    Ok(documents.into_iter().map(|it| it.id).collect())
 }
 
 pub(crate) fn base_of(document: wire::Document) -> wire::DraftBase {

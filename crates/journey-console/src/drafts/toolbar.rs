@@ -3,9 +3,12 @@
 use maud::{Markup, html};
 
 use super::OpenDraft;
-use super::editor::{Editor, address, document_names, is_broadcast, kind_name, name_of};
+use super::editor::{
+    Editor, address, document_names, is_broadcast, kind_name, main_document, name_of,
+};
 use crate::address::{path, with_query};
 use crate::format::instant;
+use crate::links::form_address;
 use crate::ui::{Icon, icon, tabs};
 
 pub(super) const EDIT: &str = "/console/drafts/edit";
@@ -39,6 +42,11 @@ pub(crate) fn toolbar(draft: &OpenDraft, current: Editor<'_>, may_change: bool) 
     }
     let links = editors.iter();
     let links = links.map(|(name, it)| (name.as_str(), address(&draft.id, *it), *it == current));
+    let form = main_document(&documents).and_then(|it| form_address(&it.kind, &it.id));
+    let links = form
+        .map(|it| ("Settings", it, false))
+        .into_iter()
+        .chain(links);
     html! {
         div.heading.draft-heading {
             div {

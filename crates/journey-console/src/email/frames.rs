@@ -73,6 +73,10 @@ impl Frames {
         address
     }
 
+    pub(crate) fn clear(&self) {
+        self.kept.lock().clear();
+    }
+
     /// Answers the request of a frame.
     pub(crate) fn respond(&self, id: &str) -> Response {
         let mut kept = self.kept.lock();

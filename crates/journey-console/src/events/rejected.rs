@@ -1,6 +1,7 @@
 //! Lists, shows, replays and discards rejected events.
 
-use journey_client::received_words::{add_page, change_text, sender_text};
+use journey_client::Pages;
+use journey_client::received_words::{change_text, sender_text};
 use journey_client::wire::{
     ChangeRejectedEventsRequest, ChangeRejectedEventsResponse, GetRejectedEventRequest,
     ListRejectedEventsRequest, ReceivedEvent, ReceivedEventFilter,
@@ -40,12 +41,13 @@ pub(super) async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
     let next = with_query(next, &[("from", &page.next_page_token)]);
     let total = counted(page.total, "rejected event");
     // Only ids can exclude later events, and the ids on other pages are not known.
-    let (subject, selected) = match page.events.len() as u64 == page.total {
-        true => (total.clone(), page.events.as_slice()),
-        false => (
+    let (subject, selected) = if page.events.len() as u64 == page.total {
+        (total.clone(), page.events.as_slice())
+    } else {
+        (
             format!("{total}, and all matching events that arrive before you confirm"),
             [].as_slice(),
-        ),
+        )
     };
     let main = html! {
         (head(REJECTED, &filter, html! {}))
@@ -69,7 +71,8 @@ pub(super) async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
         }
         @if !page.next_page_token.is_empty() { p { a href=(next) rel="next" { "Next page" } } }
     };
-    Ok(Page::new(Section::Events, "Rejected events", main))
+    Ok(Page::new(Section::Events, "Rejected events", main)
+        .help("docs/journeys/troubleshooting.md#replay-rejected-events"))
 }
 
 fn row(received: &ReceivedEvent) -> Markup {
@@ -148,7 +151,8 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
             pre.letter { (content(&received)) }
         }
     };
-    Ok(Page::new(Section::Events, "Rejected event", main))
+    Ok(Page::new(Section::Events, "Rejected event", main)
+        .help("docs/journeys/troubleshooting.md#replay-rejected-events"))
 }
 
 pub(super) async fn replay(app: App, sent: Sent) -> Result<Done, Fault> {
@@ -162,23 +166,19 @@ pub(super) async fn discard(app: App, sent: Sent) -> Result<Done, Fault> {
 async fn apply(kind: Change, app: &App, sent: &Sent) -> Result<Done, Fault> {
     let filter = filter_from(|name| sent.field(name));
     let deadline = Instant::now() + INCIDENT_WAIT_MAX;
-    let mut sum = ChangeRejectedEventsResponse::default();
-    loop {
-        let request = ChangeRejectedEventsRequest {
-            filter: Some(filter.clone()),
-            ids: sent.all("id").map(str::to_owned).collect(),
-            dry_run: false,
-            page_token: sum.next_page_token.clone(),
-        };
-        let page = match kind {
-            Change::Replay => app.client.replay_rejected_events(request).await?,
-            Change::Discard => app.client.discard_rejected_events(request).await?,
-        };
-        add_page(&mut sum, page);
-        if sum.next_page_token.is_empty() || deadline <= Instant::now() {
-            break;
+    let request = ChangeRejectedEventsRequest {
+        filter: Some(filter.clone()),
+        ids: sent.all("id").map(str::to_owned).collect(),
+        dry_run: false,
+        page_token: String::new(),
+    };
+    let pages = Pages::new(request, |it| async move {
+        match kind {
+            Change::Replay => app.client.replay_rejected_events(it).await,
+            Change::Discard => app.client.discard_rejected_events(it).await,
         }
-    }
+    });
+    let sum = pages.until(|_| deadline <= Instant::now()).await?;
     Ok(outcome(kind, &filter, &sum))
 }
 
@@ -199,9 +199,10 @@ fn outcome(kind: Change, filter: &ReceivedEventFilter, sum: &ChangeRejectedEvent
     }
     let is_complete =
         sum.done == sum.matched && sum.next_page_token.is_empty() && sum.notes.is_empty();
-    match is_complete {
-        true => Done::well(next, text),
-        false => Done::badly(next, text),
+    if is_complete {
+        Done::well(next, text)
+    } else {
+        Done::badly(next, text)
     }
 }
 

@@ -21,9 +21,10 @@ pub(super) const PARKED_HINT: &str = "In a forecast, calls and tasks return no r
 pub(super) const ROWS_MAX: usize = 12;
 
 pub(super) const fn workspace_name(workspace: &str) -> &str {
-    match workspace.is_empty() {
-        true => "default",
-        false => workspace,
+    if workspace.is_empty() {
+        "default"
+    } else {
+        workspace
     }
 }
 

@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 
 use journey_edit::Value;
 use journey_edit::journey::STEP_KINDS;
-use journey_types::TimeSpan;
+use journey_types::{DurationStyle, TimeSpan, duration_text};
 
 use super::subjects::Subjects;
 use crate::condition::describe;
-use crate::format::counted;
+use crate::format::{capitalized, channel_label, counted};
 
 /// The words for a step.
 pub(super) struct StepWords {
@@ -48,26 +48,12 @@ fn joined<const N: usize>(parts: [Option<String>; N], separator: &str) -> String
 
 /// `2 days` for `2d`. An invalid duration is returned unchanged.
 pub(crate) fn duration(text: &str) -> String {
-    const UNITS: [(u64, &str); 4] = [
-        (86_400_000, "day"),
-        (3_600_000, "hour"),
-        (60_000, "minute"),
-        (1_000, "second"),
-    ];
-    let words = TimeSpan::parse(text).ok().and_then(|span| {
-        let ms = u64::try_from(span.ms()).ok()?;
-        let (unit_ms, unit) = UNITS.into_iter().find(|(it, _)| ms.is_multiple_of(*it))?;
-        Some(counted(ms / unit_ms, unit))
-    });
-    words.unwrap_or_else(|| text.to_owned())
-}
-
-/// `Cart reminder` for `cart_reminder`.
-fn capitalized(id: &str) -> String {
-    let spaced = id.replace('_', " ");
-    let mut letters = spaced.chars();
-    let first = letters.next().into_iter().flat_map(char::to_uppercase);
-    first.chain(letters).collect()
+    match TimeSpan::parse(text) {
+        Ok(span) if span.ms() % 1_000 == 0 => {
+            duration_text(span.to_duration(), DurationStyle::ExactWords)
+        }
+        Ok(_) | Err(_) => text.to_owned(),
+    }
 }
 
 /// The name of the field that holds a time, where the expression does nothing but read it.
@@ -168,19 +154,12 @@ pub(super) fn step(step: &Value, subjects: &Subjects) -> StepWords {
     StepWords {
         kind,
         kind_label: match channels.first() {
-            Some(first) if kind == "message" => channel(first),
+            Some(first) if kind == "message" => channel_label(first),
             None if kind == "call" && body.get("http").is_some() => "HTTP request".to_owned(),
             Some(_) | None => label.to_owned(),
         },
         title,
         detail: joined([detail, only_if], " · "),
-    }
-}
-
-fn channel(name: &str) -> String {
-    match name {
-        "sms" => "SMS".to_owned(),
-        name => capitalized(name),
     }
 }
 
@@ -191,7 +170,11 @@ fn message(body: &Value, channels: &[String], subjects: &Subjects) -> Lines {
     let content = text(body, "content");
     let subject = subjects.subject(&content, channels.first().map_or("", String::as_str));
     let title = subject.or_else(|| given(body, "content", capitalized));
-    let others: Vec<String> = channels.iter().skip(1).map(|it| channel(it)).collect();
+    let others: Vec<String> = channels
+        .iter()
+        .skip(1)
+        .map(|it| channel_label(it))
+        .collect();
     (
         title.unwrap_or_else(|| "Send a message".to_owned()),
         (!others.is_empty()).then(|| format!("Fallback: {}", others.join(", "))),
@@ -229,9 +212,10 @@ fn wait(body: &Value) -> Lines {
     if !all("when").is_empty() {
         awaited.push("a condition".to_owned());
     }
-    let title = match awaited.is_empty() {
-        true => "Wait for a timer".to_owned(),
-        false => format!("Wait for {}", awaited.join(" or ")),
+    let title = if awaited.is_empty() {
+        "Wait for a timer".to_owned()
+    } else {
+        format!("Wait for {}", awaited.join(" or "))
     };
     (title, None)
 }

@@ -140,6 +140,8 @@ async fn of_partitions(app: &App) -> Vec<Problem> {
 
 fn findings(status: Result<wire::GetStatusResponse, ClientError>) -> Vec<Problem> {
     let findings = status.into_iter().flat_map(|it| it.findings);
+    // The delivery warnings include these, and link to the page that explains them.
+    let findings = findings.filter(|it| FindingSubject::of(it) != FindingSubject::Delivery);
     let problem = |finding: wire::Finding| Problem {
         is_severe: finding.severity() == wire::ClusterHealth::Unhealthy,
         ..warning(

@@ -1,34 +1,70 @@
 //! Reads the mapping form.
 
-use journey_model::{ImportKind, ImportMapping, ImportOptions, ImportRole, ImportScope, read_time};
-use journey_types::{IdentifierKind, Timestamp, Value, WorkspaceId};
+use journey_client::wire::SuppressionReason;
+use journey_event_files::{ImportKind, ImportMapping, ImportOptions, ImportRole, ImportScope};
+use journey_types::phone::Country;
+use journey_types::{IdentifierKind, Timestamp, WorkspaceId};
 
 use super::tally::Reading;
 use super::uploads::Choices;
 use crate::fault::Fault;
 use crate::visit::Sent;
 
-fn read_role(sent: &Sent, idx: usize, header: &str) -> Result<ImportRole, Fault> {
-    let field = |name: &str| sent.field(&format!("{name}.{idx}")).trim();
-    let mut parts = field("role").split('|');
-    let word = parts.next().unwrap_or_default();
+/// The value of the option that adds all rows to the suppression list, before its reason.
+pub(super) const SUPPRESS: &str = "suppress|";
+
+/// Reads a value such as `consent|marketing|sms`.
+fn consent_role(value: &str) -> Option<ImportRole> {
+    let mut parts = value.split('|');
+    let word = parts.next()?;
     let mut part = || parts.next().filter(|it| !it.is_empty()).map(str::to_owned);
     let (purpose, channel) = (part(), part());
-    Ok(match (word, field("name")) {
-        ("email", _) => ImportRole::Trait("email".to_owned(), Some(ImportKind::Text)),
+    let scope = ImportScope { purpose, channel };
+    match word {
+        "consent" if scope.purpose.is_some() => Some(ImportRole::Consent(scope)),
+        "unsubscribed" => Some(ImportRole::Unsubscribed(scope)),
+        "subscription" => Some(ImportRole::Subscription(scope)),
+        "status" => Some(ImportRole::Status(scope)),
+        "bounced" => Some(ImportRole::Bounced(scope)),
+        _ => None,
+    }
+}
+
+fn read_role(sent: &Sent, idx: usize, header: &str) -> Result<ImportRole, Fault> {
+    let field = |name: &str| sent.field(&format!("{name}.{idx}")).trim();
+    Ok(match (field("role"), field("name")) {
+        ("email", _) => ImportRole::Trait("email".to_owned(), None),
         ("trait", "") => {
             return Err(Fault::unusable(format!(
                 "Enter a trait name for the column “{header}”."
             )));
         }
         ("trait", name) => ImportRole::Trait(name.to_owned(), ImportKind::named(field("kind"))),
-        ("consent", _) if purpose.is_some() => {
-            ImportRole::Consent(ImportScope { purpose, channel })
-        }
-        ("unsubscribed", _) => ImportRole::Unsubscribed(ImportScope { purpose, channel }),
         ("opted_in_at", _) => ImportRole::OptedInAt,
-        _ => ImportRole::Ignored,
+        (value, _) => consent_role(value).unwrap_or(ImportRole::Ignored),
     })
+}
+
+/// Reads only the addresses of a suppression list. Returns the position of their column.
+fn keep_addresses(roles: &mut [ImportRole], id_idx: usize) -> usize {
+    let position = |name: &str| {
+        let is_it = |role: &ImportRole| matches!(role, ImportRole::Trait(it, _) if it == name);
+        roles.iter().position(is_it)
+    };
+    let found = position("email").or_else(|| position("phone"));
+    let (idx, role) = match found {
+        Some(idx) => (idx, roles[idx].clone()),
+        None => (id_idx, ImportRole::Id),
+    };
+    roles.fill(ImportRole::Ignored);
+    roles[idx] = role;
+    idx
+}
+
+fn phone_country(code: &str) -> Result<Option<Country>, Fault> {
+    let unknown = || Fault::unusable("Enter the phone country as two letters, such as US or DE.");
+    let country = (!code.is_empty()).then(|| Country::new(code).ok_or_else(unknown));
+    country.transpose()
 }
 
 /// Returns the position of the id column, and the prefix that its values get if they are addresses.
@@ -65,39 +101,38 @@ pub(super) fn read(
     let roles = columns.map(|(idx, it)| read_role(sent, idx, &it.header));
     let mut roles = roles.collect::<Result<Vec<_>, _>>()?;
     let has_plain_ids = sent.field("id_form") == "plain";
-    let (id_idx, id_prefix) = read_id(sent, &mut roles)?;
-    let list_name = sent.field("list_name").trim();
+    let (mut id_idx, id_prefix) = read_id(sent, &mut roles)?;
+    let everyone = sent.field("everyone");
+    let reason = everyone.strip_prefix(SUPPRESS);
+    let suppression = reason.and_then(SuppressionReason::from_str_name);
+    let mut list_name = sent.field("list_name").trim();
+    if suppression.is_some() {
+        (id_idx, list_name) = (keep_addresses(&mut roles, id_idx), "");
+    }
     let choices = Choices {
         has_plain_ids: Some(has_plain_ids),
         list_name: list_name.to_owned(),
         list_trait: list_trait(list_name),
-        purpose: sent.field("purpose").to_owned(),
+        everyone: everyone.to_owned(),
+        suppression,
+        phone_country: sent.field("phone_country").trim().to_owned(),
         exported_on: sent.field("exported_on").trim().to_owned(),
     };
-    let scope = ImportScope {
-        purpose: Some(choices.purpose.clone()),
-        channel: None,
-    };
     let tag = ImportRole::Trait(choices.list_trait.clone(), Some(ImportKind::Bool));
-    let constants = [
-        (&choices.purpose, ImportRole::Consent(scope)),
-        (&choices.list_trait, tag),
-    ];
-    let constants = constants
-        .into_iter()
-        .filter(|(choice, _)| !choice.is_empty());
+    let tag = (!choices.list_trait.is_empty()).then_some(tag);
+    let constants = consent_role(&choices.everyone).into_iter().chain(tag);
+    let has_bare_ids = has_plain_ids || choices.suppression.is_some();
     let workspace = WorkspaceId::new(sent.field("workspace").trim());
     let options = ImportOptions {
         workspace: workspace
             .map_err(|it| Fault::unusable(format!("The workspace is invalid: {it}.")))?,
         as_of: as_of(&choices.exported_on, sent.visit.time_zone(), uploaded_at)?,
-        id_prefix: if has_plain_ids { "" } else { id_prefix }.to_owned(),
+        id_prefix: if has_bare_ids { "" } else { id_prefix }.to_owned(),
         has_decimal_comma: sent.field("comma").parse().ok(),
         is_day_first: sent.field("day_first").parse().ok(),
+        phone_country: phone_country(&choices.phone_country)?,
         mapping: ImportMapping::Chosen { id_idx, roles },
-        constants: constants
-            .map(|(_, role)| (role, "yes".to_owned()))
-            .collect(),
+        constants: constants.map(|role| (role, "yes".to_owned())).collect(),
         ..reading.options.clone()
     };
     Ok((options, choices))
@@ -117,8 +152,6 @@ fn as_of(date: &str, zone: &str, uploaded_at: Timestamp) -> Result<Timestamp, Fa
     if date.is_empty() {
         return Ok(uploaded_at);
     }
-    let unix_ms = read_time(&Value::text(date), zone);
-    let unix_ms = unix_ms.filter(|it| (1..=uploaded_at.unix_ms()).contains(it));
     let invalid = || Fault::unusable("Enter the day of the export, which cannot be in the future.");
-    unix_ms.map(Timestamp::from_unix_ms).ok_or_else(invalid)
+    ImportOptions::read_as_of(date, zone, uploaded_at).ok_or_else(invalid)
 }

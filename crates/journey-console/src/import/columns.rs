@@ -1,15 +1,16 @@
 //! The form that maps the columns of a list to the id, traits and consent.
 
-use journey_model::{
-    ImportColumn, ImportDoubt, ImportKind, ImportRole, ImportScope, SERVICE_PURPOSE,
-};
+use journey_client::wire::SuppressionReason;
+use journey_event_files::{ImportColumn, ImportDoubt, ImportKind, ImportRole, ImportScope};
+use journey_model::SERVICE_PURPOSE;
 use maud::{Markup, html};
 
+use super::choices::SUPPRESS;
 use super::pages::{discard_button, frame};
 use super::tally::Reading;
 use super::uploads::UploadState;
 use crate::app::App;
-use crate::condition::suggestions;
+use crate::condition::{Suggestions, suggestions};
 use crate::fault::Fault;
 use crate::format::counted;
 use crate::page::Page;
@@ -18,16 +19,20 @@ use crate::visit::Visit;
 
 /// Offered if no policy declares a purpose.
 const USUAL_PURPOSE: &str = "marketing";
+/// Offered before any document names them.
+const USUAL_CHANNELS: [&str; 2] = ["email", "sms"];
+const SUPPRESSION_REASONS: [(SuppressionReason, &str); 4] = [
+    (SuppressionReason::Manual, "do not contact"),
+    (SuppressionReason::Bounced, "bounced"),
+    (SuppressionReason::Complained, "complained"),
+    (SuppressionReason::OptedOut, "sent STOP"),
+];
 /// Characters of an example value that are shown.
 const EXAMPLE_CHARS_MAX: usize = 40;
 
 pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     let upload = super::find(&app, &visit).await?;
-    let mut purposes = suggestions(&app).await.purposes;
-    purposes.retain(|it| it != SERVICE_PURPOSE);
-    if purposes.is_empty() {
-        purposes.push(USUAL_PURPOSE.to_owned());
-    }
+    let answers = answers(suggestions(&app).await);
     let state = upload.state.lock();
     if state.editable_file().is_none() {
         let fault = Fault::conflict("This import has already started.");
@@ -50,9 +55,9 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
             div.panel { (field("Identify customers by", id_hint, &ids)) }
             div.scroll tabindex="0" { table.stacked.mapping {
                 thead { tr { th { "Column" } th { "Import as" } th { "Trait name" } th { "Type" } } }
-                tbody { @for (idx, column) in columns.iter().enumerate() { (row(idx, column, &purposes)) } }
+                tbody { @for (idx, column) in columns.iter().enumerate() { (row(idx, column, &answers)) } }
             } }
-            (options(&state, &purposes))
+            (options(&state, &answers))
         }
         div.actions { button.first form="mapping" { "Review import" } (discard_button(&upload)) }
     };
@@ -62,6 +67,46 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
         counted(state.reading.tally.n_rows, "row")
     );
     Ok(frame(1, &subtitle, &content))
+}
+
+/// The consent roles that the form offers: each purpose and all purposes, on each channel and on all.
+fn answers(known: Suggestions) -> Vec<ImportRole> {
+    let (mut purposes, mut channels) = (known.purposes, known.channels);
+    purposes.retain(|it| it != SERVICE_PURPOSE);
+    if purposes.is_empty() {
+        purposes.push(USUAL_PURPOSE.to_owned());
+    }
+    channels.extend(USUAL_CHANNELS.map(str::to_owned));
+    channels.sort_unstable();
+    channels.dedup();
+    let mut scopes = Vec::new();
+    for purpose in purposes.into_iter().map(Some).chain([None]) {
+        for channel in channels.iter().cloned().map(Some).chain([None]) {
+            let purpose = purpose.clone();
+            scopes.push(ImportScope { purpose, channel });
+        }
+    }
+    let opt_ins = scopes.iter().filter(|it| it.purpose.is_some()).cloned();
+    let mut roles: Vec<ImportRole> = opt_ins.map(ImportRole::Consent).collect();
+    roles.extend(scopes.into_iter().map(ImportRole::Unsubscribed));
+    roles.push(ImportRole::Bounced(ImportScope::on(Some("email"))));
+    roles
+}
+
+/// The labels of an offered role: for a column, and for everyone in the file.
+fn labels(role: &ImportRole) -> (String, String) {
+    let scope = role.scope().map(ImportScope::words).unwrap_or_default();
+    if matches!(role, ImportRole::Consent(_)) {
+        let has_channel = role.scope().is_some_and(|it| it.channel.is_some());
+        let everywhere = if has_channel { "" } else { " on all channels" };
+        let of_everyone = format!("Opted in to {scope}{everywhere}");
+        (format!("Consent to {scope} (yes/no)"), of_everyone)
+    } else if matches!(role, ImportRole::Unsubscribed(_)) {
+        let label = format!("Unsubscribed from {scope}");
+        (label.clone(), label)
+    } else {
+        ("Hard bounce".to_owned(), "Bounced".to_owned())
+    }
 }
 
 /// The value of a role in the form.
@@ -76,21 +121,18 @@ fn role_value(role: &ImportRole) -> String {
         ImportRole::Trait(..) => "trait".to_owned(),
         ImportRole::Consent(scope) => scoped("consent", scope),
         ImportRole::Unsubscribed(scope) => scoped("unsubscribed", scope),
+        ImportRole::Subscription(scope) => scoped("subscription", scope),
+        ImportRole::Status(scope) => scoped("status", scope),
+        ImportRole::Bounced(scope) => scoped("bounced", scope),
         ImportRole::OptedInAt => "opted_in_at".to_owned(),
         ImportRole::Id | ImportRole::Ignored => String::new(),
     }
 }
 
-fn row(idx: usize, column: &ImportColumn, purposes: &[String]) -> Markup {
+fn row(idx: usize, column: &ImportColumn, answers: &[ImportRole]) -> Markup {
     let pair = |value: &str, label: &str| (value.to_owned(), label.to_owned());
     let mut roles = vec![pair("trait", "Trait"), pair("email", "Email address")];
-    roles.extend(purposes.iter().map(|it| {
-        (
-            format!("consent|{it}|"),
-            format!("Consent to {it} (yes/no)"),
-        )
-    }));
-    roles.push(pair("unsubscribed||", "Unsubscribed (yes/no)"));
+    roles.extend(answers.iter().map(|it| (role_value(it), labels(it).0)));
     roles.push(pair("opted_in_at", "Opt-in date"));
     roles.push(pair(
         "",
@@ -112,12 +154,6 @@ fn row(idx: usize, column: &ImportColumn, purposes: &[String]) -> Markup {
     } else {
         (column.trait_name(), None, None)
     };
-    let kinds = [
-        ImportKind::Text,
-        ImportKind::Number,
-        ImportKind::Bool,
-        ImportKind::Date,
-    ];
     let example: String = column.example().chars().take(EXAMPLE_CHARS_MAX).collect();
     html! { tr {
         th scope="row" {
@@ -130,7 +166,7 @@ fn row(idx: usize, column: &ImportColumn, purposes: &[String]) -> Markup {
         td.of-trait { input name={ "name." (idx) } value=(name) aria-label={ "Trait name of " (header) }; }
         td.of-trait { select name={ "kind." (idx) } aria-label={ "Type of " (header) } {
             option value="" { (detected.as_deref().unwrap_or("Detect")) }
-            @for kind in kinds { option value=(kind.word()) selected[chosen == Some(kind)] { (kind_label(kind)) } }
+            @for kind in ImportKind::ALL { option value=(kind.word()) selected[chosen == Some(kind)] { (kind_label(kind)) } }
         } }
     } }
 }
@@ -141,10 +177,12 @@ const fn kind_label(kind: ImportKind) -> &'static str {
         ImportKind::Number => "Number",
         ImportKind::Bool => "Yes or no",
         ImportKind::Date => "Date",
+        ImportKind::List => "List",
+        ImportKind::Json => "JSON",
     }
 }
 
-fn doubt(column: &ImportColumn) -> Option<String> {
+pub(super) fn doubt(column: &ImportColumn) -> Option<String> {
     column.doubt().map(|doubt| match doubt {
         ImportDoubt::DayNumbers => "If these numbers are dates, choose the type Date.".to_owned(),
         ImportDoubt::Outlier(kind, text) => format!(
@@ -154,21 +192,32 @@ fn doubt(column: &ImportColumn) -> Option<String> {
         ImportDoubt::Consent => {
             "This looks like consent. As a trait, it stops no messages.".to_owned()
         }
+        ImportDoubt::NoPurpose => {
+            "This looks like consent. Its opt-outs are recorded. To record its opt-ins too, choose \
+             a purpose."
+                .to_owned()
+        }
+        ImportDoubt::AllChannels(channel) => {
+            format!(
+                "This opts in on all channels, but the column seems to be about {channel} only."
+            )
+        }
     })
 }
 
-fn options(state: &UploadState, purposes: &[String]) -> Markup {
+fn options(state: &UploadState, answers: &[ImportRole]) -> Markup {
     let (choices, options) = (&state.choices, &state.reading.options);
-    let labels: Vec<String> = purposes
-        .iter()
-        .map(|it| format!("Everyone has opted in to {it}"))
-        .collect();
-    let mut consents = vec![("", "Only as the columns say")];
-    consents.extend(
-        purposes
+    let of_answers = answers.iter().map(|it| (role_value(it), labels(it).1));
+    let of_reasons = SUPPRESSION_REASONS.map(|(reason, label)| {
+        let value = format!("{SUPPRESS}{}", reason.as_str_name());
+        (value, format!("Suppression list: {label}"))
+    });
+    let others: Vec<(String, String)> = of_answers.chain(of_reasons).collect();
+    let mut everyone = vec![("", "Only as the columns say")];
+    everyone.extend(
+        others
             .iter()
-            .zip(&labels)
-            .map(|(it, label)| (it.as_str(), label.as_str())),
+            .map(|(value, it)| (value.as_str(), it.as_str())),
     );
     let flag = |name: &str, value: Option<bool>, [yes, no]: [&str; 2]| {
         let value = value.map(|it| it.to_string()).unwrap_or_default();
@@ -190,8 +239,8 @@ fn options(state: &UploadState, purposes: &[String]) -> Markup {
         div.row {
             (field("List name", "Optional. Tags these customers, so that you can make a segment of them.",
                 &html! { input name="list_name" value=(choices.list_name) autocomplete="off"; }))
-            (field("Consent", "This never resubscribes a customer who has opted out.",
-                &select("purpose", &consents, &choices.purpose)))
+            (field("Everyone in this file", "An opt-in never resubscribes a customer who has opted out.",
+                &select("everyone", &everyone, &choices.everyone)))
         }
         details {
             summary { "More options" }
@@ -202,6 +251,8 @@ fn options(state: &UploadState, purposes: &[String]) -> Markup {
                 (field("Number format", "", &flag("comma", options.has_decimal_comma, ["1.234,50", "1,234.50"])))
                 (field("Email address as id", "Choose the plain form if your app sends it as the id.",
                     &select("id_form", &id_forms, if is_plain { "plain" } else { "" })))
+                (field("Phone country", "For numbers without a country code, such as US or DE.",
+                    &html! { input name="phone_country" value=(choices.phone_country) autocomplete="off"; }))
                 (field("Workspace", "", &html! { input name="workspace" value=(options.workspace); }))
             }
         }

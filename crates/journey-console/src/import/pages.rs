@@ -1,10 +1,11 @@
 //! The pages of an import, except for the column mapping.
 
 use journey_edit::condition::{Condition, Row};
-use journey_model::{ImportDoubt, ImportRole};
+use journey_event_files::{ImportDoubt, ImportRole};
 use maud::{Markup, html};
 
 use super::IMPORT;
+use super::columns::doubt;
 use super::tally::{Reading, Tally};
 use super::uploads::{Choices, LIST_SIZE_BYTES_MAX, ROWS_MAX, Stage, Upload, UploadState};
 use crate::address::with_query;
@@ -35,8 +36,8 @@ pub(super) fn frame(step: usize, subtitle: &str, content: &Markup) -> Page {
 }
 
 pub(super) async fn start(app: App, visit: Visit) -> Result<Page, Fault> {
-    let subtitle =
-        "Add customers, traits and consent from a spreadsheet. An import sends no messages.";
+    let subtitle = "Add customers, consent or a suppression list from a spreadsheet or another tool's export. \
+         An import sends no messages.";
     if !visit.may_change() {
         let content = empty("Sign in to import", Fault::not_allowed().text(), &html! {});
         return Ok(frame(0, subtitle, &content));
@@ -55,7 +56,8 @@ pub(super) async fn start(app: App, visit: Visit) -> Result<Page, Fault> {
         LIST_SIZE_BYTES_MAX >> 20,
         count(ROWS_MAX as u64)
     );
-    let input = html! { input type="file" name="file" required accept=".csv,.tsv,.txt,.gz"; };
+    let input =
+        html! { input type="file" name="file" required accept=".csv,.tsv,.txt,.json,.jsonl,.gz"; };
     let uploads = app.uploads.of(&owner);
     let content = html! {
         form.panel.fields method="post" action=(IMPORT) enctype="multipart/form-data" data-enhance {
@@ -137,14 +139,32 @@ fn review(upload: &Upload, state: &UploadState) -> Markup {
         columns,
         preview,
         tally,
+        remarks,
         ..
     } = &state.reading;
+    if state.choices.suppression.is_some() {
+        return html! {
+            (totals(tally, "Ready to suppress"))
+            p.callout.warn {
+                "The addresses in the column “" (columns[state.reading.id_idx].header) "” will get no messages on any "
+                "channel, including transactional ones. No customers are created."
+            }
+            (start_buttons(upload, state, "Suppress addresses"))
+            (problems(tally))
+        };
+    }
+    let is_about_consent =
+        |it: &ImportDoubt| matches!(it, ImportDoubt::NoPurpose | ImportDoubt::AllChannels(_));
     let has_email = |it: &ImportRole| matches!(it, ImportRole::Trait(name, _) if name == "email");
     html! {
         (totals(tally, "Ready to import"))
         @for column in columns.iter().filter(|it| it.doubt() == Some(ImportDoubt::Consent)) {
             p.callout.warn { "The column “" (column.header) "” looks like consent, but it is imported as a trait. It stops no messages." }
         }
+        @for column in columns.iter().filter(|it| it.doubt().as_ref().is_some_and(is_about_consent)) {
+            p.callout.warn { "Column “" (column.header) "”: " (doubt(column).unwrap_or_default()) }
+        }
+        @for remark in remarks { p.callout.warn { (remark) "." } }
         @if !columns.iter().any(|it| has_email(&it.role)) {
             p.callout.warn { "No column is imported as the email address, so new customers cannot receive email." }
         }
@@ -184,10 +204,10 @@ fn result(state: &UploadState) -> Markup {
     .write("")
     .ok();
     html! {
-        p.callout.good[tally.n_rejected == 0].warn[tally.n_rejected > 0] {
+        p.callout.good[tally.n_with_errors == 0].warn[tally.n_with_errors > 0] {
             "The import has finished: " (count(tally.n_rows - tally.n_rejected)) " of " (counted(tally.n_rows, "row")) " imported."
         }
-        (totals(tally, "Imported"))
+        (totals(tally, if state.choices.suppression.is_some() { "Suppressed" } else { "Imported" }))
         div.actions {
             @if let Some(when) = when {
                 form method="post" action=(NEW_SEGMENT) {
@@ -206,7 +226,7 @@ fn result(state: &UploadState) -> Markup {
 fn totals(tally: &Tally, label: &str) -> Markup {
     let cards = [
         (label, tally.n_rows - tally.n_rejected),
-        ("Rows with errors", tally.n_rejected),
+        ("Rows with errors", tally.n_with_errors),
         ("Opt-ins", tally.n_opt_ins),
         ("Opt-outs", tally.n_opt_outs),
     ];
@@ -218,6 +238,7 @@ fn problems(tally: &Tally) -> Markup {
         h2 { "Rows with errors" }
         p.quiet {
             "A row with an invalid trait sets none of its traits, but its consent is still recorded. "
+            "An invalid address is left out, and an unreadable answer counts as an opt-out. "
             "Correct these rows and import the file again."
             @if tally.has_more_problems { " Only the first " (tally.problems.len()) " errors are listed." }
         }

@@ -6,8 +6,7 @@ use std::sync::Arc;
 use journey_client::limits::{RETRIES_SPAN_MAX, RETRY_PAUSE_MAX};
 use journey_client::wire::event_result::Status;
 use journey_client::{Client, event_to_wire, should_retry_now, wire};
-use journey_event_files::{InputFile, read_import_list};
-use journey_model::{ImportMapping, ImportOptions, ImportPlan};
+use journey_event_files::{ImportMapping, ImportOptions, ImportPlan, InputFile, read_import_list};
 use journey_types::{IDENTIFY, Timestamp, Value, with_sources};
 use tokio::sync::{OwnedSemaphorePermit, mpsc};
 use tokio::task::spawn_blocking;
@@ -40,7 +39,9 @@ fn read(file: &InputFile, options: ImportOptions) -> Result<(ImportPlan, Vec<Str
     if plan.n_rows() == 0 {
         return Err(format!("{name} has no rows below its header"));
     }
-    Ok((plan, remarks.iter().map(ToString::to_string).collect()))
+    let mut notices = plan.notices(name);
+    notices.extend(remarks.iter().map(ToString::to_string));
+    Ok((plan, notices))
 }
 
 fn batches(plan: &ImportPlan, as_of: Timestamp) -> impl Iterator<Item = Batch> {
@@ -58,7 +59,12 @@ fn batches(plan: &ImportPlan, as_of: Timestamp) -> impl Iterator<Item = Batch> {
                         batch.size_bytes += size_bytes(&event.properties);
                         batch.events.push((line, event));
                     }
-                    Err(problem) => batch.problems.extend([(line, problem.message)]),
+                    Err(problem) => {
+                        if problem.reason == "bad_address" {
+                            batch.bad_addresses.insert((line, problem.message.clone()));
+                        }
+                        batch.problems.insert((line, problem.message));
+                    }
                 }
             }
         }
@@ -112,6 +118,7 @@ pub(super) async fn import(
     (file, options): (InputFile, ImportOptions),
     permit: OwnedSemaphorePermit,
 ) {
+    let suppression = upload.state.lock().choices.suppression;
     let (queue, mut queued) = mpsc::channel(1);
     let reader = spawn_blocking(move || {
         let (_permit, as_of) = (permit, options.as_of);
@@ -121,7 +128,10 @@ pub(super) async fn import(
     });
     let imported = async {
         while let Some(mut batch) = queued.recv().await {
-            send(&app.client, &mut batch).await?;
+            match suppression {
+                Some(reason) => suppress(&app.client, &mut batch, reason).await?,
+                None => send(&app.client, &mut batch).await?,
+            }
             upload.state.lock().imported.add(batch);
         }
         reader.await.map_err(|error| error.to_string())?
@@ -133,6 +143,33 @@ pub(super) async fn import(
         Ok(()) => (state.stage, state.file) = (Stage::Finished, None),
         Err(reason) => state.stage = Stage::Failed(reason),
     }
+}
+
+/// Adds the addresses of a batch to the suppression list. They are the ids of its customers.
+async fn suppress(
+    client: &Client,
+    batch: &mut Batch,
+    reason: wire::SuppressionReason,
+) -> Result<(), String> {
+    let Some((_, first)) = batch.events.first() else {
+        return Ok(());
+    };
+    let suppressions = batch.events.iter().map(|(_, it)| wire::NewSuppression {
+        address: it.customer.customer.to_string(),
+        reason: reason.into(),
+        ..Default::default()
+    });
+    let request = wire::AddSuppressionsRequest {
+        workspace: first.customer.workspace.to_string(),
+        suppressions: suppressions.collect(),
+    };
+    let response = Box::pin(client.add_suppressions(request)).await;
+    for rejected in response.map_err(|error| error.to_string())?.rejected {
+        let row = batch.events.get(rejected.index as usize);
+        let problem = row.map(|(line, _)| (*line, rejected.message));
+        batch.problems.extend(problem);
+    }
+    Ok(())
 }
 
 /// Sends a batch, and turns its rejected events into errors. Event ids make retries safe.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use journey_model::{ImportColumn, ImportOptions};
+use journey_event_files::{ImportColumn, ImportOptions};
 use journey_types::{CustomerEvent, IDENTIFY, Value};
 
 /// Maximum number of listed errors. One wrong column repeats in every row.
@@ -38,6 +38,8 @@ impl Reading {
 pub(super) struct Tally {
     pub(super) n_rows: u64,
     /// Rows with at least one error.
+    pub(super) n_with_errors: u64,
+    /// Rows that are not imported. An invalid address is only left out, unless the row has nothing else.
     pub(super) n_rejected: u64,
     pub(super) n_opt_ins: u64,
     pub(super) n_opt_outs: u64,
@@ -53,22 +55,26 @@ pub(super) struct Batch {
     pub(super) size_bytes: usize,
     pub(super) events: Vec<(u64, CustomerEvent)>,
     pub(super) problems: BTreeSet<(u64, String)>,
+    /// The errors that only leave out an address.
+    pub(super) bad_addresses: BTreeSet<(u64, String)>,
 }
 
 impl Tally {
     pub(super) fn add(&mut self, batch: Batch) {
         let lines: BTreeSet<u64> = batch.problems.iter().map(|(line, _)| *line).collect();
+        let applied: BTreeSet<u64> = batch.events.iter().map(|(line, _)| *line).collect();
+        let is_kept =
+            |it: &&(u64, String)| batch.bad_addresses.contains(it) && applied.contains(&it.0);
+        let rejections = batch.problems.iter().filter(|it| !is_kept(it));
+        let rejected: BTreeSet<u64> = rejections.map(|(line, _)| *line).collect();
         self.n_rows += batch.n_rows;
-        self.n_rejected += lines.len() as u64;
-        for (_, event) in batch
-            .events
-            .iter()
-            .filter(|(_, it)| it.name.as_str() != IDENTIFY)
-        {
-            match event.properties.get("granted") == Some(&Value::Bool(true)) {
-                true => self.n_opt_ins += 1,
-                false => self.n_opt_outs += 1,
-            }
+        self.n_with_errors += lines.len() as u64;
+        self.n_rejected += rejected.len() as u64;
+        let updates = batch.events.iter().map(|(_, event)| event);
+        for event in updates.filter(|it| it.name.as_str() != IDENTIFY) {
+            let granted = event.properties.get("granted");
+            self.n_opt_ins += u64::from(granted == Some(&Value::Bool(true)));
+            self.n_opt_outs += u64::from(granted == Some(&Value::Bool(false)));
         }
         self.problems.extend(batch.problems);
         self.has_more_problems |= self.problems.len() > PROBLEMS_MAX;

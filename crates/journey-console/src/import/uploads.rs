@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use data_encoding::HEXLOWER;
-use journey_client::wire::{Caller, Role};
+use journey_client::wire::{Caller, Role, SuppressionReason};
 use journey_event_files::InputFile;
 use journey_types::Timestamp;
 use parking_lot::Mutex;
@@ -75,8 +75,11 @@ pub(super) struct Choices {
     pub(super) list_name: String,
     /// The trait that marks the list's customers. Empty without a list name.
     pub(super) list_trait: String,
-    /// The purpose to which all rows opt in.
-    pub(super) purpose: String,
+    /// The value of the option that applies to all rows.
+    pub(super) everyone: String,
+    /// The reason, if the file is added to the suppression list and creates no customers.
+    pub(super) suppression: Option<SuppressionReason>,
+    pub(super) phone_country: String,
     pub(super) exported_on: String,
 }
 
@@ -193,7 +196,7 @@ impl Uploads {
 
 #[cfg(test)]
 mod tests {
-    use journey_model::ImportOptions;
+    use journey_event_files::ImportOptions;
 
     use super::*;
 

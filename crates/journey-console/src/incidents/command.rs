@@ -25,7 +25,8 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
         .get_quarantined(GetQuarantinedRequest { id })
         .await?;
     let main = render(&found.command.unwrap_or_default(), visit.may_change());
-    Ok(Page::new(Section::DeadLetters, "Quarantined command", main))
+    Ok(Page::new(Section::DeadLetters, "Quarantined command", main)
+        .help("docs/channels/delivery.md#quarantine"))
 }
 
 /// What was to be decided.
@@ -47,12 +48,13 @@ pub(super) fn render(command: &QuarantinedCommand, may_change: bool) -> Markup {
     let fields = fields.map(|(fields, exact)| read_map(fields.clone(), exact));
     // Others come again by themselves where they are still due.
     let is_replayable = !command.event_id.is_empty() || !command.enroll_id.is_empty();
-    let operations = match is_replayable {
-        true => &[
+    let operations = if is_replayable {
+        &[
             IncidentOperation::ReplayCommands,
             IncidentOperation::DiscardCommands,
-        ][..],
-        false => &[IncidentOperation::DiscardCommands],
+        ][..]
+    } else {
+        &[IncidentOperation::DiscardCommands]
     };
     html! {
         p { a href=(COMMANDS) { "Back to list" } }

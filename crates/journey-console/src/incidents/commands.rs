@@ -32,7 +32,8 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     let page = app.client.list_quarantined(request).await?;
     let main = render(&page, &filter, visit.may_change());
     // Not followed: the node goes through everybody who has a dead letter to find these.
-    Ok(Page::new(Section::DeadLetters, "Quarantine", main))
+    Ok(Page::new(Section::DeadLetters, "Quarantine", main)
+        .help("docs/channels/delivery.md#quarantine"))
 }
 
 pub(super) fn render(

@@ -2,14 +2,14 @@
 
 use journey_client::read_map;
 use journey_client::wire::{DeadLetter, DeliveryAttempt, GetDeadLetterRequest};
-use journey_types::json_of_map;
+use journey_types::{ChannelKind, json_of_map};
 use maud::{Markup, html};
 
 use super::operation::IncidentOperation;
 use super::{LETTERS, afterwards, confirmation};
 use crate::address::path;
 use crate::app::App;
-use crate::email::{self, EMAIL, Frames};
+use crate::email::{self, Frames};
 use crate::fault::Fault;
 use crate::format::{count, instant};
 use crate::links;
@@ -28,7 +28,11 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     let main = match app.client.get_dead_letter(request).await {
         Ok(found) => {
             let letter = found.dead_letter.unwrap_or_default();
-            render(&letter, &app.frames, visit.may_change())
+            let kind = app
+                .published
+                .kind_of(&app.client, &letter.workspace, &letter.destination)
+                .await;
+            render(&letter, kind, &app.frames, visit.may_change())
         }
         Err(error) if error.is_not_found() => afterwards::of_one(&app.client, &effect_id).await?,
         Err(error) => return Err(error.into()),
@@ -36,7 +40,12 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     Ok(Page::new(Section::DeadLetters, "Dead letter", main).live())
 }
 
-pub(super) fn render(letter: &DeadLetter, frames: &Frames, may_change: bool) -> Markup {
+pub(super) fn render(
+    letter: &DeadLetter,
+    kind: ChannelKind,
+    frames: &Frames,
+    may_change: bool,
+) -> Markup {
     html! {
         p { a href=(LETTERS) { "Back to list" } }
         h1 { "Not delivered: " (what(letter)) }
@@ -44,7 +53,7 @@ pub(super) fn render(letter: &DeadLetter, frames: &Frames, may_change: bool) -> 
         @if may_change { (confirmation::buttons(&[IncidentOperation::ReplayLetters, IncidentOperation::DiscardLetters], &letter.effect_id)) }
         div.columns {
             div { (facts(letter)) (attempts(letter)) }
-            div { (content(letter, frames)) }
+            div { (content(letter, kind, frames)) }
         }
     }
 }
@@ -80,13 +89,13 @@ fn facts(letter: &DeadLetter) -> Markup {
 }
 
 /// What the customer or the other end would have got.
-fn content(letter: &DeadLetter, frames: &Frames) -> Markup {
+fn content(letter: &DeadLetter, kind: ChannelKind, frames: &Frames) -> Markup {
     let input = letter.input.is_some();
     let input = input.then(|| read_map(letter.input.clone(), &letter.input_json));
     html! {
         @if !letter.content.is_empty() || !letter.rendered.is_empty() {
             h2 { "Content " (letter.content) }
-            @if letter.destination == EMAIL {
+            @if kind == ChannelKind::Email {
                 (email::composed(&letter.rendered, frames, "letter"))
             } @else {
                 @for (field, text) in &letter.rendered { h3 { (field) } div.letter { (text) } }

@@ -41,9 +41,10 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     let main = render(&page, &filter, n_commands, visit.may_change());
     let page = Page::new(Section::DeadLetters, "Dead letters", main);
     // The node goes through all of them to find those of a filter: too much for every second.
-    Ok(match choice::is_everything(&filter) {
-        true => page.live(),
-        false => page,
+    Ok(if choice::is_everything(&filter) {
+        page.live()
+    } else {
+        page
     })
 }
 

@@ -121,9 +121,10 @@ impl IncidentOperation {
             | Self::DiscardCommands => self.list().to_owned(),
         };
         let text = self.told(&report);
-        Ok(match report.done == report.matched && !report.more {
-            true => Done::well(next, text),
-            false => Done::badly(next, text),
+        Ok(if report.done == report.matched && !report.more {
+            Done::well(next, text)
+        } else {
+            Done::badly(next, text)
         })
     }
 

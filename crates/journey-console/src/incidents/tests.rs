@@ -4,6 +4,7 @@ use journey_client::wire::{
     DeadLetter, DeliveryAttempt, ListDeadLettersResponse, SetAsideFilter, SetAsideReport,
     SetAsideRequest, SetAsideResult,
 };
+use journey_types::ChannelKind;
 
 use super::*;
 use crate::email::Frames;
@@ -61,7 +62,7 @@ fn what_customers_and_authors_typed_is_text_everywhere() {
         ..Default::default()
     };
     let list = letters::render(&page, &SetAsideFilter::default(), 0, true);
-    let read = letter::render(&letter(), &Frames::default(), true);
+    let read = letter::render(&letter(), ChannelKind::Email, &Frames::default(), true);
     for page in [list, read].map(Markup::into_string) {
         assert!(page.contains("&lt;script&gt;"), "{page}");
         assert!(!page.contains("<script"), "{page}");
@@ -81,7 +82,7 @@ fn letters_are_chosen_only_by_who_may_change_things() {
     assert!(list(true).contains(&format!(r#"name="id" value="{ID}""#)));
     assert!(!list(false).contains(r#"method="post""#));
     assert!(
-        !letter::render(&letter(), &Frames::default(), false)
+        !letter::render(&letter(), ChannelKind::Email, &Frames::default(), false)
             .into_string()
             .contains("<form")
     );

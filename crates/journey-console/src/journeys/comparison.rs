@@ -30,9 +30,10 @@ pub(super) async fn versions(app: App, id: String, numbers: [u32; 2]) -> Result<
         "{id}: versions {} and {}",
         one.journey.version, other.journey.version
     );
-    let (older, newer) = match one.journey.version < other.journey.version {
-        true => (&one, &other),
-        false => (&other, &one),
+    let (older, newer) = if one.journey.version < other.journey.version {
+        (&one, &other)
+    } else {
+        (&other, &one)
     };
     let main = html! {
         p { a href=(address_of(&id)) { "Back to journey" } }
@@ -49,7 +50,8 @@ pub(super) async fn versions(app: App, id: String, numbers: [u32; 2]) -> Result<
             (side(&app, &other).await)
         }
     };
-    Ok(Page::new(Section::Journeys, title, main))
+    Ok(Page::new(Section::Journeys, title, main)
+        .help("docs/journeys/live-journeys.md#edit-a-live-journey"))
 }
 
 async fn read(client: &Client, id: &str, version: u32) -> Result<Version, ClientError> {

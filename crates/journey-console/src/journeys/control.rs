@@ -1,6 +1,6 @@
 //! All operations that apply to a journey, and the form endpoint that pauses, resumes or stops it.
 
-use journey_client::{n_entered, wire};
+use journey_client::{Pages, n_entered, wire};
 use journey_types::Verb;
 use maud::{Markup, html};
 
@@ -25,11 +25,10 @@ pub(super) async fn choices(app: App, visit: Visit) -> Result<Page, Fault> {
     };
     let journey = app.client.get_journey(request).await?.journey;
     let journey = journey.unwrap_or_default();
-    Ok(Page::new(
-        Section::Journeys,
-        title(&journey),
-        tiles(&journey),
-    ))
+    Ok(
+        Page::new(Section::Journeys, title(&journey), tiles(&journey))
+            .help("docs/journeys/live-journeys.md#pause-and-resume"),
+    )
 }
 
 fn title(journey: &wire::Journey) -> String {
@@ -80,21 +79,12 @@ pub(super) async fn say(app: App, sent: Sent) -> Result<Done, Fault> {
 }
 
 async fn count_pending(app: &App, journey: &str) -> Result<Done, Fault> {
-    let mut request = wire::PreviewOperationRequest {
+    let request = wire::PreviewOperationRequest {
         directives: vec![Proposal::new(journey, Verb::Resume).to_wire()],
         ..Default::default()
     };
-    let mut n_instances = 0;
-    loop {
-        let page = app.client.preview_operation(request.clone()).await?;
-        n_instances += n_entered(&page, journey);
-        if page.next_page_token.is_empty() {
-            let text = format!(
-                "A resume now would start {}.",
-                counted(n_instances, "instance")
-            );
-            return Ok(Done::well(format!("{}/control", address_of(journey)), text));
-        }
-        request.page_token = page.next_page_token;
-    }
+    let pages = Pages::new(request, |it| app.client.preview_operation(it));
+    let instances = counted(n_entered(&pages.all().await?, journey), "instance");
+    let text = format!("A resume now would start {instances}.");
+    Ok(Done::well(format!("{}/control", address_of(journey)), text))
 }

@@ -12,7 +12,7 @@ use crate::format::instant;
 use crate::graph::Diagram;
 use crate::page::{Page, Section};
 use crate::visit::Visit;
-use crate::{archive, drafts, links, operations, trends, ui};
+use crate::{archive, drafts, links, operations, prose, trends, ui};
 
 pub(super) async fn journey(app: App, visit: Visit) -> Result<Page, Fault> {
     let id = visit.part("id").to_owned();
@@ -59,6 +59,7 @@ pub(super) async fn journey(app: App, visit: Visit) -> Result<Page, Fault> {
     let main = html! {
         (head(&journey, &actions, visit.may_change()))
         (purpose_warning)
+        (prose::warnings(&read.warnings))
         (trends)
         div.split.journey {
             div {
@@ -101,9 +102,10 @@ pub(super) fn head(journey: &wire::Journey, actions: &Markup, may_change: bool) 
         ("YAML", yaml, false),
     ];
     if may_change {
-        let manage = match journey.archived {
-            true => "Restore · Delete",
-            false => "Archive · Delete",
+        let manage = if journey.archived {
+            "Restore · Delete"
+        } else {
+            "Archive · Delete"
         };
         tabs.push((manage, archive::address_of("journey", &journey.id), false));
     }
@@ -118,7 +120,7 @@ pub(super) fn head(journey: &wire::Journey, actions: &Markup, may_change: bool) 
             span.quiet {
                 "Version " (journey.version) ", published " (instant(journey.published_at.as_ref()))
                 @if !journey.owner.is_empty() { " · " (journey.owner) }
-                " · " (journey.id)
+                " · ID " (journey.id)
             }
         }
         (ui::tabs("Journey pages", &tabs))

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use futures::future::try_join_all;
 use futures::{join, try_join};
-use journey_client::{Client, ClientError, wire};
+use journey_client::{Client, ClientError, Pages, wire};
 use journey_types::report::Metric;
 use maud::{Markup, html};
 
@@ -74,7 +74,9 @@ pub(super) async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
             @if n_pages > 1 { (pages(page, n_pages, find)) }
         }
     };
-    Ok(Page::new(Section::Journeys, "Journeys", main).live_every(REFRESH_INTERVAL))
+    Ok(Page::new(Section::Journeys, "Journeys", main)
+        .help("docs/journeys/console.md#pages")
+        .live_every(REFRESH_INTERVAL))
 }
 
 /// The journeys with problems, followed by those with the most entries: one page in all.
@@ -104,21 +106,14 @@ async fn page_of(
 }
 
 async fn journeys(client: &Client) -> Result<Vec<wire::Journey>, ClientError> {
-    let (mut journeys, mut page_token) = (Vec::new(), String::new());
-    for _ in 0..JOURNEY_PAGES_MAX {
-        let request = wire::ListJourneysRequest {
-            page_size: LISTED_AT_ONCE,
-            page_token,
-            ..Default::default()
-        };
-        let answer = client.list_journeys(request).await?;
-        journeys.extend(answer.journeys);
-        page_token = answer.next_page_token;
-        if page_token.is_empty() {
-            break;
-        }
-    }
-    Ok(journeys)
+    let request = wire::ListJourneysRequest {
+        page_size: LISTED_AT_ONCE,
+        ..Default::default()
+    };
+    let pages = Pages::new(request, |it| client.list_journeys(it));
+    let mut further_pages = 1..JOURNEY_PAGES_MAX;
+    let listed = pages.until(|_| further_pages.next().is_none()).await?;
+    Ok(listed.journeys)
 }
 
 async fn skip_reasons(client: &Client) -> Result<SkipReasons, ClientError> {

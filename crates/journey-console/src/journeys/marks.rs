@@ -41,9 +41,10 @@ pub(super) fn marks(
     };
     Marks {
         steps: diagram.steps.iter().map(|step| mark(&step.id)).collect(),
-        edges: match is_one_version && counts.entered > 0 {
-            true => edge_marks(diagram, counts),
-            false => Vec::new(),
+        edges: if is_one_version && counts.entered > 0 {
+            edge_marks(diagram, counts)
+        } else {
+            Vec::new()
         },
         ..Marks::default()
     }

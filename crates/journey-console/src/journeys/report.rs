@@ -19,6 +19,7 @@ use self::choice::Choice;
 pub(crate) use self::tables::number;
 use super::address_of;
 use crate::app::App;
+use crate::broadcasts;
 use crate::download::disposition;
 use crate::fault::Fault;
 use crate::operations::Names;
@@ -35,11 +36,12 @@ const CHARTS: [(&str, &[Metric]); 6] = [
     (
         "Messages",
         &[
-            Metric::Queued,
+            // A position is a color. These four have the same positions on the home page.
             Metric::Sent,
             Metric::Delivered,
             Metric::Opened,
             Metric::Clicked,
+            Metric::Queued,
         ],
     ),
     ("Conversions", &[Metric::Goals]),
@@ -77,15 +79,16 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
         .unwrap_or_else(|fault| {
             html! { (choice.form(None)) p.trouble role="alert" { (fault.text()) } }
         });
+    let (section, address) = if broadcasts::is_broadcast(&journey.id) {
+        (Section::Broadcasts, broadcasts::address_of(&journey.id))
+    } else {
+        (Section::Journeys, address_of(&journey.id))
+    };
     let main = html! {
-        h1 { "Report: " a href=(address_of(&journey.id)) { (name) } }
+        h1 { "Report: " a href=(address) { (name) } }
         (results)
     };
-    Ok(Page::new(
-        Section::Journeys,
-        format!("Report: {name}"),
-        main,
-    ))
+    Ok(Page::new(section, format!("Report: {name}"), main).help("docs/journeys/reports.md"))
 }
 
 async fn results(app: &App, journey: &str, choice: &Choice) -> Result<Markup, Fault> {

@@ -1,17 +1,16 @@
 //! Who is at a step, since when, and what each waits for; those who are parked can try again.
 
-use journey_client::{Client, ClientError, wire};
+use journey_client::{Client, ClientError, Pages, wire};
 use maud::{Markup, html};
 use tokio::time::Instant;
 
 use super::{address_of, people};
 use crate::address::{path, with_query};
 use crate::app::App;
-use crate::customers::{Choice, table_if_available};
+use crate::customers::{self, Choice, table_if_available};
 use crate::fault::Fault;
 use crate::format::instant;
 use crate::limits::RETRY_LOOK_MAX;
-use crate::links::customer;
 use crate::live::Done;
 use crate::operations::{Names, step_buttons};
 use crate::page::{Page, Section};
@@ -122,7 +121,7 @@ pub(super) fn listed(
 fn line(of: &wire::Customer, instance: &wire::Instance) -> Markup {
     html! { tr {
         th scope="row" {
-            (customer(&of.workspace, &of.customer_id))
+            (customers::link(of))
             @if !instance.key.is_empty() { " " span.quiet { (instance.key) } }
         }
         td data-label="Since" { (instant(instance.step_entered_at.as_ref())) }
@@ -212,24 +211,13 @@ async fn run_anew(
     dry_run: bool,
 ) -> Result<wire::RetryJourneyResponse, ClientError> {
     let deadline = Instant::now() + RETRY_LOOK_MAX;
-    let mut sum = wire::RetryJourneyResponse {
-        next_page_token: page_token.to_owned(),
-        ..Default::default()
+    let request = wire::RetryJourneyRequest {
+        id: place.journey.clone(),
+        step: place.step.clone(),
+        reason: String::new(),
+        dry_run,
+        page_token: page_token.to_owned(),
     };
-    loop {
-        let request = wire::RetryJourneyRequest {
-            id: place.journey.clone(),
-            step: place.step.clone(),
-            reason: String::new(),
-            dry_run,
-            page_token: std::mem::take(&mut sum.next_page_token),
-        };
-        let page = client.retry_journey(request).await?;
-        sum.people += page.people;
-        sum.instances += page.instances;
-        sum.next_page_token = page.next_page_token;
-        if sum.next_page_token.is_empty() || Instant::now() > deadline {
-            return Ok(sum);
-        }
-    }
+    let pages = Pages::new(request, |it| client.retry_journey(it));
+    pages.until(|_| Instant::now() > deadline).await
 }

@@ -1,9 +1,9 @@
 //! The fields of a variant that have a control, and how a submitted form changes them.
 
 use journey_edit::Value;
+use journey_types::ChannelKind;
 
 use super::variants::text_of;
-use crate::email::EMAIL;
 
 /// The fields that can hold the body, in order of precedence.
 const BODIES: [&str; 4] = ["markdown", "mjml", "html", "body"];
@@ -44,7 +44,7 @@ pub(super) fn body_key(variant: &Value) -> &'static str {
 }
 
 /// The controls that are always visible.
-pub(super) fn main(variant: &Value) -> Vec<Control> {
+pub(super) fn main(variant: &Value, kind: ChannelKind) -> Vec<Control> {
     let key = body_key(variant);
     let hint = match key {
         "markdown" => "Markdown. An empty line starts a new paragraph.",
@@ -53,8 +53,8 @@ pub(super) fn main(variant: &Value) -> Vec<Control> {
         _ => "",
     };
     let body = control(key, "Body", hint);
-    match text_of(variant, "channel").as_str() {
-        EMAIL => vec![
+    match kind {
+        ChannelKind::Email => vec![
             control("subject", "Subject", ""),
             control(
                 "preheader",
@@ -63,8 +63,8 @@ pub(super) fn main(variant: &Value) -> Vec<Control> {
             ),
             body,
         ],
-        "sms" => vec![body],
-        "whatsapp" => vec![
+        ChannelKind::Sms => vec![body],
+        ChannelKind::WhatsApp => vec![
             body,
             control("image", "Image URL", ""),
             control(
@@ -73,7 +73,7 @@ pub(super) fn main(variant: &Value) -> Vec<Control> {
                 "An approved template replaces the body. Set its variables in YAML.",
             ),
         ],
-        _ => vec![
+        ChannelKind::Push | ChannelKind::WebPush | ChannelKind::Other => vec![
             control("title", "Title", ""),
             body,
             control("link", "Link", "Opens when the customer taps the message."),
@@ -83,8 +83,8 @@ pub(super) fn main(variant: &Value) -> Vec<Control> {
 }
 
 /// The controls of an email that most authors leave empty.
-pub(super) fn advanced(variant: &Value) -> Vec<Control> {
-    if text_of(variant, "channel") != EMAIL {
+pub(super) fn advanced(variant: &Value, kind: ChannelKind) -> Vec<Control> {
+    if kind != ChannelKind::Email {
         return Vec::new();
     }
     let mut controls = vec![

@@ -10,17 +10,18 @@ use super::variants::{self, channel_name, text_of};
 use super::{Selection, tools};
 use crate::address::with_query;
 use crate::app::App;
+use crate::assets;
 use crate::broadcasts::wizard::{self, Step};
 use crate::condition::{self, Suggestions};
 use crate::drafts::{self, Editor};
 use crate::fault::Fault;
 use crate::messages::headline::headline;
 use crate::page::{Page, Section};
+use crate::published::kind_of;
 use crate::ui::{field, select, tabs};
 use crate::visit::Visit;
-use crate::{assets, email};
 
-const CHANNELS: [&str; 3] = [email::EMAIL, "sms", "push"];
+const CHANNELS: [&str; 3] = ["email", "sms", "push"];
 
 pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     let draft = drafts::open(&app, &visit).await?;
@@ -75,7 +76,9 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
         script src=(assets::MESSAGE.address()) type="module" {}
     };
     let section = broadcast.map_or(Section::Drafts, |_| Section::Broadcasts);
-    Ok(Page::new(section, "Edit message", main).wide())
+    Ok(Page::new(section, "Edit message", main)
+        .help("docs/journeys/console.md#message-editor")
+        .wide())
 }
 
 fn variant_tabs(content: &Value, selection: Selection<'_>, visit: &Visit) -> Markup {
@@ -104,7 +107,18 @@ struct Form<'f> {
 impl Form<'_> {
     fn fields(&self, suggestions: &Suggestions, may_change: bool) -> Markup {
         let variant = self.subject.variant;
-        let (body, advanced) = (controls::body_key(variant), controls::advanced(variant));
+        let Subject {
+            compiled, content, ..
+        } = self.subject;
+        let kind = kind_of(
+            &compiled.catalog,
+            &text_of(content, "workspace"),
+            &text_of(variant, "channel"),
+        );
+        let (body, advanced) = (
+            controls::body_key(variant),
+            controls::advanced(variant, kind),
+        );
         let traits: Vec<&str> = suggestions
             .traits
             .iter()
@@ -116,7 +130,7 @@ impl Form<'_> {
                 p.hint { "This message is an HTTP request. Edit it in the YAML of the draft." }
                 p.letter { code { (request.to_string()) } }
             }
-            @for control in controls::main(variant).into_iter().filter(|it| !is_used("request") || is_used(it.key)) {
+            @for control in controls::main(variant, kind).into_iter().filter(|it| !is_used("request") || is_used(it.key)) {
                 @let has_tools = control.key == body && may_change;
                 div.with-tools {
                     @if has_tools { (tools::formatting(body)) }

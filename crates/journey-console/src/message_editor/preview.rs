@@ -5,15 +5,15 @@ use journey_client::wire::FindCustomersRequest;
 use journey_dry_run::{Compiled, Preview, PreviewReader};
 use journey_edit::Value;
 use journey_model::{Content, Diagnostic, DocumentKind, Severity, Source, check};
-use journey_types::ContentId;
 use journey_types::sms::{TEMPLATE_ID, VARIABLE_PREFIX};
+use journey_types::{ChannelKind, ContentId};
 use maud::{Markup, html};
 use tokio::task::spawn_blocking;
 
 use super::controls::EDITABLE;
 use super::variants::text_of;
 use crate::app::App;
-use crate::email::{self, EMAIL, Frames};
+use crate::email::{self, Frames};
 use crate::fault::Fault;
 use crate::prose::prose;
 use crate::write::example::Example;
@@ -141,7 +141,7 @@ fn message(preview: &Preview, frames: &Frames) -> Markup {
     let Some(fields) = &preview.composed else {
         return html! {};
     };
-    if preview.channel == EMAIL {
+    if preview.kind == ChannelKind::Email {
         return email::composed(fields, frames, "preview");
     }
     if journey_model::has_request(fields) {

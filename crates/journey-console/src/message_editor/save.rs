@@ -41,13 +41,18 @@ pub(super) async fn save(app: App, sent: Sent) -> Result<Done, Fault> {
         "import" => Some(published(&app, sent.field("source")).await?),
         _ => None,
     };
+    let catalog = app.published.compiled(&app.client).await?.catalog;
     let edit = |text: &str| {
         let mut content = typed(text, &sent)?;
         let (current, locale) = (selection.variant, sent.field("new_locale"));
         selection.variant = match command {
             "add" => {
-                let blank = variants::blank(sent.field("new_channel"));
-                variants::add(&mut content, blank, locale)?
+                let (workspace, channel) = (
+                    variants::text_of(&content, "workspace"),
+                    sent.field("new_channel"),
+                );
+                let kind = crate::published::kind_of(&catalog, &workspace, channel);
+                variants::add(&mut content, variants::blank(channel, kind), locale)?
             }
             "copy" => {
                 let copy = variants::get(&content, current)?.clone();

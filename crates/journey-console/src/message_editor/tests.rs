@@ -2,7 +2,7 @@
 
 use journey_dry_run::{Compiled, PreviewReader};
 use journey_edit::{Value, document, replace};
-use journey_types::Timestamp;
+use journey_types::{ChannelKind, Timestamp};
 
 use super::preview::{Rendering, Subject};
 use super::variants::{self, text_of};
@@ -35,7 +35,7 @@ fn submit(fields: &[(&str, &'static str)]) -> String {
 }
 
 fn render(subject: &str, markdown: &str) -> Rendering {
-    let mut variant = variants::blank("email");
+    let mut variant = variants::blank("email", ChannelKind::Email);
     variant.set("subject", subject.into());
     variant.set("markdown", markdown.into());
     let subject = Subject {
@@ -87,7 +87,7 @@ fn problems_are_reported_at_their_fields() {
 
 #[test]
 fn the_preview_keeps_the_white_space_of_a_template() {
-    let mut variant = variants::blank("sms");
+    let mut variant = variants::blank("sms", ChannelKind::Sms);
     variant.set("body", "\n  One: #1\n\n\tTwo \n---\n ".into());
     let subject = Subject {
         compiled: &Compiled::default(),

@@ -74,8 +74,9 @@ pub(super) fn trait_path(name: &str) -> String {
     let is_word = name
         .chars()
         .all(|it| it.is_ascii_alphanumeric() || it == '_');
-    match is_word && name.starts_with(|it: char| !it.is_ascii_digit()) {
-        true => format!("customer.traits.{name}"),
-        false => format!("customer.traits[{}]", serde_json::Value::from(name)),
+    if is_word && name.starts_with(|it: char| !it.is_ascii_digit()) {
+        format!("customer.traits.{name}")
+    } else {
+        format!("customer.traits[{}]", serde_json::Value::from(name))
     }
 }

@@ -1,8 +1,8 @@
 //! The variants of a content document: their names, and adding and removing them.
 
 use journey_edit::Value;
+use journey_types::ChannelKind;
 
-use crate::email::EMAIL;
 use crate::fault::Fault;
 
 /// The text of a field. It is empty if the field is missing.
@@ -20,10 +20,11 @@ pub(super) fn get(content: &Value, idx: usize) -> Result<&Value, Fault> {
 }
 
 /// A variant without text. An email is written in Markdown.
-pub(crate) fn blank(channel: &str) -> Value {
-    let keys: &[&str] = match channel {
-        EMAIL => &["subject", "markdown"],
-        _ => &["body"],
+pub(crate) fn blank(channel: &str, kind: ChannelKind) -> Value {
+    let keys: &[&str] = if kind == ChannelKind::Email {
+        &["subject", "markdown"]
+    } else {
+        &["body"]
     };
     let mut variant = Value::map([("channel", channel.into())]);
     for key in keys {
@@ -34,13 +35,13 @@ pub(crate) fn blank(channel: &str) -> Value {
 
 /// A content document with one blank email.
 pub(crate) fn blank_content(id: &str) -> Value {
-    let variants = vec![blank(EMAIL)];
+    let variants = vec![blank("email", ChannelKind::Email)];
     Value::map([("content", id.into()), ("variants", variants.into())])
 }
 
 pub(crate) fn channel_name(channel: &str) -> &str {
     match channel {
-        EMAIL => "Email",
+        "email" => "Email",
         "sms" => "SMS",
         "push" => "Push",
         "whatsapp" => "WhatsApp",

@@ -2,8 +2,6 @@
 
 use journey_model::Content;
 
-use crate::email::EMAIL;
-
 /// About the length of a subject that a mail client shows.
 const HEADLINE_CHARS_MAX: usize = 80;
 
@@ -12,7 +10,7 @@ pub(crate) fn headline(content: &Content) -> String {
     let mut variants: Vec<_> = channels
         .flat_map(|(channel, variants)| variants.iter().map(move |it| (channel, it)))
         .collect();
-    variants.sort_by_key(|(channel, it)| (channel.as_str() != EMAIL, it.locale.is_some()));
+    variants.sort_by_key(|(channel, it)| (!content.is_email(channel), it.locale.is_some()));
     let fields = variants
         .iter()
         .flat_map(|(_, variant)| ["subject", "title", "body"].map(|name| variant.fields.get(name)));

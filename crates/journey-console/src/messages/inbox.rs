@@ -40,7 +40,9 @@ pub(super) async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
             }
         }
     };
-    Ok(Page::new(Section::Messages, "Development inbox", main).live())
+    Ok(Page::new(Section::Messages, "Development inbox", main)
+        .help("docs/journeys/testing.md#development-inbox")
+        .live())
 }
 
 fn table(emails: &[InboxEmail]) -> Markup {
@@ -71,6 +73,9 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
             dt { "From" } dd { (email.sender) }
             dt { "To" } dd { (email.recipient) }
             dt { "Received" } dd { (instant(email.received_at.as_ref())) }
+            @for file in &email.attachments {
+                dt { "Attachment" } dd { (file.filename) " (" (file.content_type) ", " (file.content.len()) " bytes)" }
+            }
             @if !found.customer_id.is_empty() {
                 dt { "Customer" } dd { (links::customer(&found.workspace, &found.customer_id)) }
             }
@@ -81,7 +86,8 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
         }
         (body.view(&app.frames, "email"))
     };
-    Ok(Page::new(Section::Messages, subject(&email), main))
+    Ok(Page::new(Section::Messages, subject(&email), main)
+        .help("docs/journeys/testing.md#development-inbox"))
 }
 
 fn subject(email: &InboxEmail) -> &str {

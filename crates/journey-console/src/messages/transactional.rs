@@ -76,5 +76,6 @@ pub(super) async fn list(app: App, _: Visit) -> Result<Page, Fault> {
             p.quiet { "Last " (DAYS) " days. A fallback to another channel counts as a message." }
         }
     };
-    Ok(Page::new(Section::Messages, "Transactional messages", main))
+    Ok(Page::new(Section::Messages, "Transactional messages", main)
+        .help("docs/channels/transactional.md"))
 }

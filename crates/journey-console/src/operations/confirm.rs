@@ -17,9 +17,9 @@ use crate::condition::describe;
 use crate::fault::Fault;
 use crate::format::count;
 use crate::page::{Page, Section};
-use crate::prose::prose;
+use crate::prose::{prose, warnings};
 use crate::visit::Visit;
-use crate::{forecast, links, ui};
+use crate::{forecast, ui};
 
 /// Gives the confirmation a URL of its own. Its key makes every submission the same operation.
 pub(super) async fn open(visit: Visit) -> Result<Redirect, Fault> {
@@ -67,9 +67,10 @@ pub(super) async fn page(
     }
     let (shared, is_new) = counts.get(&operation_id(&proposal, key));
     let mut count = shared.lock().await;
-    let error = match is_new && proposal.is_urgent() {
-        true => None,
-        false => count.advance(&app.client, &proposal).await.err(),
+    let error = if is_new && proposal.is_urgent() {
+        None
+    } else {
+        count.advance(&app.client, &proposal).await.err()
     };
     let confirmation = Confirmation {
         address: own_address(&proposal, key),
@@ -171,7 +172,7 @@ impl Confirmation {
             @if !proposal.step.is_empty() {
                 div { "At step “" (self.names.step(&proposal.journey, &proposal.step)) "”" }
             }
-            @if !proposal.segment.is_empty() { div { "In segment " (links::segment(&proposal.segment)) } }
+            @if !proposal.segment.is_empty() { div { "In segment " (self.names.segment_link(&proposal.segment)) } }
             @if !proposal.condition.is_empty() { div { "Where " (describe(&proposal.condition)) } }
         }
     }
@@ -192,6 +193,8 @@ impl Confirmation {
                 None if self.count.is_complete => { (self.result()) }
                 None => { (self.progress()) }
             }
+            (crate::risks::callout(&effect.risks))
+            (warnings(&effect.warnings))
             (words::changes(effect, &self.names))
         }
     }

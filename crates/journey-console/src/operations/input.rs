@@ -48,11 +48,12 @@ fn with_audience(mut proposal: Proposal, sent: &Sent) -> Result<Proposal, Fault>
         "segment" => sent.field("segment").clone_into(&mut proposal.segment),
         _ => proposal.condition = condition::read(sent, "where")?,
     }
-    match proposal.has_filter() {
-        true => Ok(proposal),
-        false => Err(Fault::unusable(
+    if proposal.has_filter() {
+        Ok(proposal)
+    } else {
+        Err(Fault::unusable(
             "The launch has no audience. Choose a segment, add a condition or select “Everybody”.",
-        )),
+        ))
     }
 }
 

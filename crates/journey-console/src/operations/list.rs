@@ -74,9 +74,10 @@ impl State {
 
 /// The states of operations now.
 pub(super) async fn states(app: &App, operations: &[wire::Operation]) -> Vec<State> {
-    let n_total = match operations.iter().any(|it| it.customers_left > 0) {
-        true => n_customers(&app.client).await,
-        false => None,
+    let n_total = if operations.iter().any(|it| it.customers_left > 0) {
+        n_customers(&app.client).await
+    } else {
+        None
     };
     let now = super::now();
     let states = operations.iter().map(|it| State::of(it, n_total, now));

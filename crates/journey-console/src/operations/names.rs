@@ -1,4 +1,4 @@
-//! The titles of journeys and steps, from the published documents. No partition is involved.
+//! The titles of journeys, steps and messages, from the published documents. No partition is involved.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -6,14 +6,16 @@ use std::time::Duration;
 
 use journey_dry_run::Compiled;
 use journey_model::{DocumentKind, Plan, StepKind};
-use journey_types::JourneyId;
+use journey_types::{ContentId, JourneyId, SegmentId};
 use maud::Markup;
 use parking_lot::Mutex;
 
 use crate::app::App;
 use crate::fault::Fault;
+use crate::format::segment_name;
 use crate::graph::{Diagram, Subjects};
 use crate::links;
+use crate::messages::headline::headline;
 
 /// How long a page waits for the titles before it shows ids. A pause must not wait for them.
 const WAIT_MAX: Duration = Duration::from_secs(1);
@@ -96,6 +98,27 @@ impl Names {
     pub(crate) fn step(&self, journey: &str, id: &str) -> String {
         let found = self.steps(journey).into_iter().find(|it| it.0 == id);
         found.map_or_else(|| id.to_owned(), |(_, name)| name)
+    }
+
+    pub(crate) fn step_link(&self, journey: &str, id: &str) -> Markup {
+        links::titled_step(journey, id, &self.step(journey, id))
+    }
+
+    /// The subject of a content, or else the start of its text.
+    pub(crate) fn message(&self, id: &str) -> String {
+        let known = self.compiled.as_ref().zip(ContentId::new(id).ok());
+        let content = known.and_then(|(compiled, id)| compiled.catalog.contents.get(&id));
+        content.map_or_else(|| id.to_owned(), |it| headline(it))
+    }
+
+    pub(crate) fn segment(&self, id: &str) -> String {
+        let known = self.compiled.as_ref().zip(SegmentId::new(id).ok());
+        let title = known.and_then(|(it, id)| it.catalog.segments.get(&id)?.title.clone());
+        title.unwrap_or_else(|| segment_name(id))
+    }
+
+    pub(crate) fn segment_link(&self, id: &str) -> Markup {
+        links::titled_segment(id, &self.segment(id))
     }
 
     pub(super) fn segments(&self) -> Vec<String> {

@@ -133,9 +133,10 @@ async fn control(
 
 const fn new_state(verb: &Verb) -> &'static str {
     if let Verb::Stop { ends_running } = verb {
-        match ends_running {
-            true => "The journey is stopped. Its running instances are being ended.",
-            false => "The journey is stopped. New entries are rejected.",
+        if *ends_running {
+            "The journey is stopped. Its running instances are being ended."
+        } else {
+            "The journey is stopped. New entries are rejected."
         }
     } else if matches!(verb, Verb::Resume) {
         "The journey is running and accepts new entries."

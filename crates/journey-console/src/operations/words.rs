@@ -48,13 +48,15 @@ pub(super) fn consequence(verb: &Verb) -> String {
             timers_run,
             queue_events,
         } => {
-            let timers = match timers_run {
-                true => "Timers keep running, and those that are due fire when you resume.",
-                false => "Timers are shifted by the length of the pause.",
+            let timers = if *timers_run {
+                "Timers keep running, and those that are due fire when you resume."
+            } else {
+                "Timers are shifted by the length of the pause."
             };
-            let events = match queue_events {
-                true => "Entries by events wait too.",
-                false => "Entries by events are rejected.",
+            let events = if *queue_events {
+                "Entries by events wait too."
+            } else {
+                "Entries by events are rejected."
             };
             return format!(
                 "No steps run and no messages are sent. Exit rules and goals still apply. {timers} \

@@ -31,87 +31,117 @@ pub(crate) enum Section {
     Backups,
     Keys,
     Audit,
+    Settings,
+}
+
+impl Section {
+    /// The page of the manual about the section.
+    pub(super) const fn help(self) -> &'static str {
+        match self {
+            Self::None => crate::links::MANUAL_INDEX,
+            Self::Home => "docs/journeys/console.md#pages",
+            Self::Journeys => "docs/journeys/console.md#read-a-live-journey",
+            Self::Broadcasts => "docs/journeys/broadcasts.md",
+            Self::Messages => "docs/language/content.md",
+            Self::Drafts => "docs/journeys/console.md#drafts-and-publishing",
+            Self::Customers => "docs/journeys/troubleshooting.md#find-a-customer",
+            Self::Segments => "docs/journeys/console.md#segment-builder",
+            Self::Import => "docs/data/import.md",
+            Self::Queues => "docs/analytics/struggle-detection.md#support-tasks",
+            Self::Atlas => "docs/analytics/journey-maps.md",
+            Self::Forecast => "docs/journeys/reports.md#forecast",
+            Self::Discovery => "docs/analytics/process-mining.md",
+            Self::Events => "docs/journeys/troubleshooting.md#watch-events",
+            Self::Operations => "docs/journeys/live-journeys.md#operations",
+            Self::Policies => "docs/language/policies.md",
+            Self::Delivery => "docs/channels/delivery.md",
+            Self::DeadLetters => "docs/channels/delivery.md#dead-letters",
+            Self::Cluster => "docs/operations/cluster.md",
+            Self::Sources => "docs/data/sources.md",
+            Self::Backups => "docs/operations/backup.md",
+            Self::Keys => "docs/operations/security.md#tokens-and-roles",
+            Self::Audit => "docs/operations/security.md#audit-log",
+            Self::Settings => "docs/journeys/console.md#pages",
+        }
+    }
 }
 
 /// A section with its name, its path below `/console` and its icon.
 type Link = (Section, &'static str, &'static str, Icon);
 
-/// The groups of the sidebar, in order.
-const GROUPS: [(&str, &[Link]); 6] = [
-    ("", &[(Section::Home, "Home", "home", Icon::Home)]),
-    (
-        "Campaigns",
-        &[
-            (Section::Journeys, "Journeys", "journeys", Icon::Journey),
-            (
-                Section::Broadcasts,
-                "Broadcasts",
-                "broadcasts",
-                Icon::Broadcast,
-            ),
-            (Section::Messages, "Messages", "messages", Icon::Mail),
-            (Section::Drafts, "Drafts", "drafts", Icon::Edit),
-        ],
-    ),
-    (
-        "Audience",
-        &[
-            (Section::Customers, "Customers", "customers", Icon::Person),
-            (Section::Segments, "Segments", "segments", Icon::Filter),
-            (Section::Import, "Import", "import", Icon::Upload),
-            (Section::Queues, "Queues", "queues", Icon::Task),
-        ],
-    ),
-    (
-        "Insights",
-        &[
-            (Section::Atlas, "Atlas", "atlas", Icon::Map),
-            (Section::Forecast, "Forecast", "forecast", Icon::Clock),
-            (Section::Discovery, "Discovery", "discovery", Icon::Spark),
-            (Section::Events, "Events", "events", Icon::Bolt),
-        ],
-    ),
-    (
-        "Control",
-        &[
-            (
-                Section::Operations,
-                "Operations",
-                "operations",
-                Icon::Sliders,
-            ),
-            (Section::Policies, "Policies", "policies", Icon::Shield),
-            (Section::Delivery, "Delivery", "delivery", Icon::Send),
-            (
-                Section::DeadLetters,
-                "Dead letters",
-                "dead-letters",
-                Icon::Warning,
-            ),
-        ],
-    ),
-    (
-        "System",
-        &[
-            (Section::Cluster, "Cluster", "cluster", Icon::Server),
-            (Section::Sources, "Sources", "sources", Icon::Plug),
-            (Section::Backups, "Backups", "backups", Icon::Archive),
-            (Section::Keys, "Keys", "keys", Icon::Key),
-            (Section::Audit, "Audit log", "audit", Icon::List),
-        ],
-    ),
+/// The main entries, each with the pages that appear below it while it is open.
+#[rustfmt::skip]
+const ENTRIES: [(Link, &[Link]); 8] = [
+    ((Section::Home, "Home", "home", Icon::Home), &[]),
+    ((Section::Journeys, "Journeys", "journeys", Icon::Journey), &[
+        (Section::Drafts, "Drafts", "drafts", Icon::Edit),
+    ]),
+    ((Section::Broadcasts, "Broadcasts", "broadcasts", Icon::Broadcast), &[]),
+    ((Section::Messages, "Messages", "messages", Icon::Mail), &[]),
+    ((Section::Customers, "Customers", "customers", Icon::Person), &[
+        (Section::Import, "Import", "import", Icon::Upload),
+        (Section::Queues, "Support tasks", "queues", Icon::Task),
+    ]),
+    ((Section::Segments, "Segments", "segments", Icon::Filter), &[]),
+    ((Section::Atlas, "Reports", "atlas", Icon::Map), &[
+        (Section::Forecast, "Forecast", "forecast", Icon::Clock),
+        (Section::Discovery, "Process mining", "discovery", Icon::Spark),
+    ]),
+    ((Section::Settings, "Settings", "settings", Icon::Sliders), &[]),
+];
+
+/// The pages that are folded under one entry.
+#[rustfmt::skip]
+const OPERATOR_TOOLS: [Link; 10] = [
+    (Section::Events, "Events", "events", Icon::Bolt),
+    (Section::Operations, "Operations", "operations", Icon::Play),
+    (Section::Policies, "Policies", "policies", Icon::Shield),
+    (Section::Delivery, "Delivery", "delivery", Icon::Send),
+    (Section::DeadLetters, "Dead letters", "dead-letters", Icon::Warning),
+    (Section::Cluster, "Cluster", "cluster", Icon::Server),
+    (Section::Sources, "Sources", "sources", Icon::Plug),
+    (Section::Backups, "Backups", "backups", Icon::Archive),
+    (Section::Keys, "Keys", "keys", Icon::Key),
+    (Section::Audit, "Audit log", "audit", Icon::List),
 ];
 
 /// The sidebar. On a narrow screen it is a popover, which needs no script.
 pub(super) fn sidebar(current: Section) -> Markup {
+    let link = |(section, name, path, picture): Link| {
+        html! { a href={ "/console/" (path) } aria-current=[(section == current).then_some("page")] {
+            (icon(picture)) (name)
+        } }
+    };
+    let list = |links: &[Link]| html! { ul.nested { @for it in links { li { (link(*it)) } } } };
+    let has_current = |links: &[Link]| links.iter().any(|it| it.0 == current);
     html! { nav #sections aria-label="Sections" popover {
-        @for (group, links) in GROUPS {
-            @if !group.is_empty() { p { (group) } }
-            ul { @for (section, name, path, picture) in links { li {
-                a href={ "/console/" (path) } aria-current=[(*section == current).then_some("page")] {
-                    (icon(*picture)) (name)
-                }
-            } } }
+        ul { @for (entry, pages) in ENTRIES { li {
+            (link(entry))
+            @if has_current(pages) || (entry.0 == current && !pages.is_empty()) { (list(pages)) }
+        } } }
+        details open[has_current(&OPERATOR_TOOLS)] {
+            summary { (icon(Icon::Code)) "Operator tools" }
+            (list(&OPERATOR_TOOLS))
         }
     } }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_group_of_the_current_page_is_open() {
+        for (section, has_import, has_open_tools) in [
+            (Section::Home, false, false),
+            (Section::Customers, true, false),
+            (Section::Queues, true, false),
+            (Section::Backups, false, true),
+        ] {
+            let html = sidebar(section).into_string();
+            assert_eq!(html.matches("aria-current").count(), 1, "{html}");
+            assert_eq!(html.contains("/console/import"), has_import, "{html}");
+            assert_eq!(html.contains("<details open"), has_open_tools, "{html}");
+        }
+    }
 }

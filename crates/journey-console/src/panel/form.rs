@@ -20,6 +20,7 @@ pub(super) const ACTION: &str = "f.action";
 
 /// What all controls of a panel share.
 pub(super) struct Surroundings<'a> {
+    /// The edited document. In Settings, it is a brand or a policy.
     pub(super) journey: Document,
     /// All documents of the draft.
     pub(super) documents: Vec<Document>,

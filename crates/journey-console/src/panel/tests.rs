@@ -13,7 +13,7 @@ fn html(text: &str, journey: &str, subject: &Subject) -> String {
 }
 
 /// The fields that a browser submits for untouched controls.
-fn submitted(html: &str) -> Vec<(String, String)> {
+pub(super) fn submitted(html: &str) -> Vec<(String, String)> {
     let unescaped = |text: &str| {
         let text = text.replace("&quot;", "\"").replace("&lt;", "<");
         text.replace("&gt;", ">").replace("&amp;", "&")
@@ -120,7 +120,7 @@ fn an_unchanged_panel_changes_no_byte() {
         "cluster/journeys",
         "cluster/stories/bank_customer",
         "cluster/stories/energy_supplier",
-        "crates/journey-model/src/json_schema",
+        "crates/journey-model/src/document/json_schema",
     ];
     let files = directories
         .iter()

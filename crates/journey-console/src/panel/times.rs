@@ -168,9 +168,10 @@ pub(super) fn hour_and_minute(text: &str) -> Option<(u8, u8)> {
 
 /// A time input, unless the browser would discard the value, as it does with `24:00`.
 fn time_field<'f>(field: Field<'f>, shown: &str) -> Field<'f> {
-    match shown.is_empty() || hour_and_minute(shown).is_some() {
-        true => field.input_type("time"),
-        false => field,
+    if shown.is_empty() || hour_and_minute(shown).is_some() {
+        field.input_type("time")
+    } else {
+        field
     }
 }
 

@@ -108,9 +108,10 @@ fn typed_value(row: &mut Form<'_>) {
 
 /// The expression whose value is this text. JSON's string escapes are valid in CEL.
 fn text_literal(text: &str) -> String {
-    match text.contains(|c: char| matches!(c, '\'' | '\\') || c.is_control()) {
-        true => serde_json::Value::from(text).to_string(),
-        false => format!("'{text}'"),
+    if text.contains(|c: char| matches!(c, '\'' | '\\') || c.is_control()) {
+        serde_json::Value::from(text).to_string()
+    } else {
+        format!("'{text}'")
     }
 }
 

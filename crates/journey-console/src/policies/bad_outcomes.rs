@@ -34,7 +34,9 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
             Err(error) => p.trouble { (error) }
         }
     };
-    Ok(Page::new(Section::Policies, TITLE, main).live())
+    Ok(Page::new(Section::Policies, TITLE, main)
+        .help("docs/analytics/predictions.md#risk-signals")
+        .live())
 }
 
 fn outcome(report: &BadOutcomeReport) -> Markup {

@@ -34,7 +34,9 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
             Err(error) => p.trouble { (error) }
         }
     };
-    Ok(Page::new(Section::Policies, TITLE, main).live())
+    Ok(Page::new(Section::Policies, TITLE, main)
+        .help("docs/journeys/experiments.md#global-holdout")
+        .live())
 }
 
 fn periods(periods: &[GlobalHoldoutPeriod]) -> Markup {

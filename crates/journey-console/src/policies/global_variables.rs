@@ -27,8 +27,7 @@ pub(super) fn section(facts: &[ContextFact], may_change: bool) -> Markup {
             ". Changes take effect immediately on all nodes."
         }
         @if facts.is_empty() {
-            p { "No global variables yet. " a href="/console/write" { "Create a document" } " such as:" }
-            pre { "context: { call_centre_wait: { type: text, default: short } }" }
+            p { "No global variables yet. " a href=(write::address_of("context", "context")) { "Create variables" } }
         } @else {
             div.scroll tabindex="0" { table.stacked {
                 thead { tr {
@@ -99,9 +98,10 @@ pub(super) async fn set(app: App, sent: Sent) -> Result<Done, Fault> {
     let request = SetContextRequest {
         workspace: String::new(),
         name: sent.field("name").to_owned(),
-        value_json: match is_default {
-            true => String::new(),
-            false => json(sent.field("type"), sent.field("value")),
+        value_json: if is_default {
+            String::new()
+        } else {
+            json(sent.field("type"), sent.field("value"))
         },
         for_ms: u64::try_from(span.ms()).unwrap_or_default(),
         by: sent.field("by").trim().to_owned(),

@@ -6,13 +6,13 @@ use journey_client::{Client, ClientError};
 use journey_model::{
     CalendarPeriod, Cap, CapScope, Catalog, CatalogError, ChannelRule, DocumentKind,
     ExclusiveGroup, HoldAction, Policies, PublishedDocument, PurposeRule, QuietHours,
-    SuppressionCause, ZoneChoice,
+    SAFE_DEFAULTS_ADVICE, SAFE_DEFAULTS_WARNING, SuppressionCause, ZoneChoice,
 };
-use journey_types::{CatalogRevision, WorkspaceId};
+use journey_types::{CatalogRevision, Channel, ChannelKind, WorkspaceId};
 use maud::{Markup, html};
 
 use crate::format::{counted, instant};
-use crate::write;
+use crate::{links, prose, write};
 
 /// The policies that are published.
 pub(super) struct Published {
@@ -26,8 +26,8 @@ pub(super) async fn published(client: &Client) -> Result<Published, ClientError>
         kind: DocumentKind::Policy.to_string(),
         ..Default::default()
     };
-    let listed = client.list_documents(request).await?.documents;
-    let reads = listed.into_iter().map(|document| {
+    let listed = client.list_documents(request).await?;
+    let reads = listed.documents.into_iter().map(|document| {
         client.get_document(GetDocumentRequest {
             kind: document.kind,
             id: document.id,
@@ -35,13 +35,12 @@ pub(super) async fn published(client: &Client) -> Result<Published, ClientError>
         })
     });
     let documents = try_join_all(reads).await?.into_iter();
-    Ok(read(
-        documents.filter_map(|answer| answer.document).collect(),
-    ))
+    let documents = documents.filter_map(|answer| answer.document).collect();
+    Ok(read(documents, listed.safe_defaults))
 }
 
 /// What published documents say together.
-pub(super) fn read(documents: Vec<Document>) -> Published {
+pub(super) fn read(documents: Vec<Document>, safe_defaults: bool) -> Published {
     let texts = documents.iter().map(|document| PublishedDocument {
         kind: DocumentKind::Policy,
         id: document.id.clone(),
@@ -51,6 +50,7 @@ pub(super) fn read(documents: Vec<Document>) -> Published {
         source: document.source.clone(),
     });
     let catalog = Catalog::build(CatalogRevision::new(1), &texts.collect::<Vec<_>>());
+    let catalog = catalog.map(|it| it.with_safe_defaults(safe_defaults));
     Published { documents, catalog }
 }
 
@@ -75,10 +75,10 @@ pub(super) fn section(published: &Published) -> Markup {
         @if published.documents.is_empty() {
             p {
                 "No policy is published. Messages with the purpose " code { "service" } " are sent at any time. "
-                "All others require an opt-in. "
-                a href="/console/write" { "Create policy" }
+                "All others require an opt-in."
             }
         }
+        p { a href=(links::RULES) { "Set frequency caps, quiet hours and tracking" } }
         @match &published.catalog {
             Ok(catalog) => { (super::global_holdout::rules(catalog)) (super::bad_outcomes::rules(catalog)) (rules(&catalog.policies)) }
             Err(error) => p.trouble { (error) }
@@ -100,7 +100,15 @@ fn written(document: &Document) -> Markup {
 }
 
 fn rules(policies: &Policies) -> Markup {
+    let email = ChannelKind::Email.main_channel();
+    let email = email.filter(|it| !policies.channels.contains_key(it));
     html! {
+        @if policies.safe_defaults.is_none() {
+            (prose::warnings(&[format!("{SAFE_DEFAULTS_WARNING}; {SAFE_DEFAULTS_ADVICE}")]))
+        }
+        @if let Some(text) = email.and_then(|it| suppression_in_words(policies, &it)) {
+            p { "Email: " (text) "." }
+        }
         @if let Some(purpose) = &policies.default_purpose {
             p { "Default purpose: " code { (purpose) } ". It applies to journeys that name no purpose." }
         }
@@ -125,7 +133,9 @@ fn rules(policies: &Policies) -> Markup {
             } }
             @if !policies.channels.is_empty() { div {
                 h3 { "Channels" }
-                ul { @for (name, rule) in &policies.channels { li { b { (name) } ": " (channel_in_words(rule)) } } }
+                ul { @for (name, rule) in &policies.channels { li { b { (name) } ": " (channel_in_words(rule))
+                    @if let Some(text) = suppression_in_words(policies, name) { "; " (text) }
+                } } }
             } }
             @if !policies.exclusive.is_empty() { div {
                 h3 { "Exclusive groups" }
@@ -193,9 +203,10 @@ fn hours_in_words(hours: &QuietHours) -> String {
 }
 
 fn purpose_in_words(rule: &PurposeRule) -> String {
-    let mut text = match rule.is_granted {
-        true => "sent unless the customer opts out",
-        false => "sent only if the customer opts in",
+    let mut text = if rule.is_granted {
+        "sent unless the customer opts out"
+    } else {
+        "sent only if the customer opts in"
     }
     .to_owned();
     if !rule.channels.is_empty() {
@@ -204,12 +215,23 @@ fn purpose_in_words(rule: &PurposeRule) -> String {
     text
 }
 
+fn suppression_in_words(policies: &Policies, channel: &Channel) -> Option<String> {
+    let causes = policies
+        .suppress_on(channel)
+        .iter()
+        .map(|cause| match cause {
+            SuppressionCause::Bounced => "a hard bounce",
+            SuppressionCause::Complained => "a spam complaint",
+        });
+    let mut causes: Vec<String> = causes.map(str::to_owned).collect();
+    let limit = policies.soft_bounce_limit(channel);
+    if limit > 0 {
+        causes.push(counted(u32::from(limit), "consecutive soft bounce"));
+    }
+    (!causes.is_empty()).then(|| format!("an address is suppressed after {}", causes.join(" or ")))
+}
+
 fn channel_in_words(rule: &ChannelRule) -> Markup {
-    let causes = rule.suppress_on.iter().map(|cause| match cause {
-        SuppressionCause::Bounced => "a hard bounce",
-        SuppressionCause::Complained => "a spam complaint",
-    });
-    let causes: Vec<&str> = causes.collect();
     html! {
         @match &rule.address {
             Some(address) => { "to " code { (address.source()) } }
@@ -219,7 +241,7 @@ fn channel_in_words(rule: &ChannelRule) -> Markup {
         }
         @if let Some(inbox) = rule.inbox { ", kept in the in-app inbox for " (inbox.keep_for) }
         @if let Some(rate) = rule.rate { ", at most " (rate) }
-        @if !causes.is_empty() { "; an address is suppressed after " (causes.join(" or ")) }
+        @if let Some(warm_up) = rule.warm_up { ", warming up " (warm_up) }
     }
 }
 

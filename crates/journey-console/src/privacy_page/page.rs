@@ -177,9 +177,10 @@ impl Page<'_> {
 
     fn purpose(&self, purpose: &str, is_allowed: bool) -> Markup {
         let (words, name) = (self.words, spoken(purpose));
-        let (wish, state, action) = match is_allowed {
-            true => ("refuse", words.allowed, words.refuse),
-            false => ("grant", words.refused, words.grant),
+        let (wish, state, action) = if is_allowed {
+            ("refuse", words.allowed, words.refuse)
+        } else {
+            ("grant", words.refused, words.grant)
         };
         let content = html! { span { (fill(state, &name)) } button aria-label={ (action) ": " (name) } { (action) } };
         self.form(wish, purpose, &content)

@@ -23,6 +23,8 @@ pub(super) struct Assessment {
     /// The text that `diagnostics` refer to.
     pub(super) checked_text: String,
     pub(super) diagnostics: Vec<wire::Diagnostic>,
+    /// Whether a journey has the purpose `marketing` with its default, which is an opt-in.
+    pub(super) needs_opt_in: bool,
     /// Why the cluster does not accept the draft now, for example during a canary.
     pub(super) blocker: Option<Markup>,
     /// The verdicts, or why the tests did not run.
@@ -45,12 +47,14 @@ impl Assessment {
         let current = documents.iter().filter(|it| !it.is_superseded());
         let sources: Result<Vec<_>, _> = current.map(Compared::own_source).collect();
         let mut this = Self {
-            checked_text: match is_complete {
-                true => published::joined(sources?),
-                false => draft.text.clone(),
+            checked_text: if is_complete {
+                published::joined(sources?)
+            } else {
+                draft.text.clone()
             },
             documents,
             diagnostics: Vec::new(),
+            needs_opt_in: false,
             blocker: None,
             tests: Ok(Vec::new()),
             plan: None,
@@ -79,7 +83,7 @@ impl Assessment {
         let checked = client.check_journeys(wire::CheckJourneysRequest { files });
         let checked = checked.await?;
         self.diagnostics = checked.diagnostics;
-        advice::reword(&self.checked_text, &mut self.diagnostics);
+        self.needs_opt_in = advice::reword(&self.checked_text, &mut self.diagnostics);
         if self.n_errors() > 0 {
             return Ok(());
         }
@@ -141,6 +145,11 @@ impl Assessment {
         self.plan.is_none() && self.blocker.is_none() && self.n_errors() == 0
     }
 
+    /// The safeguards that the draft removes or loosens.
+    pub(super) fn risks(&self) -> &[wire::PublishRisk] {
+        self.plan.as_ref().map_or(&[], |it| it.risks.as_slice())
+    }
+
     pub(super) fn tests_pass(&self) -> bool {
         let verdicts = self.tests.as_ref();
         verdicts.is_ok_and(|all| all.iter().all(Verdict::has_passed))
@@ -152,9 +161,12 @@ impl Assessment {
 
     /// Identifies the live versions that the review shows.
     pub(super) fn live_versions(&self) -> String {
-        let versions = self.documents.iter().map(|it| match it.is_changed() {
-            true => it.live.as_ref().map_or(0, |it| it.number).to_string(),
-            false => "-".to_owned(),
+        let versions = self.documents.iter().map(|it| {
+            if it.is_changed() {
+                it.live.as_ref().map_or(0, |it| it.number).to_string()
+            } else {
+                "-".to_owned()
+            }
         });
         versions.collect::<Vec<_>>().join(".")
     }

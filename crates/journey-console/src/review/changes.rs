@@ -259,6 +259,7 @@ fn words(key: &str, value: &Value) -> String {
     let parts: Vec<String> = items.chain(entries).collect();
     let text = value.scalar_text();
     match key {
+        "suppress_on" if *value == Value::List(Vec::new()) => "none".to_owned(),
         _ if text.is_empty() => parts.join(", "),
         "when" | "where" => describe(&text),
         "after" | "for" | "within" | "min_gap" | "max_age" | "sla" => duration_words(&text),

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use journey_client::{Client, wire};
+use journey_client::{Client, Pages, wire};
 use journey_edit::Document;
 use maud::{Markup, html};
 use tokio::time::Instant;
@@ -52,10 +52,10 @@ impl Preview {
         if n_inside(assessment) == 0 {
             return Ok(preview);
         }
-        let mut request = plan_request(&assessment.text(Rollout::Everyone, choice)?);
+        let request = plan_request(&assessment.text(Rollout::Everyone, choice)?);
         let (deadline, mut n_scanned) = (Instant::now() + PREVIEW_TIME_MAX, 0);
-        loop {
-            let page = client.plan_edit(request.clone()).await?;
+        let mut pages = Pages::new(request, |it| client.plan_edit(it));
+        while let Some(page) = pages.next().await? {
             let warnings = page.documents.into_iter().flat_map(|it| it.warnings);
             preview.warnings = warnings.collect();
             let effect = page.effect.unwrap_or_default();
@@ -64,12 +64,12 @@ impl Preview {
                 let step = preview.outcomes.entry((line.journey, line.step));
                 *step.or_default().entry(line.change).or_default() += line.instances;
             }
-            if effect.next_page_token.is_empty() || Instant::now() > deadline {
-                preview.partial = (!effect.next_page_token.is_empty()).then_some(n_scanned);
-                return Ok(preview);
+            if !effect.next_page_token.is_empty() && Instant::now() > deadline {
+                preview.partial = Some(n_scanned);
+                break;
             }
-            request.page_token = effect.next_page_token;
         }
+        Ok(preview)
     }
 }
 
@@ -222,10 +222,7 @@ impl Customers<'_> {
                 td.n data-label="Inside" { (count(*n)) }
                 td data-label={ (staying) ":" } { "Stay on their version" }
                 td data-label={ (moving) ":" } {
-                    @let target = match is_removed(journey, step) {
-                        true => self.choice.target(journey, step),
-                        false => step.clone(),
-                    };
+                    @let target = if is_removed(journey, step) { self.choice.target(journey, step) } else { step.clone() };
                     @let key = (journey.document.id.clone(), step.clone());
                     @match self.preview.outcomes.get(&key) {
                         Some(outcomes) => @for (change, n) in outcomes {

@@ -14,6 +14,7 @@ use super::compared::Compared;
 use super::customers::{Customers, Preview};
 use crate::address::{path, with_query};
 use crate::app::App;
+use crate::condition::{self, Warning};
 use crate::drafts::{self, Editor, OpenDraft, kind_name};
 use crate::fault::Fault;
 use crate::forecast;
@@ -36,7 +37,10 @@ pub(super) async fn show(state: Arc<WriteState>, app: App, visit: Visit) -> Resu
     let choice = Choice(&asked);
     let preview = Preview::of(&app.client, &assessment, choice).await?;
     let subjects = subjects(&app.client, &assessment).await;
+    let suggestions = condition::suggestions(&app).await;
+    let warnings = condition::warnings(&app, &assessment.checked_text, &suggestions).await;
     let review = Review {
+        warnings: &warnings,
         draft: &draft,
         assessment: &assessment,
         subjects: &subjects,
@@ -64,6 +68,7 @@ pub(super) async fn show(state: Arc<WriteState>, app: App, visit: Visit) -> Resu
                     @if !shown.is_empty() && shown != draft.revision.to_string() {
                         p.callout.warn { (drafts::last_change(&draft)) ". Review it again." }
                     }
+                    (crate::risks::callout(assessment.risks()))
                     (review.problems())
                     @for document in &assessment.documents { (review.document(document)) }
                     @if let Some(customers) = customers { (customers.tables()) (review.tests()) (review.forecast(choice)) }
@@ -94,6 +99,7 @@ async fn subjects(client: &Client, assessment: &Assessment) -> Subjects {
 struct Review<'r> {
     draft: &'r OpenDraft,
     assessment: &'r Assessment,
+    warnings: &'r [Warning],
     subjects: &'r Subjects,
     visit: &'r Visit,
 }
@@ -106,7 +112,7 @@ impl Review<'_> {
         all.truncate(FINDINGS_SHOWN_MAX);
         let positions: Vec<_> = all.iter().map(|it| (it.line, it.column)).collect();
         let locations = journey_edit::locate(&self.assessment.checked_text, &positions);
-        html! { @if !all.is_empty() { section.panel {
+        html! { @if !all.is_empty() || !self.warnings.is_empty() { section.panel {
             h2 { "Problems" }
             ul.changes { @for (problem, location) in all.iter().zip(locations) { li {
                 @if problem.severity() == Severity::Error { span.tag.bad { "Error" } }
@@ -115,6 +121,9 @@ impl Review<'_> {
                     (self.link_to(location.as_ref())) ": " (prose(&problem.message))
                     @if !problem.suggestion.is_empty() { span.hint { (prose(&problem.suggestion)) } }
                 }
+            } } @for it in self.warnings.iter().take(FINDINGS_SHOWN_MAX) { li {
+                span.tag.warn { "Warning" }
+                div { (self.link_to(Some(&it.location))) ": " (prose(&it.message)) span.hint { (it.advice) } }
             } } }
             @if n_hidden > 0 { p.quiet { (n_hidden) " more will appear after you fix these." } }
         } } }
@@ -257,6 +266,9 @@ impl Review<'_> {
                 @else if n_tests > 0 { span.tag.good { (counted(n_tests as u64, "test")) " passed" } }
                 @else { span.tag { "No tests" } }
             }
+            @if assessment.needs_opt_in {
+                p.hint { "Only customers who have opted in to marketing get these messages." }
+            }
             (customers.choices())
             button.no-script { "Update preview" }
             @if visit.may_change() {
@@ -264,6 +276,7 @@ impl Review<'_> {
                     input name="reason" maxlength="250" value=(visit.asked("reason")) autocomplete="off";
                 }))
                 @if assessment.has_conflict() { (confirm("overwrite", "Overwrite the other changes")) }
+                @if !assessment.risks().is_empty() { (confirm("accept_risks", "Publish despite weaker safeguards")) }
                 @if !assessment.tests_pass() { (confirm("ignore_tests", "Publish despite failed tests")) }
                 @if customers.plan.requires_approval {
                     p.callout { "A second person must open this page, make the same choices and approve them before you can publish." }

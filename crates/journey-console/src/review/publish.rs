@@ -24,7 +24,7 @@ pub(super) async fn publish(state: Arc<WriteState>, app: App, sent: Sent) -> Res
         "content" => path(&["console", "messages", id]),
         "segment" => path(&["console", "segments", id]),
         "touchpoint_map" => path(&["console", "atlas", "maps", id]),
-        _ => DRAFTS.to_owned(),
+        _ => crate::links::form_address(kind, id).unwrap_or_else(|| DRAFTS.to_owned()),
     };
     let Some(draft) = drafts::find(&app, &sent.visit).await? else {
         return Ok(Done::well(
@@ -71,6 +71,11 @@ async fn attempt(
     if !assessment.tests_pass() && sent.field("ignore_tests").is_empty() {
         return Err(Fault::unusable(
             "Nothing was published, because the tests did not pass. Fix them, or select “Publish despite failed tests”.",
+        ));
+    }
+    if !assessment.risks().is_empty() && sent.field("accept_risks").is_empty() {
+        return Err(Fault::unusable(
+            "Nothing was published, because the draft removes or loosens safeguards. Keep them, or select “Publish despite weaker safeguards”.",
         ));
     }
     let field = |name: &str| sent.field(name).to_owned();

@@ -58,8 +58,12 @@ async fn estimate(
 async fn uncounted(app: &App, workspace: &str, when: &str, error: &ClientError) -> Markup {
     let mut rest = Condition::parse(when);
     let n_rows = rest.rows.len();
-    rest.rows
-        .retain(|it| !matches!(it.subject, Subject::Event | Subject::Total));
+    rest.rows.retain(|it| {
+        !matches!(
+            it.subject,
+            Subject::Event | Subject::Total | Subject::Message
+        )
+    });
     let has_bound = !rest.is_any && (1..n_rows).contains(&rest.rows.len());
     let bound = match rest.write(when) {
         Ok(rest) if has_bound => estimate(app, workspace, &rest).await.ok(),

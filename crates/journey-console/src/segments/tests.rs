@@ -13,7 +13,7 @@ fn a_segment_says_whether_it_is_still_counting() {
         partitions_behind: 2,
         ..Default::default()
     };
-    let html = table(std::slice::from_ref(&segment)).into_string();
+    let html = table(std::slice::from_ref(&segment), &Default::default()).into_string();
     assert!(
         html.contains("href=\"/console/segments/vip%2Fnorth\""),
         "{html}"
@@ -25,5 +25,9 @@ fn a_segment_says_whether_it_is_still_counting() {
     assert!(html.contains("plan is “&lt;gold&gt;”"), "{html}");
     assert!(facts(&segment).into_string().contains("may be incomplete"));
     segment.partitions_behind = 0;
-    assert!(!table(&[segment]).into_string().contains("backfilling"));
+    assert!(
+        !table(&[segment], &Default::default())
+            .into_string()
+            .contains("backfilling")
+    );
 }

@@ -23,7 +23,13 @@ use crate::pages::Pages;
 const SIGN_IN_SECONDS_MAX: i64 = 15 * 60;
 const PURPOSE: &str = "sign-in";
 /// The roles that can use the console.
-const CONSOLE_ROLES: [Role; 4] = [Role::Author, Role::Operator, Role::Care, Role::Admin];
+const CONSOLE_ROLES: [Role; 5] = [
+    Role::Author,
+    Role::Operator,
+    Role::Care,
+    Role::Admin,
+    Role::Viewer,
+];
 
 /// A sign-in that waits for the provider's redirect.
 #[derive(Debug, Serialize, Deserialize)]
@@ -148,7 +154,8 @@ async fn finish(
             (cookies, pages::signed_in(next)).into_response()
         }
         Ok(_) => {
-            let reason = "The account has none of the roles author, operator, care and admin.";
+            let reason =
+                "The account has none of the roles author, operator, care, admin and viewer.";
             pages::no_access(provider, user, reason, next)
         }
         Err(error) => pages::token_rejected(provider, user, &error, next),

@@ -6,14 +6,16 @@ use axum::response::{IntoResponse as _, Response};
 use journey_client::ClientError;
 use maud::{Markup, html};
 
+use super::password::FORGOT;
+use crate::access::Access;
 use crate::access::provider::{Provider, ProviderError};
 use crate::address::with_query;
-use crate::links::HOME;
+use crate::links::{HOME, learn_more};
 use crate::page::{Page, Section};
 use crate::ui::{Icon, field, icon};
 
 pub(super) const OPEN: &str = "/console/open";
-pub(super) const SIGN_IN: &str = "/console/sign-in";
+pub(crate) const SIGN_IN: &str = "/console/sign-in";
 pub(super) const START: &str = "/console/oidc/start";
 pub(super) const END_SESSION: &str = "/console/oidc/sign-out";
 
@@ -36,26 +38,87 @@ pub(crate) fn reason_of(error: &ClientError) -> String {
     }
 }
 
-fn card(symbol: Icon, title: &str, content: &Markup) -> Markup {
+pub(super) fn card(symbol: Icon, title: &str, content: &Markup) -> Markup {
     let main = html! { section.sign-in {
         span.emblem { (icon(symbol)) }
         h1 { (title) }
         (content)
     } };
-    let page = Page::new(Section::None, title, main).bare();
+    let page = Page::new(Section::None, title, main)
+        .bare()
+        .help("docs/journeys/console.md#sign-in");
     page.into_html(None, true)
 }
 
-pub(super) fn sign_in(provider: Option<&Provider>, next: &str, trouble: Option<&str>) -> Markup {
+/// The failed attempt that the sign-in page reports.
+#[derive(Clone, Copy)]
+pub(super) enum Attempt<'a> {
+    None,
+    Token(&'a str),
+    Password { email: &'a str, reason: &'a str },
+}
+
+pub(super) fn alert(what: &str, reason: Option<&str>) -> Markup {
+    html! { @if let Some(reason) = reason { p.callout.bad role="alert" { (what) ": " (reason) } } }
+}
+
+pub(super) fn email_field(email: &str) -> Markup {
+    field(
+        "Email",
+        "",
+        &html! {
+            input type="email" name="email" value=(email) autocomplete="username" required;
+        },
+    )
+}
+
+pub(super) fn password_field(label: &str) -> Markup {
+    field(
+        label,
+        "",
+        &html! {
+            input type="password" name="password" autocomplete="current-password" required;
+        },
+    )
+}
+
+pub(super) fn new_password_field(label: &str) -> Markup {
+    field(
+        label,
+        "At least 12 characters.",
+        &html! {
+            input type="password" name="new_password" autocomplete="new-password" minlength="12" required;
+        },
+    )
+}
+
+pub(super) fn code_field() -> Markup {
+    field(
+        "Code",
+        "The six digits in your authenticator app.",
+        &html! {
+            input name="code" inputmode="numeric" autocomplete="one-time-code" required;
+        },
+    )
+}
+
+pub(super) fn sign_in(access: &Access, next: &str, attempt: Attempt<'_>) -> Markup {
+    let (provider, has_users) = (access.provider.as_deref(), access.has_users());
+    let (token_error, email, password_error) = match attempt {
+        Attempt::None => (None, "", None),
+        Attempt::Token(reason) => (Some(reason), "", None),
+        Attempt::Password { email, reason } => (None, email, Some(reason)),
+    };
+    let is_token_first = provider.is_none() && !has_users;
     let token_form = html! {
         form.fields method="post" action=(OPEN) {
-            @if let Some(trouble) = trouble { p.callout.bad role="alert" { "Sign-in failed: " (trouble) } }
+            (alert("Sign-in failed", token_error))
             input type="hidden" name="next" value=(next);
             (field("Token", "", &html! {
-                input type="password" name="token" autocomplete="current-password" required
-                    autofocus[provider.is_none() || trouble.is_some()];
+                input type="password" name="token" autocomplete="off" required
+                    autofocus[is_token_first || token_error.is_some()];
             }))
-            button.first[provider.is_none()] { "Sign in" }
+            button.first[is_token_first] { @if has_users { "Use token" } @else { "Sign in" } }
             p.hint {
                 "An admin can create a token for you. You can also run " code { "journeyctl console" }
                 " to get a sign-in link."
@@ -66,8 +129,20 @@ pub(super) fn sign_in(provider: Option<&Provider>, next: &str, trouble: Option<&
         p.quiet { "Build journeys, send messages and look after your customers." }
         @if let Some(provider) = provider {
             a.button.first href=(start_url(provider, next, false)) { "Continue with " (provider.options.name) }
-            details open[trouble.is_some()] { summary { "Use a token" } (token_form) }
-        } @else { (token_form) }
+        }
+        @if has_users {
+            form.fields method="post" action=(SIGN_IN) {
+                (alert("Sign-in failed", password_error))
+                input type="hidden" name="next" value=(next);
+                (email_field(email))
+                (password_field("Password"))
+                button.first[provider.is_none()] { "Sign in" }
+            }
+            a href=(FORGOT) { "Forgot your password?" }
+        }
+        @if is_token_first { (token_form) } @else {
+            details open[token_error.is_some()] { summary { "Use a token" } (token_form) }
+        }
     };
     card(Icon::Journey, "Sign in", &content)
 }
@@ -125,6 +200,7 @@ fn failure(
         p role="alert" { (advice) }
         @if !detail.is_empty() { p.detail { (detail) } }
         (action)
+        (learn_more("docs/operations/security.md#single-sign-on"))
         a href=(SIGN_IN) { "Back to sign-in" }
     };
     (status, card(Icon::Warning, title, &content)).into_response()

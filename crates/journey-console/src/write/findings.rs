@@ -47,6 +47,7 @@ pub(super) fn list(text: &str, checked: &CheckJourneysResponse) -> Markup {
                 (one(text, finding))
             } }
         }
+        (crate::risks::callout(&checked.risks))
         @for schedule in checked.schedules.iter().take(FINDINGS_SHOWN_MAX) {
             p.quiet { @for line in schedule.rendered.lines() { (line) br; } }
         }

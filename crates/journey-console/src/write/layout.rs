@@ -75,8 +75,10 @@ impl WriteLayout<'_> {
             script src=(assets::EDITOR.address()) type="module" {}
         };
         match stored {
-            Some(stored) => Page::new(Section::Drafts, drafts::name_of(&stored.draft), main).wide(),
-            None => Page::new(Section::Journeys, "Editor", main),
+            Some(stored) => Page::new(Section::Drafts, drafts::name_of(&stored.draft), main)
+                .help("docs/language/language.md")
+                .wide(),
+            None => Page::new(Section::Journeys, "Editor", main).help("docs/language/language.md"),
         }
     }
 

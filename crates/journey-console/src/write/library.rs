@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, HashSet};
 
 use futures::stream::{self, StreamExt as _, TryStreamExt as _};
 use journey_client::wire::{Document, DocumentSummary, GetDocumentRequest, ListDocumentsRequest};
-use journey_client::{Client, ClientError};
+use journey_client::{Client, ClientError, Pages};
 use journey_model::{DocumentKind, PublishedDocument};
 use parking_lot::Mutex;
 
@@ -114,21 +114,12 @@ impl Kept {
 
 /// The newest version of everything that is published, without texts.
 pub(super) async fn newest(client: &Client) -> Result<Vec<Document>, ClientError> {
-    let mut documents = Vec::new();
-    let mut page_token = String::new();
-    loop {
-        let request = ListDocumentsRequest {
-            kind: String::new(),
-            page_size: LISTED_AT_ONCE,
-            page_token,
-        };
-        let page = client.list_documents(request).await?;
-        documents.extend(page.documents);
-        if page.next_page_token.is_empty() {
-            return Ok(documents);
-        }
-        page_token = page.next_page_token;
-    }
+    let request = ListDocumentsRequest {
+        page_size: LISTED_AT_ONCE,
+        ..Default::default()
+    };
+    let pages = Pages::new(request, |it| client.list_documents(it));
+    Ok(pages.all().await?.documents)
 }
 
 /// A document as the engine takes it; `None` for a kind that this release does not know.

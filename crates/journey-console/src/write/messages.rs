@@ -1,14 +1,12 @@
 //! Message previews: one card for each channel and locale.
 
 use journey_dry_run::Preview;
+use journey_types::ChannelKind;
 use maud::{Markup, html};
 
 use super::test_send::{TestSend, name_of};
-use crate::email::{self, EMAIL, Frames};
+use crate::email::{self, Frames};
 use crate::limits::MESSAGES_SHOWN_MAX;
-
-/// The channels whose address a person can type as a test recipient.
-const TESTED_CHANNELS: [&str; 3] = [EMAIL, "sms", "whatsapp"];
 
 /// Draws the cards.
 #[derive(Debug, Clone, Copy)]
@@ -48,8 +46,9 @@ impl Cards<'_> {
         let of_channel = |it: &&Preview| it.channel == preview.channel && it.step.is_none();
         let has_others = of_content.iter().filter(of_channel).nth(1).is_some();
         let composed = preview.composed.as_ref();
-        let email = composed.filter(|_| preview.channel == EMAIL);
-        let testable = composed.filter(|_| TESTED_CHANNELS.contains(&preview.channel.as_str()));
+        let email = composed.filter(|_| preview.kind == ChannelKind::Email);
+        // A person can type an email address or a phone number as a test recipient.
+        let testable = composed.filter(|_| preview.kind.address_trait().is_some());
         html! {
             article.card {
                 p {

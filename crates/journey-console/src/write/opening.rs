@@ -10,6 +10,9 @@ use crate::visit::Visit;
 /// A journey that works, for whoever begins with an empty page.
 pub(super) const BEGINNING: &str = include_str!("opening/beginning.yaml");
 
+/// A sample of the document of global variables, which has no id.
+const VARIABLES: &str = "context:\n  call_centre_wait: { type: text, default: short }\n";
+
 /// What the address asks for, and what people call it.
 pub(super) async fn open(client: &Client, visit: &Visit) -> Result<(String, Draft), Fault> {
     let mut draft = Draft::default();
@@ -26,7 +29,11 @@ pub(super) async fn open(client: &Client, visit: &Visit) -> Result<(String, Draf
         }
         ("", Some((kind, id))) => match read(client, kind, id, 0).await {
             Err(error) if error.is_not_found() => {
-                draft.text = format!("# New document, not published yet.\n{kind}: {id}\n");
+                let body = match kind {
+                    "context" => VARIABLES.to_owned(),
+                    _ => format!("{kind}: {id}\n"),
+                };
+                draft.text = format!("# New document, not published yet.\n{body}");
                 return Ok((document.to_owned(), draft));
             }
             read => (document.to_owned(), vec![read?]),

@@ -1,10 +1,10 @@
 //! Publishes a text without a review, for clusters that cannot store drafts yet. Errors, failed
-//! tests and versions that the author has not seen stop the publish.
+//! tests, lost safeguards and versions that the author has not seen stop the publish.
 
 use futures::try_join;
 use journey_client::wire::{
     CheckJourneysRequest, Document, DocumentSummary, PublishJourneysRequest,
-    PublishJourneysResponse,
+    PublishJourneysResponse, PublishRisk,
 };
 use journey_client::{Client, ClientError};
 use journey_dry_run::Verdict;
@@ -25,9 +25,9 @@ pub(super) async fn publish(
     client: &Client,
     state: &WriteState,
     draft: &mut Draft,
-    ignores_tests: bool,
+    accepts_risks: bool,
 ) -> Markup {
-    match attempt(client, state, draft, ignores_tests).await {
+    match attempt(client, state, draft, accepts_risks).await {
         Ok(answer) => answer,
         Err(error) if error.is_retryable() => html! {
             p.bad { strong { "Publishing did not finish." } " " (prose(&error.to_string())) }
@@ -43,7 +43,7 @@ async fn attempt(
     client: &Client,
     state: &WriteState,
     draft: &mut Draft,
-    ignores_tests: bool,
+    accepts_risks: bool,
 ) -> Result<Markup, ClientError> {
     let request = CheckJourneysRequest {
         files: draft.files(),
@@ -60,10 +60,15 @@ async fn attempt(
     if !unseen.is_empty() {
         return Ok(ask_about(&unseen));
     }
-    if !ignores_tests {
+    if !accepts_risks {
         let tested = state.run_tests(client, &draft.text, &checked.documents);
-        if let Some(problem) = test_problem(tested.await?) {
-            return Ok(ask_about_tests(&problem, draft));
+        let problem = test_problem(tested.await?);
+        if problem.is_some() || !checked.risks.is_empty() {
+            return Ok(ask_about_risks(
+                &problem.unwrap_or_default(),
+                &checked.risks,
+                draft,
+            ));
         }
     }
     let request = PublishJourneysRequest {
@@ -111,10 +116,11 @@ fn test_problem(tested: Result<Vec<Verdict>, String>) -> Option<String> {
 }
 
 /// Lets the author publish anyway. The button repeats an earlier decision to overwrite.
-fn ask_about_tests(problem: &str, draft: &Draft) -> Markup {
+fn ask_about_risks(problem: &str, risks: &[PublishRisk], draft: &Draft) -> Markup {
     let action = with_query(PUBLISH, &[("tests", "ignore")]);
     html! {
         p.bad { strong { "Nothing was published." } " " (prose(problem)) }
+        (crate::risks::callout(risks))
         button formaction=(action) name="over" value=(draft.over) { "Publish anyway" }
     }
 }

@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 
 use journey_dry_run::{Entry, Findings, JourneyReport, SentMessage, StepReport, compose_sample};
 use journey_model::{Catalog, Rendered};
-use journey_types::Channel;
+use journey_types::{Channel, ChannelKind};
 use maud::{Markup, html};
 
 use super::messages;
 use super::simulation::Simulated;
-use crate::email::{self, EMAIL, Frames};
+use crate::email::{self, Frames};
 use crate::format::{count, counted};
 use crate::prose::prose;
 
@@ -138,7 +138,7 @@ fn sent(simulated: &Simulated, frames: &Frames) -> Markup {
             div.scroll tabindex="0" { table {
                 thead { tr { th { "Time" } th { "Customer" } th { "Message" } } }
                 tbody { @for (idx, sent) in report.sent.iter().enumerate() {
-                    @let is_email = sent.message.channel == EMAIL;
+                    @let is_email = simulated.catalog.policies.kind_of(&sent.message.channel) == ChannelKind::Email;
                     tr {
                         td { time datetime=(sent.message.at) { (sent.message.at) } }
                         td { (sent.customer_id) }

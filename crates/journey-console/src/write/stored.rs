@@ -102,9 +102,10 @@ pub(super) async fn review_address(
         }
     }
     // The text was written without knowledge of any draft, so it must not change one.
-    let key = match bases.is_empty() {
-        true => format!("text {:08x}", crc32fast::hash(typed.text.as_bytes())),
-        false => String::new(),
+    let key = if bases.is_empty() {
+        format!("text {:08x}", crc32fast::hash(typed.text.as_bytes()))
+    } else {
+        String::new()
     };
     let mut draft = create(app, &typed.text, bases.clone(), key).await?;
     if draft.text != typed.text {

@@ -2,17 +2,12 @@
 
 use journey_types::{InstanceNumber, JourneyId};
 
-use super::share::{copy, copy_trait, referenced_instances};
-use crate::address::fact::AddressFact;
-use crate::care::fact::CareFact;
-use crate::contact::fact::ContactFact;
-use crate::experiment::fact::ExperimentFact;
-use crate::fact::FactBody;
-use crate::history::fact::HistoryFact;
-use crate::instance::fact::InstanceFact;
-use crate::profile::Profile;
-use crate::profile::fact::ProfileFact;
-use crate::state::CustomerState;
+use super::merge::share::{copy, copy_trait, referenced_instances};
+use crate::insight::CareFact;
+use crate::journeys::{ExperimentFact, InstanceFact};
+use crate::kernel::{CustomerState, FactBody};
+use crate::messaging::{AddressFact, ContactFact};
+use crate::profile::{HistoryFact, Profile, ProfileFact};
 
 /// Copies a fact's change to the share of the identifier that caused it. Part of `apply`.
 pub(crate) fn attribute(state: &mut CustomerState, fact: &FactBody) {
@@ -87,19 +82,20 @@ fn attribute_instance(
     let Some(share) = identity.merges.share_of(identity.speaker.as_ref()) else {
         return;
     };
-    let referenced = match share.keeps_ended {
-        true => referenced_instances(
+    let referenced = if share.keeps_ended {
+        referenced_instances(
             &state.outbox,
             &state.contact,
             &state.journeys,
-            &state.steering,
+            &state.overrides,
             &state.learning,
-        ),
-        false => state
+        )
+    } else {
+        state
             .outbox
             .values()
             .map(|it| it.position.instance)
-            .collect(),
+            .collect()
     };
     share
         .instances
@@ -125,10 +121,10 @@ fn new_instance(fact: &FactBody) -> Option<(InstanceNumber, Option<&JourneyId>)>
 fn copy_change(fact: &ProfileFact, from: &Profile, to: &mut Profile) {
     match fact {
         ProfileFact::TraitChanged { name, .. } => copy_trait(name, from, to),
-        ProfileFact::TraitsSetAgain { names, .. } | ProfileFact::TraitsToldBy { names, .. } => {
+        ProfileFact::TraitsSetAgain { names, .. } | ProfileFact::TraitsSourceSet { names, .. } => {
             names.iter().for_each(|name| copy_trait(name, from, to));
         }
-        ProfileFact::InterestTold { name, .. } => copy(name, &from.interests, &mut to.interests),
+        ProfileFact::InterestUpdated { name, .. } => copy(name, &from.interests, &mut to.interests),
         ProfileFact::LifecycleChanged { stage } => to.lifecycle.clone_from(stage),
     }
 }

@@ -8,19 +8,14 @@ use journey_types::{
     JourneyId, Sequence, StepId, Timestamp,
 };
 
-use super::assignments::Assignment;
-use super::disown::{Named, forget_names};
-use super::remains::Remains;
-use super::{
-    Erasure, Holdings, Identity, Link, Merges, MovedEffect, RecentEvent, RelayMessage, Stretch,
-};
-use crate::counts::Count;
-use crate::frozen::{MOVED_EFFECTS_MAX, SENDERS_MAX};
-use crate::instance::Instances;
-use crate::instance_ref::InstanceRef;
-use crate::state::CustomerState;
-use crate::timeline::Timeline;
-use crate::traces::Traces;
+use super::erasure::redaction::{ErasedIds, redact_ids};
+use super::erasure::tombstone::TombstoneData;
+use super::merge::holdings::Holdings;
+use super::state::{Assignment, Erasure, Identity, Link, MergePeriod, Merges, MovedEffect};
+use crate::journeys::Instances;
+use crate::kernel::stored_constants::{MOVED_EFFECTS_MAX, SENDERS_MAX};
+use crate::kernel::{Count, CustomerState, FactMeta, InstanceRef, RelayMessage, TransferCount};
+use crate::profile::RecentEvent;
 
 /// A change to a customer's identity state.
 #[derive(Debug, Clone, PartialEq)]
@@ -61,13 +56,13 @@ pub enum IdentityFact {
         /// The instance.
         instance: InstanceRef,
         /// Whether the instance arrived rather than left.
-        has_come: bool,
+        incoming: bool,
         /// The current step; `None` in a holdout.
         step: Option<StepId>,
         /// Whether it is parked.
         is_parked: bool,
         /// Whether another instance already counts the customer as in the journey.
-        is_beside: bool,
+        is_secondary: bool,
         /// Whether it is a branch of a `parallel`.
         is_branch: bool,
     },
@@ -115,19 +110,19 @@ pub enum IdentityFact {
     Forgotten,
     /// The customer's id must also be purged from all files. The fact carries the whole remaining
     /// state, because replicas write the rows of the id and of the pseudonym at different times.
-    Pseudonymized(Arc<Remains>),
+    Pseudonymized(Arc<TombstoneData>),
     /// Starts a turn for a pseudonymized customer, for which a replica may have no row.
-    Exhumed(Arc<Remains>),
+    TombstoneSet(Arc<TombstoneData>),
     /// The data received under identifiers that were split off and later erased must be purged from
     /// all files. An empty list means that this customer has notified others of an erasure.
-    Disowned {
+    Redacted {
         /// Their pseudonyms.
         identifiers: Vec<CustomerId>,
         /// The identifiers that were stored in plaintext, with their pseudonyms.
         named: BTreeMap<CustomerId, CustomerId>,
     },
     /// Events that now belong to another customer were forwarded to backfill new aggregates.
-    HandedOn {
+    EventsForwarded {
         /// As [`Identity::handed_on`].
         down_to: BTreeMap<AggregateId, (CatalogRevision, Sequence)>,
     },
@@ -156,30 +151,30 @@ pub enum IdentityChange {
 }
 
 impl IdentityFact {
-    pub(crate) fn traces(&self) -> Traces<'_> {
+    pub(crate) fn meta(&self) -> FactMeta<'_> {
         match self {
-            Self::Sent(message) => Traces::new().carrying(message),
-            Self::HoldingsSet { holdings, .. } => Traces::new().carrying(holdings),
-            Self::IdsRemembered { ids } => Traces::new().carrying(ids),
-            Self::EventMissed { event } => Traces::new().carrying(event),
-            Self::RecentEventsChanged { added, .. } => Traces::new().carrying(added),
-            Self::Changed { detail, .. } => Traces::new().told().carrying(detail),
+            Self::Sent(message) => FactMeta::new().payload(message),
+            Self::HoldingsSet { holdings, .. } => FactMeta::new().payload(holdings),
+            Self::IdsRemembered { ids } => FactMeta::new().payload(ids),
+            Self::EventMissed { event } => FactMeta::new().payload(event),
+            Self::RecentEventsChanged { added, .. } => FactMeta::new().payload(added),
+            Self::Changed { detail, .. } => FactMeta::new().shown().payload(detail),
             &Self::InstanceTransferred {
                 ref instance,
-                has_come,
+                incoming,
                 ref step,
                 is_parked,
-                is_beside,
+                is_secondary,
                 is_branch,
             } => {
                 let step = step.as_ref();
-                Traces::of(
+                FactMeta::of(
                     instance,
-                    Count::Transferred(crate::counts::TransferCount {
-                        has_come,
+                    Count::Transferred(TransferCount {
+                        incoming,
                         step,
                         is_parked,
-                        is_beside,
+                        is_secondary,
                         is_branch,
                     }),
                 )
@@ -192,11 +187,11 @@ impl IdentityFact {
             | Self::Awaited { .. }
             | Self::AssignmentRecorded { .. }
             | Self::ErasureSet(_)
-            | Self::Disowned { .. }
+            | Self::Redacted { .. }
             | Self::Pseudonymized(_)
-            | Self::Exhumed(_)
-            | Self::HandedOn { .. }
-            | Self::Forgotten => Traces::new(),
+            | Self::TombstoneSet(_)
+            | Self::EventsForwarded { .. }
+            | Self::Forgotten => FactMeta::new(),
         }
     }
 
@@ -253,9 +248,9 @@ impl IdentityFact {
             Self::ErasureSet(erasure) => identity.erasure = *erasure,
             Self::Forgotten => forget(state),
             Self::Pseudonymized(remains) => reduce_to(state, remains, true),
-            Self::Exhumed(remains) => reduce_to(state, remains, false),
-            Self::Disowned { identifiers, named } => disown(state, identifiers, named),
-            Self::HandedOn { down_to } => identity.handed_on.clone_from(down_to),
+            Self::TombstoneSet(remains) => reduce_to(state, remains, false),
+            Self::Redacted { identifiers, named } => redact_erased(state, identifiers, named),
+            Self::EventsForwarded { down_to } => identity.handed_on.clone_from(down_to),
             Self::InstanceTransferred { .. } | Self::Changed { .. } => {}
         }
     }
@@ -299,15 +294,15 @@ fn forget(state: &mut CustomerState) {
     identity.moved_effects.clear();
     identity.hosted.clear();
     identity.disowned.clear();
-    state.timeline = Timeline::default();
+    state.timeline = Default::default();
 }
 
-fn reduce_to(state: &mut CustomerState, remains: &Remains, is_pseudonymized: bool) {
+fn reduce_to(state: &mut CustomerState, remains: &TombstoneData, is_pseudonymized: bool) {
     *state = remains.tombstone(state.key.clone(), state.last_sequence, state.stamp);
     state.identity.is_pseudonymized = is_pseudonymized;
 }
 
-fn disown(state: &mut CustomerState, pseudonyms: &[CustomerId], named: &Named) {
+fn redact_erased(state: &mut CustomerState, pseudonyms: &[CustomerId], named: &ErasedIds) {
     let identity = &mut *state.identity;
     for pseudonym in pseudonyms {
         identity.disowned.entry(pseudonym.clone()).or_default().0 = state.stamp;
@@ -315,9 +310,9 @@ fn disown(state: &mut CustomerState, pseudonyms: &[CustomerId], named: &Named) {
     for (id, pseudonym) in named {
         let (_, stretch) = identity.disowned.entry(pseudonym.clone()).or_default();
         let both = stretch.iter().chain(identity.hosted.get(id));
-        *stretch = both.copied().reduce(Stretch::with);
+        *stretch = both.copied().reduce(MergePeriod::with);
     }
-    forget_names(state, named);
+    redact_ids(state, named);
 }
 
 fn send(identity: &mut Identity, message: &Arc<RelayMessage>) {
@@ -357,7 +352,7 @@ fn deliver(identity: &mut Identity, numbers: &[Sequence], stamp: Timestamp) {
 }
 
 /// Records the members that are missing from `next` in `hosted`.
-fn note_hosted(state: &mut CustomerState, next: &Merges) {
+fn record_hosted(state: &mut CustomerState, next: &Merges) {
     let (until, through) = (state.stamp, state.last_sequence);
     let Identity { merges, hosted, .. } = &mut *state.identity;
     for id in merges
@@ -366,9 +361,9 @@ fn note_hosted(state: &mut CustomerState, next: &Merges) {
         .filter(|id| !next.members.contains_key(*id))
     {
         // The identifier arrived with the last member on its path of links.
-        let way = merges.way_of(id).filter_map(|id| merges.members.get(id));
+        let way = merges.link_path(id).filter_map(|id| merges.members.get(id));
         let since = way.last().map_or(until, |it| it.since);
-        let stretch = Stretch {
+        let stretch = MergePeriod {
             since,
             until,
             through,
@@ -379,7 +374,7 @@ fn note_hosted(state: &mut CustomerState, next: &Merges) {
 }
 
 pub(super) fn set_holdings(state: &mut CustomerState, holdings: Holdings) {
-    note_hosted(state, &holdings.merges);
+    record_hosted(state, &holdings.merges);
     let open = holdings.open_effects();
     let Holdings {
         profile,
@@ -388,7 +383,7 @@ pub(super) fn set_holdings(state: &mut CustomerState, holdings: Holdings) {
         journeys,
         instances,
         outbox,
-        steering,
+        overrides,
         merges,
         care,
         learning,
@@ -406,7 +401,7 @@ pub(super) fn set_holdings(state: &mut CustomerState, holdings: Holdings) {
     state.care = care.into();
     state.learning = learning.into();
     state.outbox = outbox.into();
-    state.steering = steering.into();
+    state.overrides = overrides.into();
     state.identity.merges = merges;
     let mut moved = std::mem::take(&mut state.identity.moved_effects);
     moved.retain(|it| {

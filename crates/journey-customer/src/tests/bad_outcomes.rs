@@ -157,7 +157,7 @@ fn a_raised_event_decides_a_case_and_an_erasure_removes_it_from_the_sums() {
     assert_eq!(
         (
             world.state.learning.taught.len(),
-            world.state.care.struggles.look_at
+            world.state.care.struggles.recheck_at
         ),
         (1, None)
     );
@@ -195,7 +195,7 @@ fn merged_customers_have_one_case() {
         ("event b\nevent end", "event:b", true),
     ] {
         let mut care = struggles("event a");
-        care.unite(struggles(other));
+        care.merge_from(struggles(other));
         let cases = care.struggles.cases.iter();
         let cases: Vec<_> = cases
             .map(|it| (Vec::from_iter(it.signals.clone()).join(" "), it.is_decided))

@@ -1,7 +1,7 @@
 //! Pauses and reverts of instances with parallel branches.
 
 use super::script::World;
-use crate::limits::KEPT_EVENTS_SIZE_BYTES_MAX;
+use crate::kernel::limits::BUFFER_SIZE_BYTES_MAX;
 use crate::{Fact, FactBody, InstanceFact};
 
 /// Runs a script in a journey with these steps.
@@ -119,11 +119,7 @@ fn an_event_that_does_not_fit_all_buffers_leaves_the_others_in_order() {
   last: { wait_until: [ { event: d, next: pay }, { after: 9d, next: end } ] }
   pay: { call: { worker: billing } }";
     // Eleven copies of this event fit.
-    let large = format!(
-        "event a text={};",
-        "x".repeat(KEPT_EVENTS_SIZE_BYTES_MAX / 12)
-    )
-    .repeat(7);
+    let large = format!("event a text={};", "x".repeat(BUFFER_SIZE_BYTES_MAX / 12)).repeat(7);
     let world = after(
         steps,
         &format!("pause order; event a; event d; {large} 10:00 resume order; visit"),
@@ -131,7 +127,7 @@ fn an_event_that_does_not_fit_all_buffers_leaves_the_others_in_order() {
     let is_dropped = |it: &Fact| {
         matches!(
             it.body,
-            FactBody::Instance(InstanceFact::EventNotKept { .. })
+            FactBody::Instance(InstanceFact::EventDropped { .. })
         )
     };
     assert!(world.facts.iter().any(is_dropped));

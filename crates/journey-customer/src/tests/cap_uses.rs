@@ -1,4 +1,4 @@
-//! What is told of caps is what the arbiter counts.
+//! The reported usage of frequency caps matches the arbiter's counts.
 
 use super::script::World;
 
@@ -21,13 +21,13 @@ variants: [{ channel: email, subject: Hi, body: Hi }, { channel: sms, body: Hi }
 ";
 
 #[test]
-fn caps_that_hold_for_all_messages_are_told_before_the_first() {
+fn global_caps_are_listed_before_the_first_message() {
     let world = World::new(YAML);
     assert_eq!(world.cap_uses(), "all  0/3\nnews  0/2");
 }
 
 #[test]
-fn a_message_that_waits_counts_and_nobody_knows_until_when() {
+fn a_queued_message_counts_without_an_expiry() {
     let mut world = World::new(YAML);
     world.script("event a");
     assert_eq!(world.cap_uses(), "all  1/3\ndaily email 1/1\nnews  0/2");
@@ -49,7 +49,7 @@ news  0/2";
 }
 
 #[test]
-fn a_cap_by_choice_is_told_once_a_journey_names_it() {
+fn an_opt_in_cap_is_listed_once_a_journey_names_it() {
     let mut world = World::new(YAML);
     let journey = YAML.split("---").nth(1).unwrap();
     world.publish(&format!("{journey}policy: {{ caps: [named] }}\n"));

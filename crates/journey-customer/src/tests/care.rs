@@ -1,4 +1,4 @@
-//! What a customer goes through changes what journeys decide.
+//! A customer's emotions and struggles change the decisions of journeys.
 
 use super::script::{World, run};
 
@@ -19,7 +19,7 @@ variants: [ { channel: push, body: Hi } ]
 
 const FAILS_TWICE: &str = "event reset_asked\n09:20 event reset_failed\n09:30 event reset_failed";
 
-/// A journey that writes an hour after `go`.
+/// A journey that sends a message an hour after `go`.
 fn writer(id: &str, policy: &str) -> String {
     format!(
         "{BANK}---
@@ -33,13 +33,13 @@ steps:
     )
 }
 
-/// The day and minute of each line that says this.
+/// The day and minute of each line that contains `words`.
 pub(super) fn times(journal: &str, words: &str) -> String {
     let lines = journal.lines().filter(|line| line.contains(words));
     lines.map(|line| &line[..11]).collect::<Vec<_>>().join(", ")
 }
 
-/// When a wait for a condition ends that `go` has begun.
+/// The end time of a wait for `condition` that `go` started.
 pub(super) fn met(policy: &str, condition: &str, script: &str) -> String {
     let yaml = format!(
         "policy: house
@@ -112,7 +112,7 @@ steps: { say: { message: { content: hi, channels: [push] } } }
 }
 
 #[test]
-fn surveys_are_counted_at_her_step_with_their_gap_to_what_she_expected() {
+fn surveys_are_counted_at_the_step_with_their_expectation_gap() {
     let mut world = World::new(BANK);
     world.script(
         "event csat score=5
@@ -132,7 +132,7 @@ event nps score=10 expected=8",
 }
 
 #[test]
-fn without_a_goal_a_struggle_fades_and_contagion_lasts_as_long_as_it_says() {
+fn without_a_goal_a_struggle_decays_and_contagion_expires() {
     // 0.75 has become 0.4 after 24 h × log2(0.75 / 0.4) = 21 h 46 min.
     for (id, policy, sent) in [
         ("news", "purpose: marketing", "01-06 07:16"),
@@ -332,7 +332,7 @@ fn nothing_is_kept_of_who_has_no_trouble_nor_where_no_document_asks() {
 }
 
 #[test]
-fn a_goal_ends_a_struggle_unless_what_is_left_would_begin_one() {
+fn a_goal_ends_a_struggle_unless_enough_evidence_remains() {
     // Two unhappy texts make 0.51, four 0.76.
     for (n_texts, sent) in [(2, "01-05 12:00"), (4, "")] {
         let texts = "event chat sentiment=-0.9\n".repeat(n_texts);
@@ -400,7 +400,7 @@ fn a_digest_that_a_struggle_has_held_goes_out_when_it_ends() {
 }
 
 #[test]
-fn a_suspended_journey_is_told_which_of_two_struggles_holds_it() {
+fn a_suspension_names_which_of_two_struggles_caused_it() {
     let pay = "---\njourney: pay\nentry: [ { event: pay_asked } ]\nsteps: { wait: { delay: 9d } }";
     let journal = run(
         &(writer("promo/loan", "") + pay),
@@ -447,7 +447,7 @@ fn a_click_on_a_page_is_no_move_and_a_visit_ends_by_time() {
 }
 
 #[test]
-fn the_happier_path_counts_what_she_did_and_no_receipt() {
+fn the_happier_path_counts_customer_events_but_no_receipts() {
     let mut world = World::new(BANK);
     world.script(&format!(
         "{FAILS_TWICE}\nevent message_delivered\nevent help_read\nevent seen\nevent reset_done"
@@ -465,7 +465,7 @@ fn the_happier_path_counts_what_she_did_and_no_receipt() {
 }
 
 #[test]
-fn a_sentiment_of_another_scale_moves_nothing_and_says_so() {
+fn a_sentiment_on_another_scale_is_ignored_and_reported() {
     for sentiment in ["2", "-3", "negative"] {
         let mut world = World::new(BANK);
         world.script(&format!("event review sentiment={sentiment}"));

@@ -1,12 +1,11 @@
-//! What customers agreed to, and addresses that are no use any more.
+//! Consent, and suppressed addresses.
 
 use std::collections::BTreeMap;
 
 use insta::assert_snapshot;
 use journey_types::Value;
 
-use super::run;
-use super::script::World;
+use super::script::{World, run};
 use crate::{Command, IngestMode};
 
 const HOUSE: &str = r"
@@ -26,7 +25,7 @@ variants: [{ channel: email, subject: Hi, body: Hi }, { channel: push, body: Hi 
 ";
 
 #[test]
-fn a_purpose_that_nobody_granted_is_refused_and_one_that_is_goes_out() {
+fn only_messages_of_a_granted_purpose_are_sent() {
     assert_snapshot!(run(HOUSE, "event start"), @"
     01-05 09:00 event start
     01-05 09:00 #1 entered news v1 at say
@@ -56,7 +55,7 @@ fn a_purpose_that_nobody_granted_is_refused_and_one_that_is_goes_out() {
 }
 
 #[test]
-fn who_takes_consent_back_gets_nothing_that_waits() {
+fn an_opt_out_withdraws_queued_messages() {
     let withdrawn = "event identify email=ann@shop.example
         event consent purpose=marketing granted=true
         event start
@@ -80,11 +79,11 @@ fn who_takes_consent_back_gets_nothing_that_waits() {
     "#);
 }
 
-/// What a worker has in hand may go out still, or come back in one of these ways.
+/// A claimed message may still be sent, or return to the outbox in one of these ways.
 const COMES_BACK: [&str; 3] = ["nack 5m", "return", "advance 1h \n claim"];
 
 #[test]
-fn who_takes_consent_back_goes_on_when_the_message_comes_back() {
+fn after_an_opt_out_the_instance_continues_when_the_message_returns() {
     for comes_back in COMES_BACK {
         let refused = format!(
             "event identify email=ann@shop.example
@@ -101,7 +100,7 @@ fn who_takes_consent_back_goes_on_when_the_message_comes_back() {
 }
 
 #[test]
-fn what_comes_back_from_an_address_that_bounced_takes_the_next_channel() {
+fn a_returned_message_to_a_bounced_address_takes_the_next_channel() {
     for comes_back in COMES_BACK {
         let bounced = format!(
             "event identify email=ann@shop.example
@@ -117,7 +116,7 @@ fn what_comes_back_from_an_address_that_bounced_takes_the_next_channel() {
 }
 
 #[test]
-fn a_channel_can_be_refused_alone() {
+fn an_opt_out_can_cover_a_single_channel() {
     let by_push = "event identify email=ann@shop.example
         event consent purpose=marketing granted=true
         event unsubscribed channel=email
@@ -239,7 +238,7 @@ fn preferences_that_come_with_every_event_are_heard_once() {
 }
 
 #[test]
-fn conditions_read_what_the_customer_agreed_to() {
+fn conditions_read_consent() {
     let journey = r"
 policy: house
 purposes: { marketing: { default: denied } }
@@ -266,7 +265,7 @@ steps:
 }
 
 #[test]
-fn an_answer_at_night_leaves_alone_what_goes_out_in_the_morning() {
+fn a_consent_answer_at_night_keeps_the_morning_message() {
     let house = HOUSE.replace(
         "purposes:",
         r#"quiet_hours: { from: "21:00", to: "08:00", then: skip }

@@ -1,4 +1,4 @@
-//! Contents that change while a customer waits.
+//! Content that is edited while a customer waits.
 
 use std::sync::Arc;
 

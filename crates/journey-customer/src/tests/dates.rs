@@ -3,8 +3,7 @@
 use journey_types::Value;
 
 use super::operations::ends;
-use super::run;
-use super::script::World;
+use super::script::{World, run};
 use crate::ConsentStatement;
 
 const REMINDER: &str = "

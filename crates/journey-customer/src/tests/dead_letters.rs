@@ -1,10 +1,9 @@
-//! Effects whose retry budget is used up, and commands that panicked: set aside, replayed,
-//! discarded, expired.
+//! Dead-lettered effects, whose retries are exhausted, and quarantined commands, which panicked:
+//! replay, discard and expiry.
 
 use insta::assert_snapshot;
 
-use super::run;
-use super::script::World;
+use super::script::{World, run};
 
 const JOURNEY: &str = r#"
 journey: one
@@ -53,7 +52,7 @@ fn a_spent_budget_makes_a_dead_letter_and_the_next_channel_is_tried() {
 }
 
 #[test]
-fn what_comes_back_unbegun_takes_nothing_of_the_budget() {
+fn a_returned_attempt_uses_no_retry_budget() {
     let script = "
         budget 2
         event start
@@ -86,7 +85,7 @@ fn what_comes_back_unbegun_takes_nothing_of_the_budget() {
 }
 
 #[test]
-fn what_came_back_waits_for_its_pause_and_did_not_fail() {
+fn a_returned_attempt_backs_off_and_is_no_failure() {
     let script = "
         event start
         claim

@@ -8,8 +8,8 @@ use journey_types::{JourneyId, Timestamp, draw};
 
 use super::care::times;
 use super::script::{World, run};
-use crate::frozen::{TAUGHT_CASES_MAX, TAUGHT_TRIALS_MAX};
-use crate::learning::rank;
+use crate::insight::rank;
+use crate::kernel::stored_constants::{CLOSED_CASES_MAX, CLOSED_TRIALS_MAX};
 use crate::{
     Choice, Command, JourneyCounts, Learned, Question, RelayBody, RelayMessage, Reply, Trial,
 };
@@ -119,7 +119,7 @@ fn a_page_shares_consent_and_caps_with_messages_and_a_plain_question_leaves_no_t
 }
 
 #[test]
-fn an_outcome_counts_as_forms_send_it_or_is_told_to_be_ignored() {
+fn an_outcome_accepts_form_values_or_is_reported_as_ignored() {
     let yaml = "policy: p\nplacements: { home: { arms: [a], reward: bought, window: 1h } }";
     for (script, reward, is_harmed, why) in [
         ("event decision_outcome ID", Some(1.0), false, ""),
@@ -246,8 +246,8 @@ bad_outcomes: { lost: { event: end, within: 1h } }
         sums.flat_map(|it| &it.terms).any(|it| *it != 0)
     };
     for (close_rare, close_frequent, n_max) in [
-        (close_decision, close_case, TAUGHT_CASES_MAX),
-        (close_case, close_decision, TAUGHT_TRIALS_MAX),
+        (close_decision, close_case, CLOSED_CASES_MAX),
+        (close_case, close_decision, CLOSED_TRIALS_MAX),
     ] {
         let mut world = World::new(yaml);
         close_rare(&mut world);
@@ -322,7 +322,7 @@ steps:
 
 /// Two kinds of customers with another best arm each; outcomes come in after every 50 decisions.
 #[test]
-fn learners_lose_less_than_a_fifth_of_what_an_even_split_loses() {
+fn learners_have_less_than_a_fifth_of_the_regret_of_an_even_split() {
     const RATES: [[f64; 3]; 2] = [[0.1, 0.15, 0.3], [0.3, 0.15, 0.1]];
     const DECISIONS: u64 = 4_000;
     if !journey_test_env::long_tests_wanted() {

@@ -2,7 +2,7 @@
 
 use insta::assert_snapshot;
 
-use super::run;
+use super::script::run;
 
 #[test]
 fn a_delay_ends_in_its_window() {
@@ -24,7 +24,7 @@ steps:
 }
 
 #[test]
-fn late_timers_fire_in_due_order_and_what_follows_comes_in_between() {
+fn late_timers_and_their_follow_ups_fire_in_due_order() {
     let yaml = r#"
 journey: a_waits
 entry: [{ event: start }]
@@ -62,7 +62,7 @@ steps:
 }
 
 #[test]
-fn a_zone_that_is_none_is_told_once_where_it_is_needed() {
+fn an_invalid_zone_is_reported_once_where_it_is_needed() {
     let yaml = r#"
 journey: local
 zone: Europe/Berlin

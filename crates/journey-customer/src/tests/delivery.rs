@@ -3,7 +3,7 @@
 use insta::assert_snapshot;
 use journey_types::EffectKey;
 
-use super::run;
+use super::script::run;
 
 const CONTENT: &str = r#"
 ---
@@ -127,7 +127,7 @@ fn a_step_that_awaits_fails_after_the_last_channel() {
 }
 
 #[test]
-fn a_step_that_awaits_sent_goes_on_with_the_word_of_the_channel() {
+fn a_step_that_awaits_sent_continues_on_the_channel_outcome() {
     let message = "{ content: note, channels: [push], await: sent }";
     let script = "event start who=Anna \n claim \n nack 5m \n claim \n advance 5m \n claim \n ack";
     assert_snapshot!(one_message(message, script), @r#"
@@ -148,7 +148,7 @@ fn a_step_that_awaits_sent_goes_on_with_the_word_of_the_channel() {
 }
 
 #[test]
-fn a_step_that_awaits_delivery_hears_of_it_after_the_row_is_gone() {
+fn a_step_that_awaits_delivery_accepts_a_receipt_after_the_row_is_gone() {
     let message = "{ content: note, channels: [push], await: delivered }";
     let script = "event start who=Anna \n claim \n ack \n advance 1h \n deliver \n deliver";
     assert_snapshot!(one_message(message, script), @r#"
@@ -168,7 +168,7 @@ fn a_step_that_awaits_delivery_hears_of_it_after_the_row_is_gone() {
 }
 
 #[test]
-fn a_step_that_awaits_delivery_hears_of_it_by_a_customer_event() {
+fn a_step_that_awaits_delivery_accepts_a_delivery_event() {
     let message = "{ content: note, channels: [push], await: delivered }";
     let script = "
         event start who=Anna
@@ -204,6 +204,29 @@ fn a_message_that_cannot_be_rendered_fails_its_step() {
     01-05 09:00 #1 failed -> end
     01-05 09:00 #1 ended: completed
     ");
+}
+
+#[test]
+fn a_template_skips_its_message_without_using_a_cap() {
+    let documents = r#"
+policy: house
+purposes: { news: { default: granted } }
+caps: { few: { max: 1, per: 1d, purposes: [news], then: skip } }
+---
+journey: cart
+entry: [ { event: left } ]
+policy: { purpose: news }
+steps: { tell: { message: { content: cart, channels: [email] } } }
+---
+content: cart
+variants: [ { channel: email, body: "{% if entry.properties.n == 0 %}{% skip 'no items' %}{% endif %}Hi" } ]
+"#;
+    let journal = run(documents, "event left n=0\nevent left n=2");
+    assert!(
+        journal.contains("#1 message cart skipped: content_skipped: no items"),
+        "{journal}"
+    );
+    assert!(journal.contains("#2 message cart granted"), "{journal}");
 }
 
 #[test]

@@ -1,9 +1,8 @@
-//! Caps that gather messages: instances go on, and one message says all when the cap frees.
+//! Digests: instances continue, and one message contains all items when the cap has room.
 
 use insta::assert_snapshot;
 
-use super::run;
-use super::script::World;
+use super::script::{World, run};
 
 const NEWS: &str = r#"
 policy: house
@@ -31,7 +30,7 @@ steps:
   rest: { delay: 30d }
 "#;
 
-/// What the journal says of messages.
+/// The journal lines about messages.
 fn told(journal: &str) -> String {
     let is_told = |line: &&str| line.contains("message") || line.contains("digest");
     let lines = journal.lines().filter(is_told);
@@ -39,7 +38,7 @@ fn told(journal: &str) -> String {
 }
 
 #[test]
-fn what_is_one_too_many_goes_out_together_when_the_cap_frees() {
+fn capped_messages_are_sent_as_a_digest_when_the_cap_frees() {
     let script = "event offered what=shoes
         claim email
         ack
@@ -59,7 +58,20 @@ fn what_is_one_too_many_goes_out_together_when_the_cap_frees() {
 }
 
 #[test]
-fn a_digest_says_what_each_would_have_said() {
+fn a_digest_omits_the_items_that_their_template_skips() {
+    let skip = "{% if entry.properties.what == 'none' %}{% skip 'sold out' %}{% endif %}";
+    let documents = NEWS.replacen("Now", skip, 1);
+    for (last, expected) in [("hats", Some("promo: hats |")), ("none", None)] {
+        let mut world = World::new(&documents);
+        world.script("event offered what=shoes \n claim email \n ack \n event offered what=none");
+        world.script(&format!("event offered what={last} \n advance 25h"));
+        let message = world.state.outbox.values().find_map(|it| it.message());
+        assert_eq!(message.map(|it| it.rendered["body"].as_str()), expected);
+    }
+}
+
+#[test]
+fn a_digest_contains_the_text_of_each_item() {
     let mut world = World::new(NEWS);
     world.script("event offered what=shoes \n claim email \n ack \n event offered what=socks \n event offered what=hats \n advance 25h");
     let row = world.state.outbox.values().next().unwrap();
@@ -107,7 +119,7 @@ fn a_single_one_is_sent_as_itself() {
 }
 
 #[test]
-fn whoever_exits_or_refuses_hears_nothing_of_it() {
+fn an_exit_or_an_opt_out_withdraws_digest_items() {
     let script = "event offered what=shoes
         claim email
         ack
@@ -129,7 +141,7 @@ fn whoever_exits_or_refuses_hears_nothing_of_it() {
 }
 
 #[test]
-fn quiet_hours_hold_a_digest_back_and_there_is_an_end_to_what_is_gathered() {
+fn quiet_hours_hold_a_digest_and_its_size_is_limited() {
     let quiet = "quiet_hours: { from: \"08:00\", to: \"12:00\" }\ncaps:";
     let mut world = World::new(&NEWS.replace("caps:", quiet));
     world.script("12:30 event offered what=shoes \n claim email \n ack \n advance 20h");

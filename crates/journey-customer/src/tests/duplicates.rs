@@ -39,7 +39,7 @@ const CAP: &str = "---\npolicy: house\ncaps: { one: { max: 1, per: 7d, then: ski
 fn restore(world: &mut World) -> Timestamp {
     let backup_at = world.now;
     world.now = backup_at.plus(HOUR).plus(HOUR);
-    world.is_restore_held = true;
+    (world.restore.is_held, world.restore.backup_at) = (true, backup_at);
     world.former_incarnations.push(FormerIncarnation {
         number: Incarnation::new(1),
         last_stamp: backup_at,
@@ -252,4 +252,100 @@ steps:
             assert_eq!(world.state.outbox.len(), 2 - skipped.len(), "{trigger}");
         }
     }
+}
+
+const SERIES: &str = r#"---
+journey: series
+entry: [{ event: joined }]
+policy: { purpose: service }
+steps:
+  one: { message: { content: text, channels: [push], await: delivered }, timeout: { after: 5m, next: end }, next: rest }
+  rest: { delay: 30m, next: two }
+  two: { message: { content: text, channels: [push] }, next: wait }
+  wait: { wait_until: [{ event: replied, next: end }, { after: 30m, next: three }] }
+  three: { message: { content: text, channels: [push] }, next: idle }
+  idle: { wait_until: [{ event: replied, next: end }], timeout: { after: 30m, next: four } }
+  four: { message: { content: text, channels: [push] }, next: later }
+  later: { delay: 1h, next: five }
+  five: { message: { content: text, channels: [push] }, next: end }
+"#;
+const DEFERRING_RULES: &str = r#"---
+policy: house
+caps: { one: { max: 1, per: 10m, then: defer } }
+quiet_hours: { from: "10:50", to: "11:10", except: [news] }
+purposes: { news: { default: granted } }
+"#;
+
+/// The next message of the series is due at 11:30, as in the old cluster.
+fn assert_only_the_fifth_is_sent(world: &mut World) {
+    world.script("advance 29m");
+    assert!(world.state.outbox.is_empty(), "{}", world.journal());
+    world.script("advance 2m");
+    let steps = world.state.outbox.values().map(|it| it.step.as_str());
+    assert_eq!(steps.collect::<Vec<_>>(), ["five"], "{}", world.journal());
+}
+
+#[test]
+fn a_series_is_skipped_up_to_the_end_of_the_old_cluster() {
+    for (is_resent, rules) in [
+        (false, ""),
+        (true, ""),
+        (false, DEFERRING_RULES),
+        (true, DEFERRING_RULES),
+    ] {
+        let mut world = World::new(&format!("{JOURNEYS}{SERIES}{rules}"));
+        let joined = Command::ingest(world.new_event("joined"), IngestMode::Live);
+        if !is_resent {
+            world.command(&joined);
+        }
+        restore(&mut world);
+        if is_resent {
+            world.command(&joined);
+        }
+        let now = world.now;
+        assert_eq!(
+            skip(&mut world, now),
+            ["one", "two", "three", "four"],
+            "{}",
+            world.journal()
+        );
+        (world.restore.is_held, world.restore.skips_before) = (false, Some(now));
+        assert_only_the_fifth_is_sent(&mut world);
+    }
+}
+
+#[test]
+fn an_event_that_is_resent_after_the_release_sends_no_duplicates() {
+    let mut world = World::new(&format!("{JOURNEYS}{SERIES}{DEFERRING_RULES}"));
+    let resent = world.new_event("joined");
+    restore(&mut world);
+    (world.restore.is_held, world.restore.skips_before) = (false, Some(world.now));
+    world.command(&Command::ingest(resent, IngestMode::Live));
+    assert_only_the_fifth_is_sent(&mut world);
+    world.script("claim \n deliver \n advance 1h \n event paid");
+    assert_eq!(world.state.outbox.len(), 1, "a new event sends its message");
+}
+
+#[test]
+fn a_series_keeps_its_delays_if_duplicates_are_sent() {
+    let mut world = World::new(&format!("{JOURNEYS}{SERIES}"));
+    world.script("event joined \n claim \n deliver");
+    restore(&mut world);
+    world.restore.is_held = false;
+    world.script("advance 29m");
+    assert_eq!(world.state.outbox.len(), 1, "{}", world.journal());
+}
+
+#[test]
+fn a_message_that_was_not_skipped_keeps_its_fallback() {
+    let both = "variants: [{ channel: push, body: Text }, { channel: sms, body: Text }]";
+    let journeys = JOURNEYS.replace("variants: [{ channel: push, body: Text }]", both);
+    let mut world = World::new(&journeys.replace("channels: [push]", "channels: [push, sms]"));
+    world.script("event paid \n pause receipt");
+    restore(&mut world);
+    let now = world.now;
+    assert_eq!(skip(&mut world, now), [""; 0]);
+    (world.restore.is_held, world.restore.skips_before) = (false, Some(now));
+    world.script("resume receipt \n visit \n claim \n fail");
+    assert_eq!(world.state.outbox.len(), 1, "{}", world.journal());
 }

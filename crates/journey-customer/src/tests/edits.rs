@@ -1,4 +1,4 @@
-//! Journeys that change while people are inside: migration, canaries, and the way back.
+//! Edits of journeys with running instances: migration, canaries and rollback.
 
 use journey_types::{TimeSpan, Timestamp};
 use proptest::prelude::*;
@@ -53,7 +53,7 @@ fn day(n: i64) -> Timestamp {
 }
 
 #[test]
-fn each_rule_does_what_it_says_and_is_reverted() {
+fn each_migration_rule_applies_and_reverts() {
     for (rules, place, ends_on) in [
         ("map: { due: open }", Some((2, "open")), Some(10)),
         (
@@ -158,12 +158,12 @@ fn after_seven_days_nothing_is_kept_for_a_revert() {
             .journal()
             .contains("refused: operation 1 is older than 1w")
     );
-    assert!(world.state.steering.savepoints.is_empty());
+    assert!(world.state.overrides.savepoints.is_empty());
     assert_eq!(world.versions("bill"), [2]);
 }
 
 #[test]
-fn a_call_under_way_is_not_made_again_and_a_parked_instance_runs_the_mended_step() {
+fn a_call_in_flight_is_not_repeated_and_a_parked_instance_runs_the_fixed_step() {
     let score = "
 journey: score
 entry: [ { event: go } ]
@@ -226,7 +226,7 @@ fn with_three_bills(rules: &str) -> World {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(64))]
+    #![proptest_config(ProptestConfig::with_cases(journey_test_env::case_count(64)))]
 
     #[test]
     fn reverts_restore_positions_and_timers_exactly(
@@ -234,9 +234,9 @@ proptest! {
         sets in proptest::collection::vec((proptest::collection::vec(proptest::sample::select(&CHANGES[..]), 1..4), any::<bool>()), 1..4),
     ) {
         let mut world = with_three_bills(rules);
-        // Which of them stands for the customer in counts is no position.
+        // Ignore which instance represents the customer in counts: it is not part of a position.
         let instances = |world: &World| -> Vec<Instance> {
-            world.state.instances.values().map(|it| Instance { is_beside: false, ..Instance::clone(it) }).collect()
+            world.state.instances.values().map(|it| Instance { is_secondary: false, ..Instance::clone(it) }).collect()
         };
         let before = instances(&world);
         for (changes, is_visited) in &sets {
@@ -247,12 +247,12 @@ proptest! {
         }
         world.script("visit");
         prop_assert_eq!(instances(&world), before, "{}", world.journal());
-        prop_assert_eq!(&*world.state.steering, &crate::Steering::default());
+        prop_assert_eq!(&*world.state.overrides, &crate::Overrides::default());
     }
 
-    /// The script holds counts and the laws against every turn.
+    /// The script checks the counts and the invariants after every turn.
     #[test]
-    fn whatever_is_asked_in_any_order_everybody_comes_to_an_end(
+    fn all_instances_end_under_any_order_of_operations(
         rules in proptest::sample::select(&RULES[..]),
         lines in proptest::collection::vec(prop_oneof![
             proptest::sample::select(&CHANGES[..]).prop_map(|change| format!("ask {change}")),

@@ -1,8 +1,7 @@
 //! The event that ended a wait is `vars.<step>`: what the version reads of it, until the next
 //! round.
 
-use super::run;
-use super::script::World;
+use super::script::{World, run};
 
 const PAID: &str = r#"
 journey: order
@@ -31,7 +30,7 @@ fn written(yaml: &str, script: &str) -> String {
 }
 
 #[test]
-fn what_is_read_of_the_event_is_kept_and_no_more() {
+fn only_referenced_event_fields_are_stored() {
     let script = "event start \n event paid total=12 code=x";
     insta::assert_snapshot!(written(PAID, script), @r#"
     #1 var wait = {"name":"paid","properties":{"total":12}}

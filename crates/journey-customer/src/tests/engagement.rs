@@ -3,7 +3,8 @@
 use journey_types::{EventId, SourceName, Value};
 
 use super::script::World;
-use crate::engagement::{CLICKED, MachineReason, SOURCE};
+use crate::kernel::CLICKED;
+use crate::messaging::engagement::{MachineReason, SOURCE};
 use crate::{Command, Feedback, IngestMode, Reply};
 
 const SHOP: &str = r#"
@@ -182,4 +183,51 @@ fn a_late_bounce_counts_for_the_time_before_the_resume() {
     );
     report(&mut world, "message_bounced", 0);
     assert_eq!(cohorts(&world), [(1, 1, 0), (1, 0, 0), (1, 0, 0)]);
+}
+
+/// A segment of the customers who have received the message `note`.
+fn received(id: &str, window: &str) -> String {
+    let (event, filter) = (
+        "'journeyd.message_sent'",
+        "\"event.properties.content == 'note'\"",
+    );
+    let when = match window {
+        "" => format!("history.last({event}, {filter}) != null"),
+        window => format!("history.count({event}, '{window}', {filter}) == 1"),
+    };
+    format!("segment: {id}\nwhen: |\n  {when}\n")
+}
+
+#[test]
+fn a_message_counts_as_received_once_its_channel_has_accepted_it() {
+    let mut world = after("");
+    world.publish(&received("recent", "2d"));
+    world.script("event published\nclaim\nfail\nevent paid\nclaim");
+    assert!(world.segments().is_empty());
+    world.script("ack\ndeliver");
+    assert_eq!(world.segments(), ["recent"]);
+    world.script("advance 3d");
+    assert!(world.segments().is_empty());
+}
+
+#[test]
+fn a_new_condition_counts_earlier_messages_and_outlives_their_statuses() {
+    let mut world = after("event published; claim; ack; advance 1d");
+    world.publish(&received("ever", ""));
+    world.script("visit");
+    assert_eq!(world.segments(), ["ever"]);
+    assert!(!world.journal().contains("segment_entered"));
+    world.publish(
+        "journey: other\nentry: [ { event: other } ]\npolicy: { purpose: service }\n\
+         steps: { tell: { message: { content: other, channels: [email] } } }\n---\n\
+         content: other\nvariants: [ { channel: email, subject: Other, body: Hi } ]",
+    );
+    world.script(&"advance 1m\nevent other\nclaim\nack\n".repeat(12));
+    let mut statuses = world.state.contact.messages.values();
+    assert!(statuses.all(|it| it.content.as_str() == "other"));
+    world.publish(&received("recent", "2d"));
+    world.script("visit");
+    let mut segments = world.segments();
+    segments.sort();
+    assert_eq!(segments, ["ever", "recent"]);
 }

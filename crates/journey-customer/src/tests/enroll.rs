@@ -1,9 +1,8 @@
-//! Entry by `api`: enroll calls, their input, their ids.
+//! Entry by `api`: enroll calls, their input and their ids.
 
 use insta::assert_snapshot;
 
-use super::run;
-use super::script::World;
+use super::script::{World, run};
 
 const HELP: &str = r#"
 journey: help
@@ -50,7 +49,7 @@ fn an_enroll_call_enters_with_its_input_and_an_event_with_none() {
 }
 
 #[test]
-fn what_the_rules_refuse_is_answered_with_its_reason_and_may_be_tried_again_under_the_same_id() {
+fn a_rejected_enrollment_has_a_reason_and_can_reuse_its_id() {
     let script = "
         enroll help @id=a tier=silver case=7
         enroll help @id=a tier=gold
@@ -94,7 +93,7 @@ fn what_the_rules_refuse_is_answered_with_its_reason_and_may_be_tried_again_unde
 }
 
 #[test]
-fn a_repeat_of_what_took_effect_changes_nothing_for_seven_days() {
+fn an_applied_enrollment_is_deduplicated_for_seven_days() {
     let script = "
         enroll help @id=a tier=gold case=7
         again
@@ -181,7 +180,7 @@ fn never_counts_every_way_in() {
 }
 
 #[test]
-fn a_journey_that_is_not_there_or_has_no_such_entry_refuses_by_name() {
+fn an_unknown_journey_or_trigger_is_rejected_by_name() {
     let other = "journey: other\nentry: [ { event: e } ]\nsteps: { s: { delay: 1d } }";
     assert_snapshot!(run(other, "enroll nobody \n enroll other"), @r"
     01-05 09:00 -- rejected: unknown_journey: no journey `nobody` is published
@@ -225,7 +224,7 @@ fn a_quarantined_enroll_call_is_taken_in_again() {
 }
 
 #[test]
-fn a_large_input_is_refused() {
+fn a_large_input_is_rejected() {
     let text = "x".repeat(33_000);
     let journal = help("{}", &format!("enroll help tier=gold case=7 text={text}"));
     assert!(journal.contains("rejected: input_too_large"), "{journal}");

@@ -2,7 +2,7 @@
 
 use insta::assert_snapshot;
 
-use super::run;
+use super::script::run;
 
 const KEYED: &str = r#"
 journey: keyed
@@ -57,7 +57,7 @@ fn an_event_that_matches_no_rule_enters_nothing() {
 }
 
 #[test]
-fn ignore_refuses_a_second_entry_of_the_key() {
+fn ignore_rejects_a_second_entry_of_the_key() {
     let script = "event start n=1 k=1 \n event start n=1 k=2 \n event start n=1 k=1";
     assert_snapshot!(keyed("{ on_conflict: ignore }", script), @r"
     01-05 09:00 event start k=1 n=1
@@ -217,7 +217,7 @@ fn journeys_enter_in_id_order_once_per_event() {
 }
 
 #[test]
-fn an_entry_whose_exit_holds_already_is_refused() {
+fn an_entry_whose_exit_holds_already_is_rejected() {
     assert_snapshot!(run(TWO_RULES, "event identify gone=true \n event start"), @r"
     01-05 09:00 event identify gone=true
     01-05 09:00 trait gone = true
@@ -265,7 +265,7 @@ fn other_identifiers_are_remembered_and_no_traits_of_their_own() {
 }
 
 #[test]
-fn more_identifiers_than_are_remembered_are_refused() {
+fn more_identifiers_than_are_remembered_are_rejected() {
     let named = |n: usize| format!("event alias previous_id=c{n}");
     let mut script: Vec<String> = (0..=100).map(named).collect();
     script.push(named(99));
@@ -278,7 +278,7 @@ fn more_identifiers_than_are_remembered_are_refused() {
 }
 
 #[test]
-fn an_event_that_lies_is_refused() {
+fn an_inconsistent_event_is_rejected() {
     let script = "event start @occurred=2026-01-07T09:00:00Z";
     assert_snapshot!(run(TWO_RULES, script), @r"
     01-05 09:00 -- rejected: occurred_in_future: occurred_at 2026-01-07T09:00:00Z is more than 24 h ahead of its arrival at 2026-01-05T09:00:00Z; check the producer's clock, and that milliseconds are not sent as seconds

@@ -2,7 +2,7 @@
 
 use insta::assert_snapshot;
 
-use super::run;
+use super::script::run;
 
 const GOALS: &str = r#"
 journey: goals

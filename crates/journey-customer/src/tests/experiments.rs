@@ -1,10 +1,9 @@
-//! Experiments and holdouts: who goes where, what goes on, and what counts for which arm.
+//! Experiments and holdouts: assignment, continued steps, and attribution to arms.
 
 use insta::assert_snapshot;
 use journey_types::StoredFormat;
 
-use super::run;
-use super::script::World;
+use super::script::{World, run};
 use crate::{ArmRef, ArmResults, JourneyCounts};
 
 const GREET: &str = "
@@ -25,11 +24,11 @@ content: hello
 variants: [{ channel: email, subject: Hello, body: Hello }]
 ";
 
-/// What the facts of a world count for the journey `hello`, by arm.
+/// The results of the journey `hello` by arm, counted from the facts.
 fn results(world: &World) -> Vec<(String, ArmResults)> {
     let mut counts = JourneyCounts::default();
     for fact in &world.facts {
-        for (_, _, count) in fact.body.traces().counts() {
+        for (_, _, count) in fact.body.meta().counts() {
             counts.record(count, &world.state.key, fact.stamp, StoredFormat::NEWEST);
         }
     }
@@ -39,7 +38,7 @@ fn results(world: &World) -> Vec<(String, ArmResults)> {
 }
 
 #[test]
-fn a_customer_goes_into_an_arm_and_what_follows_counts_for_it() {
+fn a_customer_is_assigned_an_arm_and_results_count_for_it() {
     let script = "event signed_up \n event bought \n advance 2d";
     assert_snapshot!(run(GREET, script), @r"
     01-05 09:00 event signed_up
@@ -132,7 +131,7 @@ fn a_withdrawn_message_is_taken_back() {
     assert_eq!((results[0].1.messages, results[0].1.withdrawn), (1, 1));
 }
 
-/// Everybody but one in 10,000 is held out.
+/// All customers except one in 10,000 are held out.
 const HELD_OUT: &str = "
 journey: hello
 entry: [{ event: signed_up }]
@@ -148,7 +147,7 @@ variants: [{ channel: email, subject: Hello, body: Hello }]
 ";
 
 #[test]
-fn whoever_is_held_out_takes_no_step_until_goals_count_no_more() {
+fn a_held_out_customer_runs_no_step_until_the_attribution_window_ends() {
     let script = "event signed_up \n event bought \n event signed_up \n advance 15d";
     assert_snapshot!(run(HELD_OUT, script), @r"
     01-05 09:00 event signed_up
@@ -192,12 +191,12 @@ fn pauses_and_stops_leave_a_holdout_as_it_is_or_end_it() {
 }
 
 #[test]
-fn everybody_who_entered_is_counted_somewhere() {
+fn every_entrant_is_counted() {
     let mut world = World::new(HELD_OUT);
     let sums = |world: &World| {
         let mut counts = JourneyCounts::default();
         for fact in &world.facts {
-            for (_, _, count) in fact.body.traces().counts() {
+            for (_, _, count) in fact.body.meta().counts() {
                 counts.record(count, &world.state.key, fact.stamp, StoredFormat::NEWEST);
             }
         }

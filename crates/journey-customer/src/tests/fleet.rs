@@ -6,8 +6,7 @@ use journey_types::TimeSpan;
 use proptest::prelude::*;
 
 use super::operations::{HELP, VISITS, ends};
-use super::run;
-use super::script::World;
+use super::script::{World, run};
 
 const OF_A: &str = "where: 'instance.key == \"a\"'";
 pub(super) const NEWS: &str = "
@@ -35,7 +34,7 @@ fn keys(world: &World) -> String {
 }
 
 #[test]
-fn who_is_paused_by_a_filter_loses_no_event_and_the_others_go_on() {
+fn a_filtered_pause_loses_no_event_and_other_customers_continue() {
     let mut world = booked();
     world.script(&format!(
         "ask {{ pause: visit, {OF_A} }}\n event cancelled id=a\n advance 30d"
@@ -47,7 +46,7 @@ fn who_is_paused_by_a_filter_loses_no_event_and_the_others_go_on() {
 }
 
 #[test]
-fn a_filter_keeps_out_whom_it_means_until_it_is_lifted() {
+fn a_filter_blocks_matching_entries_until_it_is_lifted() {
     for (verb, lift) in [("pause", "ask { resume: visit }"), ("stop", "revert 1")] {
         let mut world = World::new(VISITS);
         world.script(&format!(
@@ -92,7 +91,7 @@ fn the_resume_of_one_filter_leaves_the_other_filters_of_its_change_set() {
 }
 
 #[test]
-fn what_two_operations_ask_lasts_until_both_are_reverted() {
+fn a_request_of_two_operations_lasts_until_both_are_reverted() {
     for verb in ["pause", "stop"] {
         for (first, second) in [(1, 2), (2, 1)] {
             let mut world = World::new(VISITS);
@@ -151,7 +150,7 @@ fn the_revert_of_a_pause_that_is_over_leaves_a_later_one() {
 }
 
 #[test]
-fn a_second_pause_with_another_rule_for_timers_is_refused() {
+fn a_second_pause_with_another_rule_for_timers_is_rejected() {
     let mut world = booked();
     world.script("ask { pause: visit }\n ask { pause: visit, timers: run }");
     assert!(
@@ -177,7 +176,7 @@ fn a_message_is_held_back_before_anybody_visits_though_its_instance_has_ended() 
 }
 
 #[test]
-fn timers_that_run_fire_at_the_resume_and_conditions_are_looked_at() {
+fn running_timers_fire_and_conditions_are_rechecked_on_resume() {
     let gold = "---\njourney: gold\nentry: [ { event: booked } ]\nsteps: { wait: { wait_until: [ { when: has(customer.traits.gold), next: end } ] } }";
     for filter in ["", ", step: wait"] {
         let mut world = World::new(&format!("{VISITS}{gold}"));
@@ -227,7 +226,7 @@ fn who_was_stopped_comes_back_unless_they_have_missed_an_event() {
 }
 
 #[test]
-fn a_pause_that_overtakes_a_launch_loses_nobody() {
+fn a_pause_that_overtakes_a_launch_loses_no_customer() {
     let script = "event seen\n ask { launch: help, everybody: true }\n advance 1s\n ask { pause: help }\n visit";
     assert!(run(HELP, script).contains("waits before its step"));
 }
@@ -259,7 +258,7 @@ fn a_paced_launch_waits_with_a_pause_and_ends_with_a_cancel() {
     let told_at = |script: &str| {
         let mut world = World::new(NEWS);
         world.script(&format!("{launch}\n {script}\n advance 5h"));
-        assert!(world.state.instances.is_empty() && world.state.steering.starts.is_empty());
+        assert!(world.state.instances.is_empty() && world.state.overrides.starts.is_empty());
         world.state.outbox.values().next().map(|row| row.created_at)
     };
     let later = told_at("").unwrap().plus(TimeSpan::from_days(1));
@@ -313,7 +312,7 @@ fn a_reverted_launch_withdraws_its_waiting_messages_and_no_others() {
 }
 
 #[test]
-fn a_reverted_launch_withdraws_what_went_to_its_next_channel_or_into_a_digest() {
+fn a_reverted_launch_withdraws_fallbacks_and_digest_items() {
     let two_channels = NEWS
         .replace("channels: [push]", "channels: [push, sms]")
         .replace("Hey }", "Hey }, { channel: sms, body: Hey }");
@@ -381,7 +380,7 @@ fn a_raised_priority_comes_first_until_it_is_reverted() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(64))]
+    #![proptest_config(ProptestConfig::with_cases(journey_test_env::case_count(64)))]
 
     /// However pauses of all and of some overlap, and however late the customer hears of them.
     #[test]
@@ -409,7 +408,7 @@ proptest! {
     }
 
     #[test]
-    fn a_pause_changes_nothing_of_what_events_lead_to(
+    fn a_pause_does_not_change_the_results_of_events(
         events in proptest::collection::vec(0..3_usize, 0..12),
         filter in prop_oneof![Just(""), Just(", where: 'true'")],
     ) {

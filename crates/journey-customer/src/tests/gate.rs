@@ -1,12 +1,12 @@
 //! The dispatch gate, where addresses, bounces, digests, caps, pauses and exits meet.
 
 mod fallbacks;
+mod soft_bounces;
 
 use journey_types::{EffectKey, MessageStatus, StoredFormat, Value};
 
 use super::script::World;
-use crate::address::{AddressSuppression, SuppressionReason};
-use crate::{EffectStatus, MessageBody};
+use crate::{AddressSuppression, EffectStatus, MessageBody, SuppressionReason};
 
 const SHOP: &str = r#"
 policy: house

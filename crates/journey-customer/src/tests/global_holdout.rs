@@ -153,7 +153,7 @@ fn messages_that_already_wait_are_suppressed_and_start_the_measurement() {
             play(&mut world, then);
             let (state, journal) = (&world.state, world.journal());
             let claimed = state.outbox.values();
-            let claimed = claimed.filter(|it| it.is_with_worker(world.now));
+            let claimed = claimed.filter(|it| it.is_in_flight(world.now));
             let found = (claimed.count(), state.outbox.len());
             assert_eq!(found, (n_claimed, n_claimed), "{journal}");
             assert!(state.contact.digests.is_empty(), "{journal}");

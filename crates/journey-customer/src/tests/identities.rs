@@ -1,32 +1,25 @@
-//! Merges, splits and erasures: small models in every order, and what people would expect of them.
+//! Merges, splits and erasures: small models in every order, and their expected results.
 
 mod assignees;
 mod assignments;
 mod catch_up;
-mod deletion;
 mod devices;
 mod ended_instances;
 mod entries;
+mod envelopes;
 mod erasures;
 mod expiry;
 mod extended_windows;
 mod global_holdout;
 mod inboxes;
-mod opt_outs;
+mod insight;
+mod messaging;
+mod operations;
 mod people;
-mod purchases;
+mod phone_numbers;
 mod receipts;
-mod reentry;
-mod reservations;
-mod reverts;
-mod schedules;
-mod segments;
-mod shifts;
 mod spellings;
 mod splits;
-mod started_journeys;
-mod text_scoring;
-mod transactional;
 
 use std::collections::BTreeSet;
 
@@ -84,7 +77,7 @@ fn opposite_merges_of_three_end_in_one_person_whatever_the_order() {
 }
 
 #[test]
-fn a_split_among_merges_and_events_gives_each_what_is_its_own() {
+fn a_split_among_merges_and_events_returns_data_to_its_owner() {
     let people = People::after(
         SHOP,
         "b identify x=b; a identify x=a; a cart k=1; b cart k=2; c seen; a merge b; a seen",
@@ -134,14 +127,14 @@ fn a_repeat_stays_a_repeat_whichever_identifier_it_names() {
     people.script("ann seen @id=1; anonymous:1 seen @id=1; anonymous:1 seen @id=2; anonymous:1 seen @id=3; ann seen @id=3");
     assert_eq!(people.summary(), "ann +anonymous:1 seen 3");
     assert_eq!(
-        people.states["ann"].standing.met.len(),
+        people.states["ann"].conditions.met.len(),
         1,
         "both halves make her a regular"
     );
 }
 
 #[test]
-fn a_shared_tablet_follows_the_last_login_and_glues_nobody() {
+fn a_shared_device_follows_the_last_login_and_merges_no_customers() {
     let mut people = People::after(
         SHOP,
         "anonymous:t seen; ann login anonymous_id=t; anonymous:t seen; bob login anonymous_id=t; anonymous:t seen",
@@ -165,7 +158,7 @@ fn a_shared_tablet_follows_the_last_login_and_glues_nobody() {
 }
 
 #[test]
-fn a_couple_with_one_address_stays_two_and_so_do_those_whom_anybody_names() {
+fn a_shared_address_or_an_unverified_claim_merges_no_customers() {
     let people = People::after(
         SHOP,
         "ann login email=We@x.org; bob login email=we@x.org; anonymous:v seen; cy identify anonymous_id=v @source=web",
@@ -247,7 +240,7 @@ fn a_merge_is_undone_for_thirty_days_and_takes_no_room_later() {
     let mut people = People::after(SHOP, "a seen; b seen; a merge b; b after 32d; b seen");
     assert!(matches!(
         people.line("a split"),
-        Err(Rejection::IdentityRefused { .. })
+        Err(Rejection::IdentityRejected { .. })
     ));
     assert_eq!(
         (
@@ -259,7 +252,7 @@ fn a_merge_is_undone_for_thirty_days_and_takes_no_room_later() {
 }
 
 #[test]
-fn late_events_bring_nobody_back() {
+fn late_events_restore_no_customer() {
     let mut people = People::after(
         SHOP,
         "a cart k=secret; b identify x=secret; a merge b; b after 2h; a erase",
@@ -285,7 +278,7 @@ fn late_events_bring_nobody_back() {
 }
 
 #[test]
-fn a_customers_own_pause_holds_her_timers() {
+fn a_customers_own_pause_holds_timers() {
     let marketing = SHOP
         .replace(
             "policy: house",

@@ -4,8 +4,8 @@ use journey_types::report::Metric;
 use journey_types::{EffectKey, MessageStatus, StoredFormat, TimeSpan};
 
 use super::script::World;
-use crate::frozen::FINISHED_MESSAGES_MAX;
-use crate::inbox::{MESSAGES_MAX, SIZE_BYTES_MAX, WORKER};
+use crate::kernel::stored_constants::FINISHED_MESSAGES_MAX;
+use crate::messaging::inbox::{MESSAGES_MAX, SIZE_BYTES_MAX, WORKER};
 use crate::{Command, Outcome};
 
 const POLICY: &str = "

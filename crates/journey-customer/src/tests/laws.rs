@@ -1,5 +1,5 @@
-//! The laws, held against random lists of commands over a handful of journeys that use every kind
-//! of step.
+//! Checks the invariants on random command sequences, over a few journeys that use every kind of
+//! step.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::OnceLock;
@@ -230,7 +230,7 @@ fn count(world: &World, is_counted: impl Fn(&FactBody) -> bool) -> usize {
         .count()
 }
 
-/// Every timer that fires was armed by the instance's last rest, is due, and has not fired before.
+/// Every timer that fires was armed by the instance's last wait, is due, and fires only once.
 fn assert_timers_are_armed_and_fire_once(facts: &[Fact]) {
     let mut armed = BTreeMap::new();
     for fact in facts {
@@ -294,16 +294,16 @@ fn assert_every_instance_can_wake(world: &World) {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 96, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig::with_cases(journey_test_env::case_count(96)))]
 
     #[test]
-    fn facts_make_the_state_timers_fire_once_and_nobody_is_lost(acts in acts()) {
+    fn facts_rebuild_the_state_timers_fire_once_and_no_instance_is_lost(acts in acts()) {
         let mut world = world("anna");
         for act in &acts {
             world.act(act);
         }
         assert_laws(&world);
-        // When nothing comes any more, every timer fires and everyone who can comes to an end.
+        // Without further input, every timer fires and every instance that can end does so.
         world.go_to(world.now.plus(TimeSpan::from_days(30)));
         assert_laws(&world);
         prop_assert!(world.state.next_due_at().is_none());
@@ -387,7 +387,7 @@ fn the_random_commands_reach_every_kind_of_fact() {
     }
 }
 
-/// The name of a fact, for some with what tells it apart further.
+/// The name of a fact, with a distinguishing detail for some kinds.
 fn kind_of(body: &FactBody) -> String {
     let word = |text: String| {
         let end = text

@@ -3,9 +3,8 @@
 use journey_types::Value;
 use journey_types::limits::{CUSTOMER_STATE_SIZE_BYTES_MAX, INSTANCE_STEPS_PER_TURN_MAX};
 
-use super::run;
-use super::script::World;
-use crate::limits::{IDENTIFIERS_MAX, INTERESTS_MAX};
+use super::script::{World, run};
+use crate::kernel::limits::{IDENTIFIERS_MAX, INTERESTS_MAX};
 use crate::{Command, IngestMode, Rejection};
 
 #[test]
@@ -93,7 +92,7 @@ steps:
 }
 
 #[test]
-fn a_thousand_instances_run_and_one_more_is_refused() {
+fn a_thousand_instances_run_and_one_more_is_rejected() {
     let yaml = r"
 journey: many
 entry: [{ event: start }]
@@ -172,7 +171,7 @@ fn a_customer_at_the_size_limit_can_opt_out() {
     assert_accepts_only_opt_outs(&mut world);
 }
 
-/// Sends an `identify` with a new anonymous id that refuses `ads`. Returns whether it was accepted.
+/// Sends an `identify` with a new anonymous id that denies `ads`. Returns whether it was accepted.
 fn refuse_ads_in_context(world: &mut World) -> bool {
     let nest = |inner: Value, name: &str| Value::Map([(name.to_owned(), inner)].into());
     let path = ["ads", "categoryPreferences", "consent"].into_iter();
@@ -233,7 +232,7 @@ fn retries_make_progress_if_not_all_parked_instances_fit() {
 }
 
 #[test]
-fn an_event_that_would_make_the_customer_too_large_is_refused_and_timers_park() {
+fn an_event_that_would_make_the_customer_too_large_is_rejected_and_timers_park() {
     let mut world = World::new(HOARD);
     let mode = IngestMode::Live;
     let mut refused = None;

@@ -1,9 +1,8 @@
-//! Loops come to an end, whatever they go through, and others go on.
+//! Loops terminate, whichever steps they contain, and other instances continue.
 
 use journey_types::Value;
 
-use super::run;
-use super::script::World;
+use super::script::{World, run};
 use crate::{Command, IngestMode};
 
 const HI: &str = "
@@ -78,7 +77,7 @@ fn a_loop_that_writes_much_ends_after_16_mib() {
     let size_bytes: usize = world
         .facts
         .iter()
-        .map(|fact| fact.body.traces().size_bytes())
+        .map(|fact| fact.body.meta().size_bytes())
         .sum();
     assert!((16 << 20..18 << 20).contains(&size_bytes), "{size_bytes}");
     let reason = parked(&mut world);
@@ -201,7 +200,7 @@ steps:
 }
 
 #[test]
-fn what_was_counted_is_the_same_after_a_failover() {
+fn counts_are_unchanged_after_a_failover() {
     // `run` reads the customer back from its facts before every command, and compares.
     let steps = "
 journey: spin

@@ -3,7 +3,7 @@
 use journey_types::MessageStatus;
 
 use super::script::World;
-use crate::frozen::{FINISHED_MESSAGES_MAX, LOG_ENTRIES_MAX, LOG_SIZE_BYTES_MAX};
+use crate::kernel::stored_constants::{FINISHED_MESSAGES_MAX, LOG_ENTRIES_MAX, LOG_SIZE_BYTES_MAX};
 use crate::{ContactFact, FactBody};
 
 const JOURNEYS: &str = r#"
@@ -129,4 +129,33 @@ fn a_full_log_evicts_its_oldest_messages() {
         world.state.contact.messages.len(),
         4 + FINISHED_MESSAGES_MAX
     );
+}
+
+#[test]
+fn a_browser_link_stores_only_a_text_that_cannot_be_rendered_again() {
+    for (subject, expected) in [("{{ entry.properties.n }}", &["1"][..]), ("News", &[])] {
+        let mut world = World::new(JOURNEYS);
+        world.publish(&format!(
+            "content: note\nvariants: [ {{ channel: email, subject: '{subject}', body: '{{{{ browser_url }}}}' }} ]"
+        ));
+        send(&mut world, "published", 1);
+        world.script("advance 29d");
+        assert_eq!(subjects(&world), expected);
+        world.script("advance 1d");
+        assert_eq!(subjects(&world), [""; 0]);
+    }
+}
+
+#[test]
+fn a_designed_email_evicts_only_the_previous_one_of_its_size() {
+    let mut world = logging("");
+    send(&mut world, "published", 1);
+    let body = "x".repeat(256 * 1024);
+    world.publish(
+        &JOURNEYS[JOURNEYS.find("content: note\n").unwrap()..]
+            .replace("body: \"", &format!("body: \"{body}")),
+    );
+    send(&mut world, "published", 2);
+    send(&mut world, "published", 3);
+    assert_eq!(subjects(&world), ["1", "3"]);
 }

@@ -1,4 +1,4 @@
-//! What keeps an older version from being retired: everything of the customer that is bound to it.
+//! An older version is not retired while any of the customer's state refers to it.
 
 use super::script::World;
 
@@ -19,8 +19,8 @@ fn version(span: &str) -> String {
     JOURNEY.replace("SPAN", span)
 }
 
-/// A customer on the first of three versions, and what is left of them after each part of the
-/// script.
+/// Starts a customer on the first of three versions, and returns the versions that remain after
+/// each part of the script.
 fn versions_after<const N: usize>(parts: [&str; N]) -> [Vec<u32>; N] {
     let mut world = World::new(&version("30d"));
     world.script("event start");
@@ -28,7 +28,7 @@ fn versions_after<const N: usize>(parts: [&str; N]) -> [Vec<u32>; N] {
     world.publish(&version("32d"));
     parts.map(|part| {
         world.script(part);
-        // Retired is before each command.
+        // Versions are retired before each command.
         world.script("visit");
         world.versions("offers")
     })
@@ -65,8 +65,8 @@ entry: [{ event: ask, where: 'history.count("seen") >= 2' }]
 steps: { rest: { delay: 1d } }
 "#;
 
-/// Whether a journey that counts, was replaced by one that does not, and is published again lets
-/// somebody in who was seen twice before.
+/// Whether a customer with two earlier events enters a journey that counts events, after the
+/// journey was replaced by one that does not count and was then published again.
 fn enters_after(between: &str, after: &str) -> bool {
     let mut world = World::new(READS);
     world.script("event seen \n event seen");
@@ -79,8 +79,8 @@ fn enters_after(between: &str, after: &str) -> bool {
 }
 
 #[test]
-fn what_is_counted_again_is_whole_or_begins_anew() {
-    // Nothing came meanwhile, so nothing is missing.
+fn a_recount_is_complete_or_restarts() {
+    // No event arrived in between, so the count is complete.
     assert!(enters_after("visit", "visit"));
     assert!(!enters_after("event seen", "event seen"));
     assert!(enters_after("event other", "event seen \n event seen"));

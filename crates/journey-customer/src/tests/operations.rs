@@ -1,10 +1,9 @@
-//! What operators ask of many: who is meant, what moves, and what can be taken back.
+//! Bulk operations: their targets, their effects and their reverts.
 
 use journey_types::Timestamp;
 use proptest::prelude::*;
 
-use super::run;
-use super::script::World;
+use super::script::{World, run};
 
 pub(super) const VISITS: &str = "
 journey: visit
@@ -32,7 +31,7 @@ pub(super) fn ends(world: &World) -> Vec<Timestamp> {
 }
 
 #[test]
-fn a_wait_moves_for_whom_it_is_meant_and_comes_back() {
+fn a_reschedule_moves_matching_waits_and_reverts() {
     let mut world = World::new(VISITS);
     world.script("event booked id=a\n event booked id=b");
     let before = ends(&world);
@@ -43,7 +42,7 @@ fn a_wait_moves_for_whom_it_is_meant_and_comes_back() {
         [before[0], before[1]].map(|at| at.plus(journey_types::TimeSpan::from_days(60)))
     );
     assert_eq!(moved[2..], before[2..]);
-    // What came later stays when what was before is taken back.
+    // Reverting an operation keeps the effect of a later one.
     world.script(
         "advance 1d\n ask { accelerate: visit, by: 50%, where: instance.key == \"b\" }\n visit\n revert 1\n visit",
     );
@@ -67,7 +66,7 @@ fn an_end_that_moves_into_the_past_comes_at_once() {
 }
 
 #[test]
-fn a_day_is_a_date_and_one_that_has_passed_is_refused() {
+fn a_day_is_a_date_and_one_that_has_passed_is_rejected() {
     let mut world = World::new(VISITS);
     world.script("event booked id=a\n ask { reschedule: visit, to: 2026-03-01 }");
     world.script("ask { reschedule: visit, to: 2025-03-01 }\n visit");
@@ -80,17 +79,17 @@ fn a_day_is_a_date_and_one_that_has_passed_is_refused() {
 }
 
 #[test]
-fn whoever_was_there_and_is_meant_is_launched_once() {
+fn existing_matching_customers_are_launched_once() {
     let launch = "ask { launch: help, where: customer.traits.region == \"north\" }";
     let north = "event identify region=north";
     let entered = |script: &str| run(HELP, script).matches("entered help").count();
     assert_eq!(entered(&format!("{north}\n {launch}\n visit\n visit")), 1);
-    // Also by a turn of their own, before anybody visits them.
+    // The customer's own turn also applies the launch, before the sweep arrives.
     assert_eq!(
         entered(&format!("{north}\n {launch}\n event seen\n visit")),
         1
     );
-    // As of when it was asked.
+    // The filter applies to the state at the time of the request.
     assert_eq!(
         entered(&format!("event seen\n {launch}\n {north}\n visit")),
         0
@@ -152,7 +151,7 @@ steps: { wait: { delay: { until_local: \"09:00\" } } }
 }
 
 #[test]
-fn the_clock_of_a_paused_wait_stands_still() {
+fn the_clock_of_a_paused_wait_stops() {
     let mut world = World::new(VISITS);
     world.script(
         "event booked id=a\n advance 4d\n pause visit\n advance 20d\n ask { accelerate: visit, to: 0s }\n visit",
@@ -162,7 +161,7 @@ fn the_clock_of_a_paused_wait_stands_still() {
 }
 
 #[test]
-fn whoever_is_parked_follows_when_released() {
+fn a_parked_customer_applies_operations_when_released() {
     let journal = run(
         HELP,
         "event seen\n park bad\n ask { launch: help, everybody: true }\n release\n visit",
@@ -171,7 +170,7 @@ fn whoever_is_parked_follows_when_released() {
 }
 
 #[test]
-fn what_time_changes_is_judged_once() {
+fn a_time_dependent_filter_is_evaluated_once() {
     let counted = "
 segment: lately
 when: history.absent(\"login\", \"7d\")
@@ -226,7 +225,7 @@ proptest! {
 fn a_cancelled_launch_does_not_block_the_next_launch() {
     let mut world = World::new(&HELP.replace("never", "always"));
     world.script("event seen\n ask { launch: help, everybody: true, over: 2d }\n visit");
-    assert_eq!(world.state.steering.starts.len(), 1);
+    assert_eq!(world.state.overrides.starts.len(), 1);
     world.script("cancel 1\n ask { launch: help, everybody: true }\n visit");
     let instances = world.state.instances.values();
     let launches: Vec<_> = instances.map(|it| it.entry.launch()).collect();

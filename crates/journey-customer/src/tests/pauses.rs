@@ -1,11 +1,10 @@
-//! What operators say of a journey: paused, resumed, closed, ended, parked instances tried again.
+//! Operator controls of a journey: pause, resume, close, end, and retry of parked instances.
 
 use insta::assert_snapshot;
 
-use super::run;
-use super::script::World;
+use super::script::{World, run};
 
-/// Only lines that hold one of the words.
+/// The lines that contain one of the words.
 fn told(journal: &str, words: &[&str]) -> String {
     let is_told = |line: &&str| words.iter().any(|word| line.contains(word));
     journal
@@ -26,7 +25,7 @@ steps:
 ";
 
 #[test]
-fn a_timer_fires_as_much_later_as_the_pause_took_though_nobody_was_visited() {
+fn a_pause_delays_timers_without_a_sweep() {
     let script = "
         event start
         10:00 pause reminder
@@ -88,7 +87,7 @@ fn two_pauses_add_up_though_the_customer_slept_through_both() {
 }
 
 #[test]
-fn a_pause_of_a_year_costs_an_instance_a_few_looks() {
+fn a_pause_of_a_year_costs_an_instance_a_few_rechecks() {
     let mut world = World::new(REMINDER);
     world.script("event start \n 14:00 pause reminder \n advance 365d");
     let n_looks = world.journal().matches("waits until its journey").count();
@@ -105,8 +104,8 @@ steps:
   local: { delay: { until_local: "09:00", zone: UTC }, next: date }
   date: { wait_until: [{ at: "timestamp('2026-01-08T12:00:00Z')", next: end }, { after: 9d, next: end }] }
 "#;
-    // Sixteen o'clock becomes nineteen, when the window is closed; a pause by night moves no
-    // morning; a date stays.
+    // 16:00 becomes 19:00, when the window is closed. A pause at night does not shift a morning
+    // time, and a fixed date does not shift.
     let script = "
         event start
         10:00 pause forms
@@ -225,7 +224,7 @@ fn an_answer_in_a_pause_brings_an_instance_before_its_next_step_and_no_further()
 }
 
 #[test]
-fn exits_work_in_a_pause_and_nobody_enters() {
+fn a_pause_allows_exits_and_blocks_entries() {
     let script = "
         event start
         pause reminder
@@ -280,10 +279,10 @@ variants: [{ channel: email, body: hello }]
 }
 
 #[test]
-fn more_events_than_are_kept_are_told_of() {
+fn event_buffer_overflow_is_reported() {
     let mut world = World::new(WAITING);
     world.script("event start \n claim \n done 1 \n pause order");
-    for _ in 0..crate::limits::KEPT_EVENTS_MAX + 2 {
+    for _ in 0..crate::limits::BUFFERED_EVENTS_MAX + 2 {
         world.script("event two");
     }
     let journal = world.journal();
@@ -294,7 +293,7 @@ fn more_events_than_are_kept_are_told_of() {
 }
 
 #[test]
-fn an_end_takes_those_who_were_inside_and_nobody_who_comes_later() {
+fn an_end_affects_running_instances_but_no_later_entrants() {
     let script = "
         event start
         event start
@@ -367,7 +366,7 @@ steps:
 }
 
 #[test]
-fn a_condition_that_came_true_in_a_pause_counts_when_the_journey_goes_on() {
+fn a_condition_met_in_a_pause_counts_on_resume() {
     let yaml = "
 journey: wait
 entry: [{ event: start }]

@@ -1,9 +1,8 @@
-//! Caps, quiet hours, exclusive groups and priorities: one customer, one voice.
+//! Caps, quiet hours, exclusive groups and priorities across one customer's journeys.
 
 use insta::assert_snapshot;
 
-use super::run;
-use super::script::World;
+use super::script::{World, run};
 
 const CONTENT: &str = r"
 content: note
@@ -25,7 +24,7 @@ steps:
     )
 }
 
-/// Lines of the journal that say what became of messages.
+/// The journal lines that report message outcomes.
 fn messages(journal: &str) -> String {
     let lines = journal.lines();
     let lines = lines.filter(|line| line.contains(" message ") || line.contains("effect "));
@@ -63,7 +62,7 @@ fn of_two_messages_in_one_turn_a_cap_of_one_lets_the_more_important_out() {
 }
 
 #[test]
-fn what_is_skipped_does_not_wait() {
+fn a_skipped_message_does_not_wait() {
     let caps = "caps: { daily: { max: 1, per: 24h, then: skip } }";
     let journeys = [("a", "{}", "[email]")];
     assert_snapshot!(said(caps, &journeys, "event a \n claim \n ack \n event a \n advance 25h \n event a"), @"
@@ -167,7 +166,7 @@ caps: { daily: { max: 1, per: 24h } }";
 }
 
 #[test]
-fn caps_count_by_what_their_scope_says() {
+fn caps_count_by_their_scope() {
     let journeys = [("a", "{}", "[email]"), ("b", "{}", "[email]")];
     let both = "event a \n event b \n event a";
     let by_journey = "caps: { each: { max: 1, per: 24h, scope: journey, then: skip } }";
@@ -197,7 +196,7 @@ fn a_cap_to_opt_in_covers_only_who_names_it() {
 }
 
 #[test]
-fn nobody_is_woken_at_night() {
+fn no_message_is_sent_in_quiet_hours() {
     let hours = r#"quiet_hours: { from: "21:00", to: "08:00", except: [service] }"#;
     let journeys = [
         ("ads", "{ purpose: ads }", "[email]"),
@@ -271,7 +270,7 @@ fn a_message_waits_no_longer_than_it_may() {
 }
 
 #[test]
-fn in_an_exclusive_group_the_next_one_speaks_when_the_first_has_ended() {
+fn in_an_exclusive_group_the_next_journey_sends_when_the_first_ends() {
     let groups = "exclusive: { offers: { journeys: [\"promo/*\"] } }";
     let yaml = format!(
         "policy: house
@@ -302,7 +301,7 @@ steps:
 }
 
 #[test]
-fn what_happens_while_a_message_waits_counts_for_the_wait_behind_it() {
+fn events_during_a_deferral_count_for_the_next_wait() {
     let yaml = format!(
         r#"policy: house
 quiet_hours: {{ from: "21:00", to: "08:00" }}
@@ -375,7 +374,7 @@ quiet_hours: {{ from: \"21:00\", to: \"08:00\" }}
 }
 
 #[test]
-fn a_new_cap_counts_what_older_ones_counted() {
+fn a_new_cap_includes_messages_counted_by_older_caps() {
     let mut world = World::new(&format!(
         "policy: house
 caps: {{ weekly: {{ max: 5, per: 7d }} }}

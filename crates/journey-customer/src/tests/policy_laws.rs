@@ -1,5 +1,5 @@
-//! What holds of policies whatever happens: no cap is exceeded, and nothing is dispatched without
-//! consent or in quiet hours.
+//! Policy invariants for any input: no cap is exceeded, and nothing is dispatched without consent
+//! or in quiet hours.
 
 use std::collections::BTreeMap;
 
@@ -8,9 +8,7 @@ use proptest::collection::vec;
 use proptest::prelude::*;
 
 use super::script::World;
-use crate::effect::Outcome;
-use crate::effect::fact::EffectFact;
-use crate::fact::FactBody;
+use crate::{EffectFact, FactBody, Outcome};
 
 const YAML: &str = r#"
 policy: house
@@ -60,7 +58,7 @@ const ACTS: [&str; 17] = [
     "settle return",
 ];
 
-/// Messages as they were dispatched first, without those that did not go out.
+/// The first dispatch of each message, excluding messages that were not sent.
 #[derive(Default)]
 struct Dispatched {
     at: BTreeMap<EffectKey, (Timestamp, Channel)>,
@@ -68,7 +66,7 @@ struct Dispatched {
 }
 
 impl Dispatched {
-    /// Looks at what has happened since the last look.
+    /// Checks the facts recorded since the last call.
     fn look(&mut self, world: &World) {
         for fact in &world.facts[self.n_facts..] {
             match &fact.body {
@@ -77,7 +75,8 @@ impl Dispatched {
                     let channel = row.destination.channel().unwrap();
                     let is_granted = row.purpose == "service";
                     let contact = &world.state.contact;
-                    assert!(contact.allows(&row.purpose, channel, is_granted));
+                    let resolved = journey_model::Policies::default().resolve(channel);
+                    assert!(contact.allows(&row.purpose, resolved, is_granted));
                     let hour = &fact.stamp.to_string()[11..13];
                     let is_quiet = !("08".."21").contains(&hour);
                     assert!(row.purpose == "service" || !is_quiet, "{}", fact.stamp);
@@ -118,7 +117,7 @@ impl Dispatched {
     }
 }
 
-/// The same house, which gathers what is too much.
+/// The same policy, but messages over the cap go into a digest.
 fn gathering() -> String {
     let digest = YAML.replace(
         "all: { max: 3, per: 24h }",
@@ -129,10 +128,10 @@ fn gathering() -> String {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 128, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig::with_cases(journey_test_env::case_count(128)))]
 
     #[test]
-    fn no_cap_is_exceeded_and_nobody_is_disturbed(
+    fn caps_and_quiet_hours_are_never_violated(
         acts in vec(0..ACTS.len(), 1..60),
         gathers in any::<bool>(),
     ) {

@@ -1,5 +1,4 @@
-//! Who enters without an event of its own: by coming to meet a condition, and after another
-//! journey.
+//! Entries without an event: by starting to meet a condition, and after another journey.
 
 mod dates;
 mod new_customers;
@@ -7,8 +6,7 @@ mod pending;
 
 use insta::assert_snapshot;
 
-use super::run;
-use super::script::World;
+use super::script::{World, run};
 use crate::{EntryFact, Fact, FactBody, InstanceFact, TurnFact};
 
 /// The outcome of every trigger so far: `entered` with the key, or the reason why not.
@@ -41,7 +39,7 @@ fn after(yaml: &str, script: &str) -> World {
     world
 }
 
-/// A journey with these triggers, in which the customer rests for a day.
+/// A journey with these triggers, in which the customer waits for a day.
 fn resting(triggers: &str) -> String {
     format!("journey: j\nentry: [ {triggers} ]\nsteps: {{ rest: {{ delay: 1d }} }}\n")
 }
@@ -72,7 +70,7 @@ entry: [ { qualify: 'history.count("purchase", "30d") == 0 && history.count("pur
 steps: { rest: { delay: 1d } }
 "#;
 
-/// Lines of the journal that say who came into a journey, or did not.
+/// The journal lines about accepted and rejected entries.
 fn entries(journal: &str) -> String {
     let is_entry = |line: &&str| line.contains(" entered ") || line.contains("entry into");
     let lines = journal.lines().filter(is_entry);
@@ -80,7 +78,7 @@ fn entries(journal: &str) -> String {
 }
 
 #[test]
-fn whoever_comes_to_meet_the_condition_enters_once() {
+fn a_newly_qualifying_customer_enters_once() {
     let script = "event visited
         event identify plan=gold
         event visited
@@ -127,7 +125,7 @@ fn time_alone_lets_somebody_in() {
 }
 
 #[test]
-fn whoever_meets_a_condition_when_it_is_published_stays_out() {
+fn a_customer_who_qualifies_at_publish_does_not_enter() {
     let mut world =
         World::new("journey: other\nentry: [{ event: e }]\nsteps: { rest: { delay: 1d } }");
     world.script("event identify plan=gold \n event purchase \n advance 40d");
@@ -144,14 +142,14 @@ fn whoever_meets_a_condition_when_it_is_published_stays_out() {
 fn a_condition_that_is_asked_no_longer_is_forgotten() {
     let mut world = World::new(VIP);
     world.script("event identify plan=gold");
-    assert_eq!(world.state.standing.met.len(), 1);
+    assert_eq!(world.state.conditions.met.len(), 1);
     world.publish("journey: vip\nentry: [{ event: e }]\nsteps: { rest: { delay: 1d } }");
     world.script("event visited");
-    assert!(world.state.standing.met.is_empty());
+    assert!(world.state.conditions.met.is_empty());
 }
 
 #[test]
-fn the_past_lets_nobody_in_and_is_taken_note_of() {
+fn historical_events_update_conditions_without_entries() {
     let script = "history identify plan=gold
         event visited
         event identify plan=blue
@@ -160,7 +158,7 @@ fn the_past_lets_nobody_in_and_is_taken_note_of() {
 }
 
 #[test]
-fn whoever_qualifies_still_enters_again() {
+fn a_customer_who_still_qualifies_reenters() {
     let again = "reentry: { again: while_qualified, min_gap: 7d }\nsteps:";
     let journey = VIP.replace("steps:", again);
     let script = "event identify plan=gold
@@ -239,7 +237,7 @@ fn following(rule: &str) -> String {
 }
 
 #[test]
-fn a_journey_lets_in_whoever_has_completed_another() {
+fn completing_a_journey_triggers_another() {
     let script = "event signed_up
         advance 2d
         event signed_up
@@ -283,7 +281,7 @@ fn journeys_that_follow_one_another_at_once_come_to_an_end() {
 }
 
 #[test]
-fn what_cannot_be_evaluated_is_told_where_something_it_reads_has_changed() {
+fn a_failed_condition_is_reported_when_its_input_changes() {
     let journey = VIP.replace("?plan.orValue(\"\")", "plan");
     let script = "history visited
         event visited

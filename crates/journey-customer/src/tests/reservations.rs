@@ -125,7 +125,7 @@ fn each_rule_of_journey_messages_denies_a_contact() {
         reserve 1 => quiet_hours until 01-06T08:00
         reserve 1 letter service => letter";
     expect(&mut world, script);
-    world.is_restore_held = true;
+    world.restore.is_held = true;
     let script = "reserve 2 letter service => restore_hold
         confirm 1 => confirmed";
     expect(&mut world, script);

@@ -3,7 +3,7 @@
 
 use insta::assert_snapshot;
 
-use super::run;
+use super::script::run;
 
 const WAIT_WITH_TIMEOUT: &str = r#"
 journey: verify
@@ -219,7 +219,7 @@ steps:
 "#;
 
 #[test]
-fn every_unit_is_waited_out_and_a_past_date_goes_on_at_once_and_says_so() {
+fn every_unit_delays_and_a_past_date_continues_as_already_due() {
     let script = "event booked day=2026-01-10T00:00:00Z \n advance 30d";
     assert_snapshot!(run(PAST_DATES, script), @r#"
     01-05 09:00 event booked day="2026-01-10T00:00:00Z"

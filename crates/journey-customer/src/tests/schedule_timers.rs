@@ -29,7 +29,7 @@ fn entries(world: &World) -> Vec<String> {
 fn entries_after(trigger: &str, script: &str) -> Vec<String> {
     let script = script.replace(';', "\n");
     // Also checks that duplicates and restarts change nothing.
-    super::run(&journey(trigger), &script);
+    super::script::run(&journey(trigger), &script);
     let mut world = World::new(&journey(trigger));
     world.script(&script);
     entries(&world)

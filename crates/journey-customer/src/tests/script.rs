@@ -1,15 +1,14 @@
 //! Runs scripts over journeys in virtual time.
 //!
-//! A script is lines of: `09:00 event NAME key=value …` (also `history NAME …`), `again` (the last
-//! event once more), `advance 2h`, `day 2026-03-28`, `claim [DESTINATION]` (`claim-next`: the one
-//! after the first), `ack`, `deliver`, `done VALUE`, `fail`, `nack 5m`, `return`, `budget 3`,
-//! `full`, `poison NAME`, `park NAME`, `release`, `replay [withdrawn]`, `discard` (both of the
-//! oldest incident), `pause JOURNEY`, `resume JOURNEY`, `close JOURNEY`, `end JOURNEY` (what
-//! operators say of it), `set FACT VALUE [2h]` (of the world), `visit` (the customer follows),
-//! `retry JOURNEY [STEP]`, and the lines of `script/operations.rs`.
-//! A time of day moves the clock there; timers that fall due on the way
-//! fire 1 ms after their instant. After every command the laws are held against what was decided.
-//! Address lookups are answered at once. The journal leaves them and status changes out, and
+//! A script consists of these lines: `09:00 event NAME key=value …` (also `history NAME …`),
+//! `again` (repeats the last event), `advance 2h`, `day 2026-03-28`, `claim [DESTINATION]`
+//! (`claim-next`: the second effect), `ack`, `deliver`, `done VALUE`, `fail`, `nack 5m`, `return`,
+//! `budget 3`, `full`, `poison NAME`, `park NAME`, `release`, `replay [withdrawn]`, `discard` (both
+//! for the oldest incident), `pause JOURNEY`, `resume JOURNEY`, `close JOURNEY`, `end JOURNEY`
+//! (operator controls), `set FACT VALUE [2h]` (a global variable), `visit` (a sweep),
+//! `retry JOURNEY [STEP]`, and the lines of `script/operations.rs`. A time of day advances the
+//! clock, and timers fire 1 ms after they are due. The invariants are checked after every command.
+//! Address lookups are answered immediately. The journal omits lookups and status changes, and
 //! numbers effects by their line. Versions that the customer does not need are retired before every
 //! command.
 
@@ -27,17 +26,15 @@ use journey_types::{
 };
 
 use super::records::{Records, is_bookkeeping};
-use crate::delivery::DeliverySettings;
-use crate::fact::{Fact, FactBody};
-use crate::instance::fact::InstanceFact;
+use crate::reporting::printer;
 use crate::{
-    Command, CustomerState, DecideContext, Decision, Enrollment, ExpectedValues, IncidentRef,
-    IngestMode, Outcome, ParkedInstances, Rejection, Reply, apply, cap_uses, decide, printer,
+    Command, CustomerState, DecideContext, Decision, DeliverySettings, Enrollment, ExpectedValues,
+    Fact, FactBody, IncidentRef, IngestMode, InstanceFact, Outcome, ParkedInstances, Rejection,
+    Reply, apply, cap_uses, decide,
 };
 
-/// Runs a script and gives the journal it makes, one line a fact. The journal is the same when
-/// every event is delivered twice, and when the customer is read back from its facts before every
-/// command.
+/// Runs a script and returns its journal, one line per fact. The journal must be the same if every
+/// event is delivered twice, and if the state is rebuilt from its facts before every command.
 pub(super) fn run(yaml: &str, script: &str) -> String {
     let journal = run_under(yaml, script, Trouble::None);
     let facts_of = |journal: &str| {
@@ -59,7 +56,7 @@ fn run_under(yaml: &str, script: &str, trouble: Trouble) -> String {
     world.journal()
 }
 
-/// What happens around the commands of a script.
+/// The fault that is injected around the commands of a script.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Trouble {
     None,
@@ -84,16 +81,16 @@ pub(super) struct World {
     has_incident_room: bool,
     /// Something was published since the last turn.
     may_be_behind: bool,
-    /// Up to which sweep the customer was visited.
+    /// The last sweep that reached the customer.
     pub(super) n_sweeps: u64,
     records: Records,
     pub(super) stored_format: StoredFormat,
-    pub(super) is_restore_held: bool,
+    pub(super) restore: crate::RestoreState,
     pub(super) former_incarnations: Vec<journey_types::FormerIncarnation>,
 }
 
 impl World {
-    /// A customer nobody heard of, on Monday 2026-01-05 at 09:00 UTC.
+    /// An unknown customer, on Monday 2026-01-05 at 09:00 UTC.
     pub(super) fn new(yaml: &str) -> Self {
         let mut world = Self::of("anna");
         world.publish(yaml);
@@ -107,7 +104,7 @@ impl World {
         world
     }
 
-    /// Goes by what was published and asked there.
+    /// Adopts the published documents and operations of `other`.
     pub(super) fn adopt(&mut self, other: &Self) {
         self.catalog = Arc::clone(&other.catalog);
     }
@@ -135,7 +132,7 @@ impl World {
             n_sweeps: 0,
             records: Records::default(),
             stored_format: StoredFormat::NEWEST,
-            is_restore_held: false,
+            restore: crate::RestoreState::default(),
             former_incarnations: Vec::new(),
         }
     }
@@ -147,7 +144,7 @@ impl World {
         segments.map(str::to_owned).collect()
     }
 
-    /// What caps count, one line each: `cap scope used/max`, and when a full one has room.
+    /// The usage of each cap as a line: `cap scope used/max`, and when a full cap has room.
     pub(super) fn cap_uses(&self) -> String {
         let uses = cap_uses(&self.state, &self.catalog, self.now);
         let lines = uses.into_iter().map(|used| {
@@ -230,7 +227,7 @@ impl World {
             "release" => self.command(&Command::Release),
             "pause" | "resume" | "close" | "end" => self.instruct(first, rest),
             "visit" => {
-                self.command(&Command::FollowControls);
+                self.command(&Command::ApplyControls);
                 self.n_sweeps = self.catalog.n_sweeps();
             }
             "ask" | "revert" | "cancel" | "promote" => {
@@ -274,12 +271,12 @@ impl World {
                 }
             }
         }
-        self.take_in(Command::ingest(event, mode));
+        self.apply_event(Command::ingest(event, mode));
     }
 
-    fn take_in(&mut self, command: Command) {
+    fn apply_event(&mut self, command: Command) {
         self.command(&command);
-        // What the rules refused is not remembered: said again, it is refused again.
+        // A rejected enrollment is not deduplicated, so a repeat would be rejected again.
         let is_refused = |line: &String| line.contains("-- not enrolled");
         let was_refused = self.lines.last().is_some_and(is_refused);
         if self.trouble == Trouble::EveryEventTwice && !was_refused {
@@ -291,7 +288,7 @@ impl World {
     /// `enroll JOURNEY NAME=VALUE …`, with an id of its own unless `@id` names one.
     fn enroll(&mut self, words: &str) {
         let command = self.enrollment(words);
-        self.take_in(command);
+        self.apply_event(command);
     }
 
     pub(super) fn enrollment(&mut self, words: &str) -> Command {
@@ -329,7 +326,7 @@ impl World {
         }
     }
 
-    /// Moves the clock; what falls due on the way, or right there, fires 1 ms after its instant.
+    /// Advances the clock. Timers that are due up to `target` fire 1 ms after their due time.
     pub(super) fn go_to(&mut self, target: Timestamp) {
         assert!(target >= self.now, "the clock does not go back");
         while let Some(due_at) = self.state.next_wake_at().filter(|due_at| *due_at <= target) {
@@ -359,12 +356,12 @@ impl World {
         });
     }
 
-    /// Whether anything was claimed, so that an outcome can be told.
+    /// Whether an effect was claimed, so that an outcome can be reported.
     pub(super) const fn has_claimed(&self) -> bool {
         self.last_claim.is_some()
     }
 
-    /// The oldest incident; a dead letter that is not there if there is none.
+    /// The oldest incident, or a nonexistent dead letter if there is none.
     fn oldest_incident(&self) -> IncidentRef {
         let letters = self.state.incidents.dead_letters.keys().copied();
         let commands = self.state.incidents.quarantined.keys().copied();
@@ -397,7 +394,7 @@ impl World {
         });
     }
 
-    /// Decides a command, and goes on with its turn until it is done.
+    /// Decides a command, and continues its turn until it is complete.
     pub(super) fn command(&mut self, command: &Command) {
         self.retire();
         if self.trouble == Trouble::RestartBeforeEveryCommand {
@@ -415,7 +412,7 @@ impl World {
             self.decide(&Command::ContinueTurn).unwrap();
         }
         self.answer_lookups();
-        // Whoever was asked already notices nothing when they are asked again.
+        // A repeated sweep must not change a customer who is up to date.
         self.may_be_behind = self.trouble == Trouble::RestartBeforeEveryCommand;
     }
 
@@ -431,7 +428,7 @@ impl World {
         }
     }
 
-    /// Decides a command and takes its facts in, holding the laws against them.
+    /// Decides a command, applies its facts and checks the invariants.
     pub(super) fn decide(&mut self, command: &Command) -> Result<Reply, Rejection> {
         let decision = self.decision(command)?;
         let mut replayed = self.state.clone();
@@ -456,20 +453,16 @@ impl World {
         Ok(decision.reply)
     }
 
-    /// The facts alone say how many journeys this customer is inside of.
+    /// Asserts that the facts alone determine how many journeys this customer is in.
     fn assert_people_are_counted(&self) {
         let counted = self.facts.iter().map(|fact| match &fact.body {
-            FactBody::Instance(InstanceFact::Entered(entered)) => i32::from(!entered.is_beside),
+            FactBody::Instance(InstanceFact::Entered(entered)) => i32::from(!entered.is_secondary),
             FactBody::Instance(
-                InstanceFact::Ended {
-                    is_inside_still, ..
-                }
-                | InstanceFact::HoldoutEnded {
-                    is_inside_still, ..
-                },
-            ) => -i32::from(!is_inside_still),
-            FactBody::Steering(crate::SteeringFact::Restored(it)) => {
-                i32::from(it.is_revived && !it.is_beside)
+                InstanceFact::Ended { still_enrolled, .. }
+                | InstanceFact::HoldoutEnded { still_enrolled, .. },
+            ) => -i32::from(!still_enrolled),
+            FactBody::Overrides(crate::OverrideFact::Restored(it)) => {
+                i32::from(it.is_revived && !it.is_secondary)
             }
             _ => 0,
         });
@@ -498,10 +491,10 @@ impl World {
             waves: &[],
             expected_values: &ExpectedValues::default(),
             canary_places: &crate::CanaryPlaces::default(),
-            dwell_norms: &crate::DwellNorms::default(),
+            dwell_norms: &crate::DwellTimes::default(),
             learned: &self.learned,
             stored_format: self.stored_format,
-            is_restore_held: self.is_restore_held,
+            restore: self.restore,
             former_incarnations: &self.former_incarnations,
         };
         act(&context)
@@ -560,7 +553,7 @@ impl World {
         format!("{} {}", self.clock(fact.stamp), words.join(" "))
     }
 
-    /// `01-05 09:00`, with seconds and milliseconds only where they say something.
+    /// `01-05 09:00`, with seconds and milliseconds only if they are not zero.
     fn clock(&self, stamp: Timestamp) -> String {
         let text = stamp.to_string();
         let seconds = text[16..].trim_end_matches('Z');
@@ -568,7 +561,7 @@ impl World {
         format!("{} {}{seconds}", &text[5..10], &text[11..16])
     }
 
-    /// The journal so far, without the births.
+    /// The journal so far, without the facts that create the customer.
     pub(super) fn journal(&self) -> String {
         let mut journal = String::new();
         let lines = self

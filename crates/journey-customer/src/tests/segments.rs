@@ -1,9 +1,8 @@
-//! Segments: who is in them, what others hear of it, and what time alone changes.
+//! Segments: membership, the events that it raises, and changes caused by time alone.
 
 use insta::assert_snapshot;
 
-use super::run;
-use super::script::World;
+use super::script::{World, run};
 
 const SHOP: &str = r#"
 segment: vip
@@ -21,7 +20,7 @@ steps:
   miss: { update: { traits.missed: true }, next: end }
 "#;
 
-/// What the journal says of segments, journeys and traits.
+/// The journal lines about segments, journeys and traits.
 fn told(journal: &str) -> String {
     let is_told = |line: &&str| {
         ["segment_", " entered ", "ended", "trait"]
@@ -66,7 +65,7 @@ fn time_alone_takes_somebody_out() {
 }
 
 #[test]
-fn whoever_is_in_it_when_it_is_published_raises_no_event() {
+fn existing_members_raise_no_event_at_publish() {
     let mut world = World::new(
         "journey: other\nentry: [{ event: e }]\ngoals: [{ id: g, event: purchase }]\nsteps: { a: { split: [{ when: 'history.sum(\"purchase\", \"value\", \"365d\") > 1', next: end }, { else: end }] } }",
     );
@@ -84,7 +83,7 @@ fn whoever_is_in_it_when_it_is_published_raises_no_event() {
 }
 
 #[test]
-fn the_past_fills_segments_and_wakes_nobody() {
+fn historical_events_fill_segments_and_wake_no_instance() {
     let mut world = World::new(SHOP);
     world.script("history purchase value=5000");
     assert_eq!(world.segments(), ["vip"]);
@@ -137,7 +136,7 @@ steps:
 "#;
 
 #[test]
-fn an_interest_grows_by_what_somebody_does_and_fades() {
+fn an_interest_grows_with_activity_and_decays() {
     let script = "event viewed
         event viewed
         advance 1d
@@ -175,7 +174,7 @@ steps:
 "#;
 
 #[test]
-fn a_global_variable_moves_whoever_waits_for_it() {
+fn a_global_variable_wakes_waiting_instances() {
     let mut world = World::new(WORLD);
     world.script("set call_centre_wait long \n event failed \n advance 1d \n set call_centre_wait short \n visit");
     assert!(
@@ -183,7 +182,7 @@ fn a_global_variable_moves_whoever_waits_for_it() {
         "{}",
         world.journal()
     );
-    // What ends by itself is waited for, too.
+    // The expiry of a global variable also ends the wait.
     let mut world = World::new(WORLD);
     world.script("set call_centre_wait long 4h \n event failed \n advance 3h");
     assert!(!world.journal().contains("wait -> call"));

@@ -3,8 +3,7 @@
 use journey_types::StoredFormat;
 
 use super::operations::ends;
-use super::run;
-use super::script::World;
+use super::script::{World, run};
 
 const VISIT: &str = "
 journey: visit

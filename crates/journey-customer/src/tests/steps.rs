@@ -2,10 +2,10 @@
 
 use insta::assert_snapshot;
 
-use super::run;
+use super::script::run;
 
 #[test]
-fn an_update_writes_all_of_its_places_from_what_held_before() {
+fn an_update_computes_all_values_from_the_previous_state() {
     let yaml = r#"
 journey: update
 entry: [{ event: start }]

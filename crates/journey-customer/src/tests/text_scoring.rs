@@ -49,7 +49,7 @@ fn status(world: &World) -> String {
     let n_calls = world.state.outbox.len();
     format!(
         "{} {} {n_calls}",
-        care.feels(now),
+        care.emotion_text(now),
         care.n_unscored_texts(now)
     )
 }

@@ -1,4 +1,4 @@
-//! What happened comes as data, each with its journey.
+//! Timeline entries are available as structured items, each with its journey.
 
 use super::script::World;
 use crate::{
@@ -25,7 +25,7 @@ fn told(world: &World) -> Vec<(&'static str, String, String)> {
 }
 
 #[test]
-fn what_became_of_a_message_names_the_journey_that_asked_for_it() {
+fn a_message_outcome_names_the_requesting_journey() {
     let mut world = World::new(OFFER);
     world.script("event asked plan=gold \n claim push \n deliver \n event bought");
     let told = told(&world);
@@ -43,7 +43,7 @@ fn what_became_of_a_message_names_the_journey_that_asked_for_it() {
 }
 
 #[test]
-fn an_event_that_let_nobody_in_says_why() {
+fn an_event_without_an_entry_records_a_skip_reason() {
     let mut world = World::new(OFFER);
     world.script("event asked plan=silver \n event asked");
     let items = world.state.timeline_items(&[]);
@@ -77,7 +77,7 @@ fn decisions_are_kept_when_other_things_push_them_out() {
     let decided = items.iter().filter(|it| it.kind != "event");
     let kinds: Vec<_> = decided.map(|it| it.kind).collect();
     assert_eq!(kinds[..3], ["entered", "sent", "not_entered"]);
-    // What says the same again and again is kept once, and again among the latest.
+    // Repeated identical entries are stored once, and again among the latest entries.
     assert_eq!(segments.iter().map(Timeline::len).sum::<usize>(), 3);
     assert!(items.is_sorted_by_key(|it| it.sequence));
 }
@@ -87,7 +87,7 @@ fn success_and_purpose_are_available_without_the_text() {
     let mut world = World::new(OFFER);
     world.script("event asked plan=gold \n claim push \n deliver");
     let items = world.state.timeline_items(&[]);
-    let successes = items.iter().filter(|it| it.tells_of_success());
+    let successes = items.iter().filter(|it| it.is_success());
     assert_eq!(
         successes.map(|it| it.kind).collect::<Vec<_>>(),
         ["delivery"]

@@ -95,7 +95,7 @@ fn an_instance_counts_once_however_many_branches_it_has() {
 }
 
 #[test]
-fn branches_share_variables_and_an_exit_withdraws_what_an_ended_one_has_said() {
+fn branches_share_variables_and_an_exit_withdraws_messages_of_ended_branches() {
     let mut world = World::new(&format!("{ORDER}{HI}"));
     world.script("event ordered\n12:00 event cancelled\nclaim");
     assert!(
@@ -192,7 +192,7 @@ fn each_missing_trait_is_asked_for_once_within_one_budget_for_all_journeys() {
 }
 
 #[test]
-fn the_best_placement_follows_responses_unless_she_has_said_what_she_wants() {
+fn the_best_placement_follows_responses_unless_a_preference_is_set() {
     let yaml = "journey: news\nentry: [ { event: go } ]\nsteps: { say: { message: { content: hi, channels: [push, sms], placement: best } } }\n";
     let clicks =
         "19:10 event message_clicked channel=sms; event message_opened channel=sms; day 2026-01-06";

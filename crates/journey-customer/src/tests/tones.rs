@@ -162,7 +162,7 @@ fn a_merge_adds_the_totals_and_they_halve_in_a_year() {
     let sent = send(&mut world);
     respond(&mut world, "message_clicked", &sent);
     let mut merged = crate::Learning::clone(&world.state.learning);
-    merged.unite(merged.clone());
+    merged.merge_from(merged.clone());
     let next_year = world.now.plus(journey_types::TimeSpan::from_days(365));
     let habit = merged.habit(&format!("tone:{}", sent.body), next_year);
     assert_eq!(

@@ -1,4 +1,4 @@
-//! What was set later stays, in whatever order it is told.
+//! The trait value that was set last wins, regardless of the order of arrival.
 
 use journey_types::{Timestamp, Value, json_of_map};
 use proptest::prelude::*;
@@ -29,19 +29,19 @@ fn an_older_event_does_not_overwrite_a_newer_value() {
              history identify plan=free @occurred=2023-03-01T09:00:00Z",
             r#"{"plan":"pro"}"#,
         ),
-        // It was said again: pro, free, pro.
+        // The same value was set again: pro, free, pro.
         (
             "09:00 event identify plan=pro
              10:00 event identify plan=pro
              11:00 event identify plan=free @occurred=2026-01-05T09:30:00Z",
             r#"{"plan":"pro"}"#,
         ),
-        // Of one instant the last one counts.
+        // With equal timestamps, the last event wins.
         (
             "event identify plan=free \n event identify plan=pro",
             r#"{"plan":"pro"}"#,
         ),
-        // A clock ahead does not lock a trait: what came in now was set now at the latest.
+        // A clock that runs ahead does not lock a trait: the time is capped at the arrival.
         (
             "09:00 event identify plan=free @occurred=2026-01-06T08:00:00Z
              10:00 event identify plan=pro",
@@ -67,7 +67,7 @@ fn a_removed_trait_does_not_come_back_for_thirty_days() {
 }
 
 #[test]
-fn what_a_journey_writes_is_written_now() {
+fn a_trait_written_by_a_journey_has_the_current_time() {
     let script = "
         09:00 event identify plan=free
         10:00 event start
@@ -101,7 +101,7 @@ fn traits_without_a_time_count_as_set_when_the_customer_was_last_heard_of() {
         Some(heard_of)
     );
     assert_eq!(world.state.profile.traits["plan"], Value::text("old"));
-    // An event of between then and now is newer, though the customer was heard of since.
+    // An event after that time is newer, although the customer has had later activity.
     world.script("14:00 event identify plan=new @occurred=2026-01-05T11:00:00Z");
     assert_eq!(world.state.profile.traits["plan"], Value::text("new"));
 }
@@ -121,7 +121,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(64))]
 
     #[test]
-    fn the_order_in_which_it_is_told_changes_nothing(
+    fn arrival_order_does_not_change_the_result(
         values in proptest::collection::vec((0_u8..3, proptest::option::of(0_u8..3)), 1..8),
         order in proptest::collection::vec(any::<u32>(), 8),
         are_history in proptest::collection::vec(any::<bool>(), 8),

@@ -7,8 +7,8 @@ use journey_model::{Source, check};
 use journey_types::{Fingerprint, MessageStatus, StoredFormat, TimeSpan, Timestamp, Value};
 
 use super::script::World;
-use crate::frozen::SENDS_KEPT_MAX;
-use crate::{Command, CustomerState, Rejection, Reply, SendRefusal, SendRequest};
+use crate::kernel::stored_constants::SENDS_KEPT_MAX;
+use crate::{Command, CustomerState, Rejection, Reply, SendRejection, SendRequest};
 
 pub(super) const DOCUMENTS: &str = r#"
 policy: house
@@ -46,6 +46,8 @@ pub(super) fn reset(customer: &str, n: usize) -> SendRequest {
         identify: None,
         ttl: TimeSpan::from_hours(2),
         allows_log: false,
+        to: None,
+        envelope: crate::Envelope::default(),
     }
 }
 
@@ -172,16 +174,16 @@ fn an_invalid_request_is_rejected_and_does_not_use_up_its_key() {
         let mut request = reset("anna", 1);
         change(&mut request);
         match world.send(request) {
-            Err(Rejection::SendRefused(refusal)) => refusal,
+            Err(Rejection::SendRejected(refusal)) => refusal,
             other => panic!("{other:?}"),
         }
     };
     let missing = refusal(|it| it.content = "missing".parse().unwrap());
-    assert_eq!(missing, SendRefusal::UnknownContent);
+    assert_eq!(missing, SendRejection::UnknownContent);
     let purpose = refusal(|it| it.purpose = "other".to_owned());
-    assert_eq!(purpose, SendRefusal::UnknownPurpose("other".to_owned()));
+    assert_eq!(purpose, SendRejection::UnknownPurpose("other".to_owned()));
     let channel = refusal(|it| it.channels = vec!["push".parse().unwrap()]);
-    assert_eq!(channel, SendRefusal::NoVariant("push".parse().unwrap()));
+    assert_eq!(channel, SendRejection::NoVariant("push".parse().unwrap()));
     let data = refusal(|it| it.data.clear()).to_string();
     assert!(data.contains("`email`") && data.contains("link"), "{data}");
 
@@ -194,7 +196,7 @@ fn an_invalid_request_is_rejected_and_does_not_use_up_its_key() {
         request_hash: id(1),
         ..reset("anna", 1)
     };
-    assert_eq!(world.send(other), Err(SendRefusal::KeyReused.into()));
+    assert_eq!(world.send(other), Err(SendRejection::KeyReused.into()));
 }
 
 #[test]
@@ -295,7 +297,7 @@ fn an_edit_changes_only_fallbacks_and_a_deletion_stops_only_new_messages() {
     world.adopt(&World::new(DOCUMENTS.split("---").next().unwrap()));
     assert_eq!(world.send(reset("anna", 1)), Ok(Reply::Duplicate));
     let new = world.send(reset("anna", 3));
-    assert_eq!(new, Err(SendRefusal::UnknownContent.into()));
+    assert_eq!(new, Err(SendRejection::UnknownContent.into()));
     world.script("claim sms\nack\nclaim email");
     assert_eq!(world.attempts(1), "email failed no such address, sms sent");
     assert_eq!(world.attempts(2), "email suppressed unpublished");

@@ -2,7 +2,7 @@
 
 use insta::assert_snapshot;
 
-use super::run;
+use super::script::run;
 
 const LISTED_ORDER: &str = r#"
 journey: order
@@ -121,7 +121,7 @@ steps:
 "#;
 
 #[test]
-fn an_event_before_the_wait_counts_once_where_the_branch_looks_back_to_entry() {
+fn an_early_event_counts_once_for_a_since_entry_branch() {
     let script = "
         event start
         event seen
@@ -194,7 +194,7 @@ fn an_instant_that_is_no_time_parks_the_instance() {
 }
 
 #[test]
-fn nobody_waits_for_more_than_ten_years() {
+fn no_wait_exceeds_ten_years() {
     assert_snapshot!(run(AT_AND_AFTER, "event start day=2036-03-01T00:00:00Z"), @r#"
     01-05 09:00 event start day="2036-03-01T00:00:00Z"
     01-05 09:00 #1 entered at v1 at wait

@@ -1,11 +1,10 @@
-//! Messages of an instance that ends before its time.
+//! Messages of an instance that ends early.
 
 use insta::assert_snapshot;
 
-use super::run;
-use super::script::World;
+use super::script::{World, run};
 
-/// A series with three ways to leave it early; `first` is how its first message is asked for.
+/// A series with three early exits; `first` configures its first message.
 fn series(first: &str) -> String {
     format!(
         r"
@@ -24,14 +23,14 @@ variants: [{{ channel: email, subject: One, body: One }}, {{ channel: push, body
     )
 }
 
-/// What follows the given line of the journal, which the script's last line made.
+/// The journal after `line`, which the script's last line produced.
 fn after(journal: &str, line: &str) -> String {
     let (_, rest) = journal.split_once(line).unwrap();
     rest.trim_start_matches(['"', '\n']).to_owned()
 }
 
 #[test]
-fn an_exit_withdraws_what_no_worker_has_in_hand() {
+fn an_exit_withdraws_unclaimed_effects() {
     let [granted, sent] = ["await: granted", "await: sent"].map(|first| {
         let journal = run(&series(first), "event start \n event unsubscribed \n claim");
         after(&journal, "event unsubscribed")
@@ -72,7 +71,7 @@ fn a_retry_that_waits_is_withdrawn() {
 }
 
 #[test]
-fn what_a_worker_has_in_hand_is_left_to_it_and_its_outcome_is_recorded() {
+fn a_claimed_effect_stays_with_its_worker_and_its_outcome_is_recorded() {
     let script = "event start \n claim \n event unsubscribed \n ack";
     assert_snapshot!(after(&run(&series("await: granted"), script), "event unsubscribed"), @"
     01-05 09:00 opted out of everything but service
@@ -83,7 +82,7 @@ fn what_a_worker_has_in_hand_is_left_to_it_and_its_outcome_is_recorded() {
 }
 
 #[test]
-fn what_comes_back_from_a_worker_is_not_tried_again() {
+fn a_withdrawn_effect_is_not_retried() {
     for (outcome, expected) in [
         ("nack 5m", "failed for now"),
         ("return", "returned"),

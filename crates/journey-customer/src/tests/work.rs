@@ -1,9 +1,8 @@
-//! Calls and tasks: from the step to the answer, and every way in which nobody waits for it any
-//! more.
+//! Calls and tasks: from the step to the response, and every way in which the wait is abandoned.
 
 use insta::assert_snapshot;
 
-use super::run;
+use super::script::run;
 
 fn one_step(step: &str, script: &str) -> String {
     let yaml = format!(
@@ -172,7 +171,7 @@ fn exits_and_goals_end_the_wait_for_an_answer() {
 }
 
 #[test]
-fn a_task_beyond_its_sla_is_offered_to_others_and_whoever_is_done_first_counts() {
+fn an_overdue_task_is_escalated_and_the_first_result_counts() {
     let step =
         "task: { queue: care, sla: 4h, escalate: leads, input: { who: entry.properties.who } }";
     let script = "
@@ -248,7 +247,7 @@ fn calls_of_one_customer_do_not_wait_for_one_another() {
 }
 
 #[test]
-fn what_does_not_fit_into_vars_or_input_fails_the_step_with_its_size() {
+fn oversized_vars_or_input_fail_the_step_with_their_size() {
     let large = "x".repeat(17_000);
     let script = format!("event start \n claim \n done {large}");
     let journal = one_step("call: { worker: risk }, on_error: failed", &script);
@@ -281,7 +280,7 @@ fn what_does_not_fit_into_vars_or_input_fails_the_step_with_its_size() {
 }
 
 #[test]
-fn a_message_that_nobody_took_by_its_timeout_is_withdrawn_when_it_is_claimed() {
+fn a_timed_out_message_is_withdrawn_when_it_is_claimed() {
     let yaml = "
 journey: one
 entry: [{ event: start }]

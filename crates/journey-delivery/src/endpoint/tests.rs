@@ -63,12 +63,35 @@ async fn a_call_without_an_answer_fails_only_if_its_result_is_read() {
             ..call()
         };
         let attempt = attempt(LostAnswer::AssumeSent, NO_ANSWER, &call, Try::FIRST).await;
-        match is_result_read {
-            true => assert!(matches!(attempt.verdict, Verdict::FailedForGood { .. })),
-            false => assert!(matches!(
+        if is_result_read {
+            assert!(matches!(attempt.verdict, Verdict::FailedForGood { .. }))
+        } else {
+            assert!(matches!(
                 attempt.verdict,
                 Verdict::Delivered { result: Some(_) }
-            )),
+            ))
         }
+    }
+}
+
+#[tokio::test]
+async fn a_connector_that_cannot_send_copies_fails_the_message() {
+    let mut delivery = message();
+    delivery.extras.cc.push("ben@mail.example".to_owned());
+    for kind in KINDS {
+        let endpoint = ConnectorEndpoint {
+            kind,
+            lost_answer: LostAnswer::Retry,
+            client: Box::new(Failing("reached")),
+        };
+        let attempt = endpoint
+            .deliver(&delivery, Try::FIRST, Timestamp::EPOCH)
+            .await;
+        let is_reached = attempt.verdict.failure() == Some("reached");
+        assert_eq!(
+            is_reached,
+            ["ses", "smtp", "webhook"].contains(&kind.name),
+            "{attempt:?}"
+        );
     }
 }

@@ -122,3 +122,62 @@ proptest! {
         }
     }
 }
+
+/// Sends a campaign for a minute to a provider that allows `rate(second)` requests per second, with
+/// a burst of one second. Returns the accepted requests of each second and the throttled ones.
+fn campaign(n_nodes: usize, rate: impl Fn(u64) -> u64) -> (Vec<u64>, u64) {
+    const LATENCY_MS: u64 = 100;
+    let mut nodes = vec![flow(256, None); n_nodes];
+    let mut in_flight = std::collections::VecDeque::new();
+    let (mut accepted, mut n_throttled) = (vec![0; 60], 0);
+    let mut milli_tokens = rate(0) * 1_000;
+    for ms in 0..60_000 {
+        let allowed = rate(ms / 1_000);
+        milli_tokens = (milli_tokens + allowed).min(allowed * 1_000);
+        while let Some((_, node)) = in_flight.pop_front_if(|(due, _)| *due <= ms) {
+            let node: &mut Flow = &mut nodes[node];
+            if milli_tokens >= 1_000 {
+                milli_tokens -= 1_000;
+                accepted[usize::try_from(ms / 1_000).unwrap()] += 1;
+                node.ended(at(ms), Health::Fine);
+            } else {
+                n_throttled += 1;
+                node.ended(at(ms), Health::Throttled);
+            }
+        }
+        for (idx, node) in nodes.iter_mut().enumerate() {
+            for _ in 0..adjust(node, at(ms)) {
+                node.begun(at(ms));
+                in_flight.push_back((ms + LATENCY_MS, idx));
+            }
+        }
+    }
+    assert!(nodes.iter().all(|it| it.n_breaker_opened() == 0));
+    (accepted, n_throttled)
+}
+
+#[test]
+fn throttled_nodes_send_at_the_allowed_rate() {
+    for (n_nodes, allowed) in [(1, 1), (1, 14), (3, 14), (1, 500), (3, 500)] {
+        let (accepted, n_throttled) = campaign(n_nodes, |_| allowed);
+        let n_accepted: u64 = accepted.iter().sum();
+        let case = format!("{n_nodes} nodes at {allowed}: {accepted:?}, {n_throttled} throttled");
+        // Without a burst, the provider cannot make up for the time that a throttled request loses.
+        let percent_min = if allowed == 1 { 70 } else { 90 };
+        assert!(n_accepted * 100 >= allowed * 60 * percent_min, "{case}");
+        // Each node begins with a burst of its whole concurrency.
+        assert!(
+            n_throttled <= 512 * n_nodes as u64 + n_accepted / 3,
+            "{case}"
+        );
+    }
+}
+
+#[test]
+fn the_rate_recovers_after_a_long_throttle() {
+    let (accepted, _) = campaign(1, |second| if (5..25).contains(&second) { 0 } else { 100 });
+    assert!(
+        accepted[45..].iter().sum::<u64>() >= 15 * 90,
+        "{accepted:?}"
+    );
+}

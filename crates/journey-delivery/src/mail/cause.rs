@@ -154,6 +154,9 @@ impl Failure<'_> {
             return BounceCause::Temporary;
         }
         let by_status = self.status.and_then(MailStatus::cause);
+        if by_status == Some(BounceCause::SenderBlocked) {
+            return BounceCause::SenderBlocked;
+        }
         let is_dead_by_text =
             words.match_any(phrases::DEAD_ADDRESS) || words.match_any(phrases::NO_ACCOUNT);
         // Where both agree, other phrases come from the generic advice around the diagnostic.

@@ -1,12 +1,14 @@
 //! The settings that every email connector has.
 
+use std::net::SocketAddr;
+
 use crate::error::{EndpointError, noted};
 use crate::mail::address::NamedAddress;
 use crate::mail::pattern::{ReturnPath, UnsubscribeLink};
 use crate::mail::writer::MailWriter;
 
 /// The sender and the headers that the operator sets.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct MailOptions {
     /// The `From` address, with or without a name.
     pub sender: String,
@@ -14,6 +16,12 @@ pub struct MailOptions {
     pub return_path: Option<String>,
     /// The operator's own unsubscribe URL.
     pub unsubscribe: Option<String>,
+    /// The sender's id in the header `Feedback-ID`.
+    pub feedback_id: Option<String>,
+    /// The DKIM selector that a connector test looks up.
+    pub dkim_selector: Option<String>,
+    /// The name server of a connector test. Defaults to that of the system.
+    pub dns_server: Option<SocketAddr>,
 }
 
 impl MailOptions {
@@ -38,7 +46,24 @@ impl MailOptions {
         let sender = noted(sender, problems);
         let return_path = noted(return_path, problems);
         let unsubscribe = noted(unsubscribe, problems);
-        Some(MailWriter::new(sender?, return_path?, unsubscribe?))
+        let feedback_id = self
+            .feedback_id
+            .clone()
+            .map(checked_feedback_id)
+            .transpose();
+        let feedback_id = noted(feedback_id.map_err(of_key("feedback-id")), problems);
+        let mut writer = MailWriter::new(sender?, return_path?, unsubscribe?);
+        writer.feedback_id = feedback_id?;
+        Some(writer)
+    }
+}
+
+/// Gmail's rule for the sender's id.
+fn checked_feedback_id(id: String) -> Result<String, String> {
+    if (5..=15).contains(&id.len()) && id.bytes().all(|it| it.is_ascii_alphanumeric()) {
+        Ok(id)
+    } else {
+        Err("must have 5 to 15 letters and digits".to_owned())
     }
 }
 

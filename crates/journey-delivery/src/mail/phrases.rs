@@ -74,6 +74,18 @@ pub(super) const REJECTED: &[&str] = &[
     "recipient|user preferences|settings",
 ];
 
+/// A receiver's rule, of which nothing else is known. Providers report it as a hard bounce.
+pub(super) const POLICY: &[&str] = &["policy|policies|security|blocked|block|banned|denied"];
+
+/// A provider has dropped an email because of our quota, domain or sender.
+pub(super) const DROPPED_FOR_ACCOUNT: &[&str] = &[
+    "quota|credits|unverified",
+    "not verified|confirmed",
+    "sender signature",
+    "api key",
+    "account .. approval|suspended|disabled",
+];
+
 /// A failure that may pass, even if the text also says that the mailbox is unavailable.
 pub(super) const TEMPORARY: &[&str] = &[
     "greylisted|greylisting|graylisted",

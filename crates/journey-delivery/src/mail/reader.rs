@@ -171,8 +171,11 @@ fn bounce(mail: &Sections<'_>, fields: &str) -> MailReport {
         Some(_) | None => cause,
     };
     let reason = diagnostic.or_else(|| Some(format!("status {}", stated?)));
+    let address = recipient(mail, fields);
     MailReport::Bounced {
-        address: recipient(mail, fields),
+        final_recipient: final_recipient(mail, fields)
+            .filter(|it| !it.eq_ignore_ascii_case(&address)),
+        address,
         cause,
         status: status.map(|status| status.to_string()),
         reason: shortened(reason.unwrap_or_else(|| details(&mail.notice)).as_bytes()),
@@ -181,13 +184,20 @@ fn bounce(mail: &Sections<'_>, fields: &str) -> MailReport {
 
 /// The address that we sent the mail to. `Final-Recipient` can be a forwarding target.
 fn recipient(mail: &Sections<'_>, fields: &str) -> String {
-    let field = |name| field_values(fields, name).find_map(|text| address(without_type(&text)));
-    field("Original-Recipient")
+    address_in(fields, "Original-Recipient")
         .or_else(|| address(&field_values(&mail.original, "To").next()?))
-        .or_else(|| field("Final-Recipient"))
+        .or_else(|| final_recipient(mail, fields))
+        .unwrap_or_default()
+}
+
+fn final_recipient(mail: &Sections<'_>, fields: &str) -> Option<String> {
+    address_in(fields, "Final-Recipient")
         .or_else(|| address(&header(mail, FAILED_RECIPIENTS)))
         .or_else(|| mail.notice.lines().find_map(leading_address))
-        .unwrap_or_default()
+}
+
+fn address_in(fields: &str, name: &str) -> Option<String> {
+    field_values(fields, name).find_map(|text| address(without_type(&text)))
 }
 
 /// The notice without its introduction: from the line with the address or with a reply code.

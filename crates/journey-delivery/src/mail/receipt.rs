@@ -8,8 +8,10 @@ use journey_types::{CustomerEvent, EventId, EventName, InvalidId, SourceName, Ti
 
 use crate::limits::EMAIL_ADDRESS_SIZE_BYTES_MAX;
 use crate::mail::cause::{BounceCause, Failure, FailureStage};
+use crate::mail::phrases;
 use crate::mail::report::{CHANNEL, MailReport, ReportedMessage, SOURCE};
 use crate::mail::status::{MailStatus, reply_code_in};
+use crate::mail::words::Words;
 use crate::provider::Provider;
 use crate::said::shortened;
 
@@ -136,6 +138,11 @@ impl ReceiptKind {
             text: diagnostic,
         };
         let cause = match (class, failure.cause()) {
+            (BounceClass::Hard, BounceCause::Unknown)
+                if Words::of(diagnostic).match_any(phrases::POLICY) =>
+            {
+                BounceCause::Rejected
+            }
             (BounceClass::Hard, BounceCause::Unknown) => BounceCause::DeadAddress,
             (BounceClass::Soft(cause), BounceCause::DeadAddress | BounceCause::Unknown)
             | (_, cause) => cause,
@@ -143,6 +150,7 @@ impl ReceiptKind {
         let reason = [diagnostic, summary].into_iter().find(|it| !it.is_empty());
         Self::Report(MailReport::Bounced {
             address: bounded_address(address),
+            final_recipient: None,
             cause,
             status: status.map(|it| it.to_string()),
             reason: shortened(reason.unwrap_or("bounced").as_bytes()),
@@ -151,8 +159,13 @@ impl ReceiptKind {
 
     /// The provider did not try to deliver, for example because of its own suppression list.
     fn dropped(address: &str, summary: &str) -> Self {
+        let is_account = Words::of(summary).match_any(phrases::DROPPED_FOR_ACCOUNT);
+        let class = BounceClass::Soft(if is_account {
+            BounceCause::SenderAccount
+        } else {
+            BounceCause::Rejected
+        });
         let summary = format!("dropped by the provider: {summary}");
-        let class = BounceClass::Soft(BounceCause::Rejected);
         Self::bounced(address, class, "", &summary)
     }
 }

@@ -22,6 +22,8 @@ pub enum MailReport {
     Bounced {
         /// The recipient; empty if the report does not name one.
         address: String,
+        /// The mailbox that failed, if it is another one: a forwarding target or a copy.
+        final_recipient: Option<String>,
         /// Why the mail was not delivered.
         cause: BounceCause,
         /// The status of RFC 3463, such as `5.1.1`, if there is one.
@@ -96,11 +98,21 @@ impl MailReport {
         let (name, address, reason) = match self {
             Self::Bounced {
                 address,
+                final_recipient,
                 cause,
                 status,
                 reason,
             } => {
+                properties.extend(
+                    final_recipient
+                        .iter()
+                        .map(|it| ("final_recipient", text(it))),
+                );
                 properties.insert("permanent", Value::Bool(cause.is_permanent()));
+                if !cause.is_permanent() {
+                    // A report is final, so the message will never arrive on this channel.
+                    properties.insert("fallback", Value::Bool(true));
+                }
                 properties.insert("cause", text(cause.name()));
                 properties.extend(status.iter().map(|status| ("status", text(status))));
                 ("message_bounced", address, Some(reason))

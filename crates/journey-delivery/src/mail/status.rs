@@ -41,8 +41,9 @@ impl MailStatus {
             // Bad sender address; Exchange Online's recipient limit; failed login.
             (_, 1, 7 | 8 | 90) | (_, 7, 8 | 9 | 11 | 13 | 14) => BounceCause::SenderAccount,
             (_, 2, 2) => BounceCause::MailboxFull,
-            // DKIM, SPF, reverse DNS, DMARC, sender's null MX, mail flood (RFC 7372, RFC 7505).
-            (_, 7, 20..=28) => BounceCause::SenderBlocked,
+            // DKIM, SPF, reverse DNS, DMARC, sender's null MX, mail flood (RFC 7372, RFC 7505), Gmail's
+            // sender requirements, and Microsoft's authentication rules and block lists.
+            (_, 7, 20..=32 | 40 | 509 | 511 | 515 | 606..=649 | 708) => BounceCause::SenderBlocked,
             // Too large for the mailbox or the system; content; policy.
             (5, 2, 3) | (5, 3, 4) | (5, 6 | 7, _) => BounceCause::Rejected,
             // Mail system full; congestion, routing loop, delivery time expired.

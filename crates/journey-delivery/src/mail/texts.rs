@@ -12,6 +12,20 @@ pub(crate) fn one_line(text: &str) -> String {
     parts.join(" ")
 }
 
+/// Encodes a whole header value as RFC 2047 describes, with one word on each line.
+pub(super) fn encoded_words(mut text: &str) -> String {
+    /// As Base64 and with its delimiters, a word then fits a line beside the header's name.
+    const WORD_SIZE_BYTES_MAX: usize = 39;
+    let mut words = Vec::new();
+    while !text.is_empty() {
+        let (word, rest) = text.split_at(text.floor_char_boundary(WORD_SIZE_BYTES_MAX));
+        let word = data_encoding::BASE64.encode(word.as_bytes());
+        words.push(format!("=?utf-8?b?{word}?="));
+        text = rest;
+    }
+    words.join("\r\n ")
+}
+
 /// Converts line endings to CRLF and removes other control characters except tabs.
 pub(super) fn mail_lines(text: &str) -> String {
     // The control characters U+0080 to U+009F start with the byte 0xC2.

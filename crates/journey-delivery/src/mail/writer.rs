@@ -2,18 +2,23 @@
 
 use std::time::{Duration, SystemTime};
 
+use data_encoding::HEXLOWER;
 use journey_types::{Timestamp, Value};
 use lettre::address::Envelope;
-use lettre::message::header::{HeaderName, HeaderValue};
-use lettre::message::{MultiPart, SinglePart};
+use lettre::message::header::{Cc, HeaderName, HeaderValue};
+use lettre::message::{Mailboxes, MultiPart, MultiPartBuilder, MultiPartKind, SinglePart};
 use lettre::{Address, Message};
+use ring::digest::{SHA256, digest};
 
 use crate::delivery::Delivery;
 use crate::limits::{MESSAGE_ID_SIZE_BYTES_MAX, SUBJECT_SIZE_BYTES_MAX};
 use crate::mail::address::{EmailAddress, NamedAddress};
+use crate::mail::extras::Attachment;
 use crate::mail::marks::{EFFECT_ID_HEADER, MESSAGE_TOKEN_HEADER, message_id, token_message_id};
 use crate::mail::pattern::{ReturnPath, UnsubscribeLink};
-use crate::mail::texts::{is_markup, mail_lines, one_line, unescaped, with_preheader};
+use crate::mail::texts::{
+    encoded_words, is_markup, mail_lines, one_line, unescaped, with_preheader,
+};
 
 /// The purpose of transactional emails, such as receipts, which have no unsubscribe option.
 const SERVICE: &str = "service";
@@ -22,10 +27,14 @@ const SERVICE: &str = "service";
 pub(crate) struct Mail {
     /// The address for bounces.
     pub(crate) return_path: String,
+    /// The address in `From`.
+    pub(crate) sender: EmailAddress,
     /// The envelope recipient.
     pub(crate) recipient: EmailAddress,
     /// The recipient exactly as the delivery gave it; a bounce names this spelling.
     pub(crate) given_address: String,
+    /// The envelope recipients of `cc` and `bcc`.
+    pub(crate) copies: Vec<EmailAddress>,
     /// Headers and body; lines end with CR LF.
     pub(crate) content: Vec<u8>,
 }
@@ -36,6 +45,7 @@ pub(crate) struct MailWriter {
     sender: NamedAddress,
     return_path: ReturnPath,
     unsubscribe: Option<UnsubscribeLink>,
+    pub(super) feedback_id: Option<String>,
 }
 
 impl MailWriter {
@@ -50,7 +60,13 @@ impl MailWriter {
             sender,
             return_path,
             unsubscribe,
+            feedback_id: None,
         }
+    }
+
+    /// The domain of the connector's sender.
+    pub(crate) fn domain(&self) -> &str {
+        self.sender.address.domain()
     }
 
     /// Builds the email, or returns the failure reason.
@@ -67,7 +83,7 @@ impl MailWriter {
             .date(SystemTime::UNIX_EPOCH + since_1970)
             .from(sender.to_lettre())
             .to(recipient.to_lettre())
-            .subject(subject(delivery));
+            .raw_header(subject(delivery));
         if let Some(reply_to) = said(delivery, "reply_to") {
             let reply_to = NamedAddress::parse(reply_to)
                 .map_err(|reason| format!("the content's `reply_to` {reason}"))?;
@@ -77,19 +93,29 @@ impl MailWriter {
             let header = HeaderValue::dangerous_new_pre_encoded(name, value.clone(), value);
             message = message.raw_header(header);
         }
-        let message = match body(delivery) {
-            Body::Text(text) => message.singlepart(SinglePart::plain(text)),
-            Body::Html(html) => message.singlepart(SinglePart::html(html)),
-            Body::Both { text, html } => {
-                message.multipart(MultiPart::alternative_plain_html(text, html))
-            }
+        let extras = &delivery.extras;
+        let (cc, bcc) = (copies(&extras.cc)?, copies(&extras.bcc)?);
+        if !cc.is_empty() {
+            let mailboxes: Mailboxes = cc.iter().map(NamedAddress::to_lettre).collect();
+            message = message.header(Cc::from(mailboxes));
+        }
+        for (name, value) in &extras.headers {
+            let name = HeaderName::new_from_ascii(name.clone());
+            let name = name.map_err(|error| format!("a custom header is invalid: {error}"))?;
+            message = message.raw_header(HeaderValue::new(name, value.clone()));
+        }
+        let message = match with_attachments(body(delivery), delivery)? {
+            Body::Single(part) => message.singlepart(part),
+            Body::Multi(parts) => message.multipart(parts),
         };
         let message =
             message.map_err(|error| format!("it cannot be written as a mail: {error}"))?;
         Ok(Mail {
             return_path,
+            sender: sender.address,
             recipient: recipient.address,
             given_address: given_address.to_owned(),
+            copies: cc.into_iter().chain(bcc).map(|it| it.address).collect(),
             content: message.formatted(),
         })
     }
@@ -99,7 +125,7 @@ impl MailWriter {
         let Some(said) = said(delivery, "sender") else {
             return Ok(self.sender.clone());
         };
-        if said.contains('@') {
+        if journey_types::email::names_address(said) {
             let sender = NamedAddress::parse(said);
             return sender.map_err(|reason| format!("the content's `sender` {reason}"));
         }
@@ -123,6 +149,12 @@ impl MailWriter {
             if effect_id.len() <= MESSAGE_ID_SIZE_BYTES_MAX {
                 headers.push((name(EFFECT_ID_HEADER), effect_id.clone()));
             }
+        }
+        if let Some(sender_id) = &self.feedback_id {
+            let part = |it: &str| it.replace(|it: char| !it.is_ascii_graphic() || it == ':', "_");
+            let (journey, purpose) = (part(&delivery.journey), part(&delivery.purpose));
+            let id = format!("{journey}:{purpose}:{sender_id}");
+            headers.push((name("Feedback-ID"), id));
         }
         if let Some((url, takes_one_click)) = self.unsubscribe_link(delivery) {
             headers.push((name("List-Unsubscribe"), format!("<{url}>")));
@@ -168,17 +200,60 @@ fn said<'d>(delivery: &'d Delivery, field: &str) -> Option<&'d str> {
 }
 
 /// The subject on one line, truncated to fit a header line.
-fn subject(delivery: &Delivery) -> String {
+fn subject(delivery: &Delivery) -> HeaderValue {
     let subject = said(delivery, "subject").or_else(|| said(delivery, "title"));
     let mut subject = one_line(subject.unwrap_or_default());
     subject.truncate(subject.floor_char_boundary(SUBJECT_SIZE_BYTES_MAX));
-    subject
+    let name = HeaderName::new_from_ascii_str("Subject");
+    // A mail client would decode text that looks like an encoded word, unless it is encoded itself.
+    if subject.contains("=?") {
+        let encoded = encoded_words(&subject);
+        return HeaderValue::dangerous_new_pre_encoded(name, subject, encoded);
+    }
+    HeaderValue::new(name, subject)
+}
+
+/// A MIME group whose boundary is the same in every attempt. Content cannot contain the boundary,
+/// because it derives from the token, which is unknown when a template is rendered.
+fn group(kind: MultiPartKind, level: &str, delivery: &Delivery) -> MultiPartBuilder {
+    let id = delivery
+        .message_token
+        .as_ref()
+        .unwrap_or(&delivery.effect_id);
+    let hash = digest(&SHA256, id.as_bytes());
+    let boundary = format!("{level}_{}", HEXLOWER.encode(&hash.as_ref()[..16]));
+    MultiPart::builder().kind(kind).boundary(boundary)
 }
 
 enum Body {
-    Text(String),
-    Html(String),
-    Both { text: String, html: String },
+    Single(SinglePart),
+    Multi(MultiPart),
+}
+
+/// Groups the body with its inline images first, and then with the other files.
+fn with_attachments(mut body: Body, delivery: &Delivery) -> Result<Body, String> {
+    for (is_inline, kind, level) in [
+        (true, MultiPartKind::Related, "r"),
+        (false, MultiPartKind::Mixed, "m"),
+    ] {
+        let files = (delivery.extras.attachments)
+            .iter()
+            .filter(|it| it.content_id.is_empty() != is_inline);
+        let files: Vec<_> = files.map(Attachment::to_part).collect::<Result<_, _>>()?;
+        if !files.is_empty() {
+            let parts = match body {
+                Body::Single(part) => group(kind, level, delivery).singlepart(part),
+                Body::Multi(parts) => group(kind, level, delivery).multipart(parts),
+            };
+            body = Body::Multi(files.into_iter().fold(parts, MultiPart::singlepart));
+        }
+    }
+    Ok(body)
+}
+
+fn copies(addresses: &[String]) -> Result<Vec<NamedAddress>, String> {
+    let parsed: Result<_, _> = addresses.iter().map(|it| NamedAddress::parse(it)).collect();
+    parsed.map_err(|reason| format!("the address of a copy {reason}"))
 }
 
 /// Selects the text part from `body` and the HTML part from `html`. A `body` with markup is sent as
@@ -189,9 +264,12 @@ fn body(delivery: &Delivery) -> Body {
     let html = said(delivery, "html").or_else(|| body.filter(|body| is_markup(body)));
     // Earlier releases escaped the text body too, and did not mark it.
     let is_plain = said(delivery, "body_format") == Some("text");
-    let text = text.map(|text| match is_plain {
-        true => mail_lines(text),
-        false => mail_lines(&unescaped(text)),
+    let text = text.map(|text| {
+        if is_plain {
+            mail_lines(text)
+        } else {
+            mail_lines(&unescaped(text))
+        }
     });
     let text = said(delivery, "text").map(mail_lines).or(text);
     let html = html.map(|html| match said(delivery, "preheader") {
@@ -199,9 +277,13 @@ fn body(delivery: &Delivery) -> Body {
         None => mail_lines(html),
     });
     match (text, html) {
-        (Some(text), Some(html)) => Body::Both { text, html },
-        (None, Some(html)) => Body::Html(html),
-        (text, None) => Body::Text(text.unwrap_or_default()),
+        (Some(text), Some(html)) => {
+            let parts = group(MultiPartKind::Alternative, "a", delivery);
+            let parts = parts.singlepart(SinglePart::plain(text));
+            Body::Multi(parts.singlepart(SinglePart::html(html)))
+        }
+        (None, Some(html)) => Body::Single(SinglePart::html(html)),
+        (text, None) => Body::Single(SinglePart::plain(text.unwrap_or_default())),
     }
 }
 

@@ -20,7 +20,8 @@ use tokio_rustls::rustls::pki_types::pem::PemObject as _;
 use crate::check::StageResult;
 use crate::delivery::{Delivery, Try};
 use crate::endpoint::Endpoint;
-use crate::http_client::{HttpClient, HttpFault};
+use crate::fault::Fault;
+use crate::http_client::{HttpClient, HttpFault, retry_after_of};
 use crate::kind::{Kind, Settings};
 use crate::oauth::TokenEndpoint;
 use crate::probe::Probe;
@@ -41,6 +42,17 @@ const SCOPE: &str = "https://www.googleapis.com/auth/firebase.messaging";
 const GRANT: &str = "urn%3Aietf%3Aparams%3Aoauth%3Agrant-type%3Ajwt-bearer";
 const KEY_FILE: &str = "service-account-file";
 const KEY_FIX: &str = "create a new key in the Firebase console, and check this machine's clock";
+
+/// The error codes that the HTTP status does not explain.
+const FAULTS: &[(Fault, &[&str])] = &[
+    (Fault::DeadAddress, &["UNREGISTERED"]),
+    // A token of another project, and an iOS token without a valid APNs key. The device stays,
+    // because a wrong service account gives these errors for every token.
+    (
+        Fault::Recipient,
+        &["SENDER_ID_MISMATCH", "THIRD_PARTY_AUTH_ERROR"],
+    ),
+];
 
 /// The longest lifetime that Google accepts for a signed token request.
 const ASSERTION_LIFETIME_SECS: i64 = 3_600;
@@ -207,17 +219,17 @@ impl Fcm {
         };
         let error = FcmError::of(&response);
         let reason = error.reason;
-        let is_dead = match error.code.as_str() {
-            "UNREGISTERED" => true,
-            "INVALID_ARGUMENT" => error.may_blame_token && self.rejects_token(token, session).await,
-            "SENDER_ID_MISMATCH" | "THIRD_PARTY_AUTH_ERROR" => {
-                return Ok(Attempt::account_trouble(reason));
-            }
-            _ => false,
-        };
-        if is_dead {
+        let is_invalid_token = error.code == "INVALID_ARGUMENT"
+            && error.may_blame_token
+            && self.rejects_token(token, session).await;
+        let fault = Fault::of_code(FAULTS, &error.code);
+        if is_invalid_token || fault == Some(Fault::DeadAddress) {
             let status = error.code;
             return Err(DeadDevice { status, reason });
+        }
+        if let Some(fault) = fault {
+            let retry_after = retry_after_of(&response, session.now);
+            return Ok(fault.attempt(&error.code, reason, retry_after));
         }
         if response.status() == http::StatusCode::UNAUTHORIZED {
             self.tokens.forget().await;

@@ -30,7 +30,7 @@ use crate::endpoint::Endpoint;
 use crate::http_client::{HttpClient, HttpFault};
 use crate::kind::{Kind, Settings};
 use crate::probe::Probe;
-use crate::secrets::{HiddenText, password_of_file, secret_of_file, secret_of_text};
+use crate::secrets::{HiddenText, password_of_file, secret_of_text};
 use crate::setup::{Problems, Setup};
 use crate::signature::{SignatureScheme, Signer};
 use crate::verdict::Attempt;
@@ -96,7 +96,7 @@ impl Settings for HttpSettings {
             let checked = rule.check().map_err(|it| format!("rule {number} {it}"));
             problems.note("responses", checked);
         }
-        let signer = self.signer(problems);
+        let signer = self.signer(setup, problems);
         let uri = uri?;
         let classifier = Classifier::new(self.responses.clone(), secrets, uri.path());
         let client = HttpClient::guarded(uri, self.allow_private, &setup.http);
@@ -170,11 +170,11 @@ impl HttpSettings {
         Some(format!("Basic {}", STANDARD.encode(login)))
     }
 
-    fn signer(&self, problems: &mut Problems) -> Option<Signer> {
+    fn signer(&self, setup: &Setup, problems: &mut Problems) -> Option<Signer> {
         if self.signature.is_some() && self.secret_file.is_none() {
             problems.add("secret-file", "is required with `signature`");
         }
-        let secret = problems.note("secret-file", secret_of_file(self.secret_file.as_ref()?))?;
+        let secret = problems.note("secret-file", setup.secret(self.secret_file.as_ref()?))?;
         problems.check(Signer::new(self.signature.unwrap_or_default(), &secret))
     }
 }
@@ -237,9 +237,10 @@ impl Http {
             None => delivery.rendered.get(name).map(String::as_str),
         };
         let method = field(METHOD).filter(|it| METHODS.contains(it));
-        let method = method.ok_or(match delivery.wants_result() {
-            true => "an `http` connector needs a request; write `call: { http: …, request: … }`",
-            false => "an `http` connector needs a request; add `request` to the content's variant",
+        let method = method.ok_or(if delivery.wants_result() {
+            "an `http` connector needs a request; write `call: { http: …, request: … }`"
+        } else {
+            "an `http` connector needs a request; add `request` to the content's variant"
         })?;
         let body = Bytes::from(field(BODY).unwrap_or_default().to_owned());
         let request = Request::builder().method(method);

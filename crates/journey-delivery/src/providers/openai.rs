@@ -19,6 +19,7 @@ use serde_json::{Map, Value as Json, json};
 use crate::check::{CheckStage, StageResult};
 use crate::delivery::{Delivery, Try};
 use crate::endpoint::Endpoint;
+use crate::fault::Fault;
 use crate::http_client::{HttpClient, HttpFault};
 use crate::kind::{Kind, Settings};
 use crate::probe::Probe;
@@ -232,7 +233,7 @@ fn classify_error(response: &Response<Bytes>, now: Timestamp) -> Attempt {
         reason.extend(value.map(|it| format!("{label}{it}")));
     }
     match code {
-        Some("insufficient_quota") => Attempt::account_trouble(reason),
+        Some("insufficient_quota") => Fault::Account.attempt("", reason, None),
         Some(_) | None => Attempt::of_error_status(response, reason, now),
     }
 }

@@ -1,5 +1,6 @@
 //! `kind = "ses"`: sends email through the API of Amazon SES.
 
+use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use async_trait::async_trait;
@@ -19,6 +20,7 @@ use crate::verdict::Attempt;
 pub(super) const KIND: Kind = Kind {
     channels: &["email"],
     is_mail: true,
+    takes_extras: true,
     ..Kind::new::<SesSettings>("ses")
 };
 
@@ -30,6 +32,9 @@ struct SesSettings {
     from: String,
     return_path: Option<String>,
     unsubscribe: Option<String>,
+    feedback_id: Option<String>,
+    dkim_selector: Option<String>,
+    dns_server: Option<SocketAddr>,
     configuration_set: Option<String>,
     endpoint: Option<String>,
     #[serde(default)]
@@ -44,6 +49,9 @@ impl SesSettings {
             sender: self.from.clone(),
             return_path: self.return_path.clone(),
             unsubscribe: self.unsubscribe.clone(),
+            feedback_id: self.feedback_id.clone(),
+            dkim_selector: self.dkim_selector.clone(),
+            dns_server: self.dns_server,
         }
     }
 }
@@ -63,6 +71,7 @@ impl Settings for SesSettings {
             credentials_file: self.credentials_file.as_deref(),
             profile: self.profile.as_deref(),
             ca_file: setup.ca_file.as_deref(),
+            secrets: setup.secrets.as_ref(),
         });
         let ses = Ses::new(SesOptions {
             region: self.region.clone(),

@@ -1,5 +1,6 @@
 //! `kind = "smtp"`: sends email through a mail server, with provider presets and OAuth.
 
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -16,7 +17,7 @@ use crate::kind::{Kind, Settings};
 use crate::mail::MailOptions;
 use crate::oauth::OAuthOptions;
 use crate::provider::{Provider, ProviderOptions};
-use crate::secrets::{HiddenText, password_of_file, secret_of_file, secret_of_text};
+use crate::secrets::{HiddenText, password_of_file, secret_of_text};
 use crate::setup::{Problems, Setup};
 use crate::signature::Secret;
 use crate::smtp::{Credential, Login, Smtp, SmtpOptions, SmtpTls};
@@ -28,6 +29,7 @@ const MICROSOFT_SCOPE: &str = "https://outlook.office365.com/.default";
 pub(super) const KIND: Kind = Kind {
     channels: &["email"],
     is_mail: true,
+    takes_extras: true,
     // A server that scans for spam responds late, and a timeout can send the email twice.
     timeout: Duration::from_secs(60),
     timeout_max: Duration::from_secs(600),
@@ -47,6 +49,9 @@ struct SmtpSettings {
     password: Option<HiddenText>,
     return_path: Option<String>,
     unsubscribe: Option<String>,
+    feedback_id: Option<String>,
+    dkim_selector: Option<String>,
+    dns_server: Option<SocketAddr>,
     provider: Option<Provider>,
     oauth: Option<OAuthSettings>,
     message_stream: Option<String>,
@@ -73,7 +78,7 @@ struct OAuthSettings {
 impl Settings for SmtpSettings {
     fn open(&self, setup: &Setup, problems: &mut Problems) -> Option<Box<dyn Endpoint>> {
         let server = problems.check(self.server());
-        let login = problems.check(self.login(&setup.http));
+        let login = problems.check(self.login(setup));
         let options = SmtpOptions {
             server: server?,
             tls: self.tls,
@@ -114,6 +119,9 @@ impl SmtpSettings {
             sender: self.from.clone(),
             return_path: self.return_path.clone(),
             unsubscribe: self.unsubscribe.clone(),
+            feedback_id: self.feedback_id.clone(),
+            dkim_selector: self.dkim_selector.clone(),
+            dns_server: self.dns_server,
         }
     }
 
@@ -130,12 +138,12 @@ impl SmtpSettings {
         }
     }
 
-    fn login(&self, http: &HttpOptions) -> Result<Option<Login>, EndpointError> {
+    fn login(&self, setup: &Setup) -> Result<Option<Login>, EndpointError> {
         let password = match (&self.password_file, &self.password) {
             (Some(_), Some(_)) => {
                 return invalid("password", "`password-file` is also set; set only one");
             }
-            (Some(path), None) => Some(secret_of("password-file", path)),
+            (Some(path), None) => Some(secret_of(setup, "password-file", path)),
             (None, Some(text)) => {
                 Some(secret_of_text(text.reveal()).or_else(|reason| invalid("password", &reason)))
             }
@@ -144,7 +152,7 @@ impl SmtpSettings {
         let credential = match (password, &self.oauth) {
             (Some(_), Some(_)) => return invalid("oauth", "a password is also set; set only one"),
             (Some(password), None) => password.map(Credential::Password),
-            (None, Some(oauth)) => oauth.credential(self.provider, http),
+            (None, Some(oauth)) => oauth.credential(self.provider, setup),
             (None, None) if self.user.is_some() => {
                 return invalid("password-file", "is required when `user` is set");
             }
@@ -179,7 +187,7 @@ impl OAuthSettings {
     fn credential(
         &self,
         provider: Option<Provider>,
-        http: &HttpOptions,
+        setup: &Setup,
     ) -> Result<Credential, EndpointError> {
         let is_microsoft = provider == Some(Provider::Microsoft365);
         let is_gmail = provider == Some(Provider::Gmail);
@@ -198,7 +206,7 @@ impl OAuthSettings {
             (None, None) => return invalid("oauth.token-url", "is required for this server"),
         };
         let refresh_token = match &self.refresh_token_file {
-            Some(path) => Some(secret_of("oauth.refresh-token-file", path)?),
+            Some(path) => Some(secret_of(setup, "oauth.refresh-token-file", path)?),
             None if is_gmail => return invalid("oauth.refresh-token-file", "Gmail requires it"),
             None => None,
         };
@@ -206,19 +214,19 @@ impl OAuthSettings {
         Ok(Credential::OAuth(Box::new(OAuthOptions {
             token_url,
             client_id: self.client_id.clone(),
-            client_secret: secret_of("oauth.client-secret-file", &self.client_secret_file)?,
+            client_secret: secret_of(setup, "oauth.client-secret-file", &self.client_secret_file)?,
             refresh_token,
             scope: self.scope.clone().or(default_scope),
             http: HttpOptions {
                 connections_max: 1,
-                ..http.clone()
+                ..setup.http.clone()
             },
         })))
     }
 }
 
-fn secret_of(key: &'static str, path: &Path) -> Result<Secret, EndpointError> {
-    secret_of_file(path).or_else(|reason| invalid(key, &reason))
+fn secret_of(setup: &Setup, key: &'static str, path: &Path) -> Result<Secret, EndpointError> {
+    setup.secret(path).or_else(|reason| invalid(key, &reason))
 }
 
 fn invalid<T>(key: &'static str, reason: &str) -> Result<T, EndpointError> {

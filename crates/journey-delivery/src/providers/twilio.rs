@@ -20,6 +20,7 @@ use crate::callback::{Callback, CallbackError, CallbackItem, CallbackReply};
 use crate::check::StageResult;
 use crate::delivery::{Delivery, Try};
 use crate::endpoint::Endpoint;
+use crate::fault::Fault;
 use crate::http_client::{HttpClient, HttpFault, protected_uri, retry_after_of};
 use crate::inbound::{Inbound, Keyword, Medium};
 use crate::kind::{Kind, Settings};
@@ -29,7 +30,7 @@ use crate::said::shortened;
 use crate::secrets::HiddenText;
 use crate::setup::{Problems, Setup};
 use crate::signature::Secret;
-use crate::verdict::{Attempt, AttemptClass, Health};
+use crate::verdict::{Attempt, AttemptClass};
 
 pub(super) const KIND: Kind = Kind {
     channels: &["sms"],
@@ -43,19 +44,29 @@ const VALIDITY_SECONDS_MAX: i64 = 36_000;
 /// Without this fragment, Twilio does not repeat a callback after a status 5xx or a read timeout.
 const CALLBACK_RETRIES: &str = "#rc=5&rp=ct,rt,5xx";
 
-/// The error code for a recipient who has sent STOP.
-const OPTED_OUT: &str = "21610";
-/// The error codes for an invalid number, a landline and a number that WhatsApp does not know.
-const DEAD_ADDRESS: [&str; 5] = ["21211", "21614", "30005", "30006", "63024"];
-/// The error codes for a full queue and a rate limit.
-const THROTTLED: [&str; 4] = ["20429", "21611", "30001", "63018"];
-/// The error codes for the account, the sender, the messaging service and the callback URL.
-const ACCOUNT: [&str; 14] = [
-    "20003", "20005", "21212", "21603", "21606", "21609", "21659", "21660", "21701", "21703",
-    "21704", "30002", "30034", "63007",
+/// The error codes for a recipient who has sent STOP, or has opted out of marketing in WhatsApp.
+const OPTED_OUT: [&str; 2] = ["21610", "63033"];
+/// The error codes that the HTTP status does not explain. 30006 is not a dead address: it also means
+/// that a short code cannot reach the carrier.
+const FAULTS: &[(Fault, &[&str])] = &[
+    // An invalid number, a landline and a number that WhatsApp does not know.
+    (
+        Fault::DeadAddress,
+        &["21211", "21614", "21635", "30005", "63024"],
+    ),
+    // A region that is not enabled, and a number that a trial has not verified.
+    (Fault::Recipient, &["21408", "21608"]),
+    // The account, the sender, the messaging service and the callback URL.
+    (
+        Fault::Account,
+        &[
+            "20003", "20005", "21212", "21603", "21606", "21609", "21659", "21660", "21701",
+            "21703", "21704", "30002", "30034", "63007",
+        ],
+    ),
+    // A full queue and a rate limit.
+    (Fault::Speed, &["20429", "21611", "30001", "63018"]),
 ];
-/// The error codes for a region that is not enabled, and a number that a trial has not verified.
-const ACCOUNT_FOR_RECIPIENT: [&str; 2] = ["21408", "21608"];
 
 /// `cluster/config/node.toml` describes the keys.
 #[derive(Debug, PartialEq, Deserialize)]
@@ -101,9 +112,10 @@ impl Settings for TwilioSettings {
 
 fn check_sid(sid: &str, prefix: &str) -> Result<(), String> {
     let is_hex = |it: &str| it.len() == 32 && it.bytes().all(|it| it.is_ascii_hexdigit());
-    match sid.strip_prefix(prefix).is_some_and(is_hex) {
-        true => Ok(()),
-        false => Err(format!("must be `{prefix}` and 32 hexadecimal digits")),
+    if sid.strip_prefix(prefix).is_some_and(is_hex) {
+        Ok(())
+    } else {
+        Err(format!("must be `{prefix}` and 32 hexadecimal digits"))
     }
 }
 
@@ -184,8 +196,7 @@ impl Endpoint for Twilio {
 impl Twilio {
     /// The parameters of a message, or the reason why it cannot be sent.
     fn form_of(&self, delivery: &Delivery) -> Result<Vec<(&'static str, String)>, String> {
-        let channel = delivery.channel.as_deref().unwrap_or_default();
-        let prefix = match Medium::of(channel) {
+        let prefix = match Medium::of(delivery.channel_kind) {
             Medium::Sms => "",
             Medium::WhatsApp => WHATSAPP,
         };
@@ -199,6 +210,7 @@ impl Twilio {
         form.extend(service.map(|sid| ("MessagingServiceSid", sid)));
         form.extend(content_of(delivery)?);
         if let (Some(url), Some(token)) = (&self.callback_url, &delivery.message_token) {
+            let channel = delivery.channel.as_deref().unwrap_or_default();
             let query = format!("token={token}&channel={}", percent_encode(channel));
             form.push((
                 "StatusCallback",
@@ -271,16 +283,18 @@ fn field<'d>(delivery: &'d Delivery, name: &str) -> Option<&'d str> {
 
 fn recipient_of(delivery: &Delivery) -> Result<String, &'static str> {
     // On another channel, the dispatch gate does not know the number and would miss its STOP.
-    let has_default = matches!(delivery.channel.as_deref(), Some("sms" | "whatsapp"));
+    let has_default = delivery.channel_kind.address_trait() == Some("phone");
     if delivery.address.is_none() && !has_default {
-        return Err("the channel has no address; set `address` for this channel in a policy");
+        return Err(
+            "the channel has no address; set `kind` or `address` for this channel in a policy",
+        );
     }
     let of_trait = || delivery.traits.get("phone")?.as_text();
     let written = delivery.address.as_deref().or_else(of_trait);
     let written = written.ok_or("the customer has no phone number; set the trait `phone`")?;
     phone::e164(written).ok_or_else(|| match phone::read(written) {
         Some(_) => "the phone number has no country code; store it with one, as in +14155550123",
-        None => "the phone number is invalid; store it as in +14155550123, without an extension",
+        None => "the phone number is invalid; store it as in +14155550123",
     })
 }
 
@@ -308,9 +322,10 @@ fn content_of(delivery: &Delivery) -> Result<Vec<(&'static str, String)>, String
     let image = field(delivery, "image").unwrap_or_default().to_owned();
     let mut form = vec![("Body", text), ("MediaUrl", image)];
     form.retain(|(_, value)| !value.is_empty());
-    match form.is_empty() {
-        true => Err("the message is empty; give it a `body`, `image` or `template_id`".to_owned()),
-        false => Ok(form),
+    if form.is_empty() {
+        Err("the message is empty; give it a `body`, `image` or `template_id`".to_owned())
+    } else {
+        Ok(form)
     }
 }
 
@@ -326,29 +341,15 @@ fn attempt_of(response: &Response<Bytes>, now: Timestamp) -> Attempt {
     };
     let message = without_numbers(json["message"].as_str().unwrap_or_default());
     let (code, reason) = (code.as_str(), format!("Twilio error {code}: {message}"));
-    if code == OPTED_OUT {
-        Attempt {
-            events: vec![opted_out()],
+    if OPTED_OUT.contains(&code) {
+        return Attempt {
+            events: vec![opted_out(code)],
             ..Attempt::bad_message(reason)
-        }
-    } else if DEAD_ADDRESS.contains(&code) {
-        Attempt::dead_address(code, reason)
-    } else if THROTTLED.contains(&code) {
-        Attempt::retry(
-            AttemptClass::Throttled,
-            reason,
-            retry_after_of(response, now),
-        )
-    } else if ACCOUNT.contains(&code) {
-        Attempt::account_trouble(reason)
-    } else if ACCOUNT_FOR_RECIPIENT.contains(&code) {
-        // A few such recipients must not open the circuit breaker for all others.
-        Attempt {
-            health: Health::Unknown,
-            ..Attempt::account_trouble(reason)
-        }
-    } else {
-        Attempt::of_error_status(response, reason, now)
+        };
+    }
+    match Fault::of_code(FAULTS, code) {
+        Some(fault) => fault.attempt(code, reason, retry_after_of(response, now)),
+        None => Attempt::of_error_status(response, reason, now),
     }
 }
 
@@ -362,11 +363,11 @@ fn without_numbers(message: &str) -> String {
 }
 
 /// A bounce that opts the address out, as if the STOP had arrived here.
-fn opted_out() -> MessageEvent {
+fn opted_out(code: &str) -> MessageEvent {
     MessageEvent::new("message_bounced", "opted_out")
         .with("cause", Value::text("opted_out"))
         .with("permanent", Value::Bool(true))
-        .with("status", Value::text(OPTED_OUT))
+        .with("status", Value::text(code))
         .with("reason", Value::text("the recipient has sent STOP"))
 }
 
@@ -408,14 +409,11 @@ fn receipt_of(query: &Form, form: &Form) -> Option<CallbackItem> {
     };
     let event = match status {
         "delivered" | "read" => MessageEvent::delivered(),
-        "undelivered" | "failed" | "canceled" => match code {
-            OPTED_OUT => opted_out(),
-            _ if DEAD_ADDRESS.contains(&code) => MessageEvent::dead_address(code, &reason),
-            _ if ACCOUNT.contains(&code) || ACCOUNT_FOR_RECIPIENT.contains(&code) => {
-                MessageEvent::account_trouble(code, &reason)
-            }
-            _ => MessageEvent::undelivered(code, &reason),
-        },
+        "undelivered" | "failed" | "canceled" if OPTED_OUT.contains(&code) => opted_out(code),
+        "undelivered" | "failed" | "canceled" => {
+            let fault = Fault::of_code(FAULTS, code).unwrap_or(Fault::Message);
+            fault.receipt(code, &reason)
+        }
         _ => return None,
     };
     let given = |name| Some(query.get(name).to_owned()).filter(|it| !it.is_empty());
@@ -435,13 +433,19 @@ fn inbound_of(form: &Form) -> Result<Inbound, CallbackError> {
             "the request is not an incoming message with `MessageSid` and `From`",
         ));
     }
-    let medium = Medium::of(from);
+    let medium = if from.starts_with(WHATSAPP) {
+        Medium::WhatsApp
+    } else {
+        Medium::Sms
+    };
     let is_button = !button.is_empty() || !form.get("ButtonText").is_empty();
     let keyword = match form.get("OptOutType") {
         "STOP" => Some(Keyword::Stop),
         "START" => Some(Keyword::Start),
         "HELP" => Some(Keyword::Help),
-        _ => Keyword::of(text, medium, is_button),
+        // A button's label is translated, and its payload is not.
+        _ => Keyword::of(text, medium, is_button)
+            .or_else(|| Keyword::of(button, medium, true).filter(|it| *it == Keyword::Stop)),
     };
     let media = form
         .0

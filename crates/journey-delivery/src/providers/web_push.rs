@@ -4,6 +4,7 @@
 
 mod failed_customers;
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::path::PathBuf;
 use std::sync::{Mutex, PoisonError};
@@ -49,6 +50,12 @@ const PAYLOAD_SIZE_BYTES_MAX: usize = BODY_SIZE_BYTES_MAX as usize - 86 - 1 - 16
 /// Half of the 24 hours that RFC 8292 allows, which leaves room for a wrong clock.
 const VAPID_LIFETIME_SECS: i64 = 12 * 60 * 60;
 
+/// The time for which a token is reused. Apple asks for at most one new token per hour.
+const VAPID_REUSE_SECS: i64 = 2 * 60 * 60;
+
+/// Maximum number of cached tokens. Browsers use a few push services. A full cache is cleared.
+const VAPID_TOKENS_MAX: usize = 256;
+
 /// The position of the private key in the PKCS #8 document that `ring` writes for P-256.
 const PRIVATE_KEY_IN_PKCS8: std::ops::Range<usize> = 36..68;
 
@@ -73,6 +80,8 @@ struct WebPush {
     client: HttpClient,
     timeout: Duration,
     failed_customers: Mutex<FailedCustomers>,
+    /// The `Authorization` header for each push service, with the time of its signature.
+    tokens: Mutex<BTreeMap<String, (i64, String)>>,
 }
 
 /// Creates a VAPID key pair (RFC 8292). Returns the content of its file, and the public key. The
@@ -128,6 +137,7 @@ impl Settings for WebPushSettings {
             client: client?,
             timeout: setup.timeout,
             failed_customers: Mutex::default(),
+            tokens: Mutex::default(),
         }))
     }
 }
@@ -152,7 +162,8 @@ impl Endpoint for WebPush {
             self.send(&device.token, device.keys.as_ref(), &notification, now)
         })
         .await;
-        if attempt.health == Health::Failing && !self.counts_failure(delivery, this, now) {
+        let is_failure = matches!(attempt.health, Health::Failing | Health::Throttled);
+        if is_failure && !self.counts_failure(delivery, this, now) {
             attempt.health = Health::Unknown;
         }
         attempt
@@ -162,6 +173,11 @@ impl Endpoint for WebPush {
         let mut plan = StagePlan::default();
         let detail = format!("the VAPID public key is {}", self.public_key);
         plan.add(CheckStage::Credentials.passed(detail));
+        let mut parts = self.subject.split(['@', '/', ':', '.']);
+        if parts.any(|it| it.eq_ignore_ascii_case("localhost")) {
+            let fix = "set `subject` to an address or a URL at your own domain";
+            plan.add(CheckStage::Sender.warning("Apple rejects a subject at localhost", fix));
+        }
         if !sends {
             plan.add(CheckStage::Send.skipped("no recipient", SUBSCRIPTION_FIX));
             return plan.results(Ok(()));
@@ -234,16 +250,28 @@ impl WebPush {
 
     /// The `Authorization` header for the push service of this endpoint.
     fn vapid(&self, uri: &Uri, now: Timestamp) -> Result<String, Unspecified> {
+        let (origin, now_secs) = (origin_of(uri), now.unix_ms() / 1_000);
+        let mut tokens = self.tokens.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some((signed_at, header)) = tokens.get(&origin)
+            && (0..VAPID_REUSE_SECS).contains(&(now_secs - signed_at))
+        {
+            return Ok(header.clone());
+        }
         let claims = json!({
-            "aud": origin_of(uri),
-            "exp": now.unix_ms() / 1_000 + VAPID_LIFETIME_SECS,
+            "aud": origin,
+            "exp": now_secs + VAPID_LIFETIME_SECS,
             "sub": self.subject,
         });
         let token = json_web_token(&json!({ "typ": "JWT", "alg": "ES256" }), &claims, |text| {
             let signature = self.key.sign(&SystemRandom::new(), text);
             signature.map(|it| it.as_ref().to_vec())
         })?;
-        Ok(format!("vapid t={token}, k={}", self.public_key))
+        if tokens.len() >= VAPID_TOKENS_MAX {
+            tokens.clear();
+        }
+        let header = format!("vapid t={token}, k={}", self.public_key);
+        tokens.insert(origin, (now_secs, header.clone()));
+        Ok(header)
     }
 }
 

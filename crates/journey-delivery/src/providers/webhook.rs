@@ -11,7 +11,7 @@ use crate::check::StageResult;
 use crate::delivery::{Delivery, Try};
 use crate::endpoint::Endpoint;
 use crate::kind::{Kind, Settings};
-use crate::secrets::{HiddenText, secret_of_file};
+use crate::secrets::HiddenText;
 use crate::setup::{Problems, Setup};
 use crate::signature::SignatureScheme;
 use crate::verdict::Attempt;
@@ -19,6 +19,7 @@ use crate::webhook::{Webhook, WebhookOptions};
 
 pub(super) const KIND: Kind = Kind {
     takes_calls: true,
+    takes_extras: true,
     ..Kind::new::<WebhookSettings>("webhook")
 };
 
@@ -40,7 +41,7 @@ struct WebhookSettings {
 
 impl Settings for WebhookSettings {
     fn open(&self, setup: &Setup, problems: &mut Problems) -> Option<Box<dyn Endpoint>> {
-        let secret = problems.note("secret-file", secret_of_file(&self.secret_file));
+        let secret = problems.note("secret-file", setup.secret(&self.secret_file));
         let headers = problems.headers(&self.headers, &self.header_files);
         let options = WebhookOptions {
             url: self.url.reveal().to_owned(),

@@ -91,7 +91,7 @@ impl Ses {
                 return Ok(CheckStage::Sender.skipped("the key cannot read identities", fix));
             }
             if ![StatusCode::OK, StatusCode::NOT_FOUND].contains(&response.status()) {
-                return Err(login_failure(&attempt_of(&response)));
+                return Err(login_failure(&attempt_of(&response, None)));
             }
         }
         let reason = format!("{} is not verified", sender.address.as_str());

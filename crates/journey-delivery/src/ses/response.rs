@@ -4,8 +4,10 @@ use bytes::Bytes;
 use http::Response;
 use serde_json::Value;
 
+use crate::fault::Fault;
+use crate::mail::{Mail, stated_fault};
 use crate::said::shortened;
-use crate::verdict::{Attempt, AttemptClass, Verdict};
+use crate::verdict::{Attempt, AttemptClass};
 
 /// The name of the error, without the namespace that can precede or follow it.
 pub(super) fn error_type(response: &Response<Bytes>) -> String {
@@ -17,33 +19,45 @@ pub(super) fn error_type(response: &Response<Bytes>) -> String {
     name.unwrap_or_default().to_owned()
 }
 
+/// The error types that the HTTP status does not explain.
+const FAULTS: &[(Fault, &[&str])] = &[
+    (Fault::Message, &["BadRequestException"]),
+    (
+        Fault::Speed,
+        &["TooManyRequestsException", "ThrottlingException"],
+    ),
+];
+
 /// Only an invalid request fails permanently. `MessageRejected` usually means an unverified sender
 /// or a sandboxed account, so the email is kept like any other problem of the account.
-pub(super) fn attempt_of(response: &Response<Bytes>) -> Attempt {
+pub(super) fn attempt_of(response: &Response<Bytes>, mail: Option<&Mail>) -> Attempt {
     if response.status().is_success() {
-        return Attempt::new(AttemptClass::Delivered, Verdict::Sent);
+        return Attempt::sent();
     }
     let (status, name) = (response.status().as_u16(), error_type(response));
     let json: Value = serde_json::from_slice(response.body()).unwrap_or_default();
     let message = json["message"].as_str().or(json["Message"].as_str());
-    let message = shortened(message.map_or(&response.body()[..], str::as_bytes));
+    let said = shortened(message.map_or(&response.body()[..], str::as_bytes));
     let reason = shortened(format!("SES returned HTTP {status} {name}").as_bytes());
-    let reason = format!("{reason}: {message}");
-    let class = match (status, name.as_str()) {
-        (400, "BadRequestException") => {
-            return Attempt::failed_for_good(AttemptClass::Refused, reason);
-        }
-        (408 | 429, _) | (_, "ThrottlingException") => AttemptClass::Throttled,
-        (401 | 403, _) => AttemptClass::Unauthorized,
-        (500.., _) => AttemptClass::ServerError,
-        _ => AttemptClass::Forbidden,
+    let reason = format!("{reason}: {said}");
+    // A daily quota has the error type of throttling, and the sandbox that of an unverified sender.
+    let stated = message
+        .zip(mail)
+        .and_then(|(text, mail)| stated_fault(text, mail, false));
+    let fault = match (status, stated.or(Fault::of_code(FAULTS, &name))) {
+        (401 | 403, _) => return Attempt::failed_for_now(AttemptClass::Unauthorized, reason),
+        (_, Some(fault)) => fault,
+        (429, None) => Fault::Speed,
+        (408 | 500.., None) => Fault::Outage,
+        (_, None) => Fault::Account,
     };
-    Attempt::failed_for_now(class, reason)
+    fault.attempt(&name, reason, None)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::verdict::Verdict;
 
     #[test]
     fn only_an_invalid_request_fails_permanently() {
@@ -62,7 +76,7 @@ mod tests {
             let response = Response::builder().status(status);
             let response = response.header("x-amzn-ErrorType", name);
             let response = response.body(Bytes::from(r#"{"message":"why"}"#));
-            let attempt = attempt_of(&response.unwrap());
+            let attempt = attempt_of(&response.unwrap(), None);
             assert_eq!((attempt.class, &attempt.bounce), (class, &None), "{name}");
             let is_final = matches!(attempt.verdict, Verdict::FailedForGood { .. });
             assert_eq!(is_final, class == Refused, "{name}");

@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 
 use crate::limits::BLOCKING_DOMAINS_MAX;
-use crate::verdict::{AttemptClass, Health};
+use crate::verdict::{Attempt, AttemptClass, Health};
 
 /// The recipient domains that have blocked a mail and have accepted none since.
 #[derive(Debug, Default)]
@@ -15,7 +15,8 @@ pub(super) struct BlockingDomains(BTreeSet<String>);
 
 impl BlockingDomains {
     /// Records an attempt and returns its meaning for the breaker.
-    pub(super) fn record(&mut self, domain: &str, class: AttemptClass) -> Health {
+    pub(super) fn record(&mut self, domain: &str, attempt: &Attempt) -> Health {
+        let class = attempt.class;
         let domain = domain.to_ascii_lowercase();
         if class == AttemptClass::Delivered {
             self.0.remove(&domain);
@@ -27,6 +28,6 @@ impl BlockingDomains {
                 self.0.insert(domain);
             }
         }
-        class.health()
+        attempt.health
     }
 }

@@ -32,7 +32,7 @@ impl Smtp {
         if tokens.is_some() {
             plan.add(CheckStage::Credentials.passed("obtained an OAuth access token"));
         }
-        plan.add(CheckStage::Connect.passed(format!("connected to {}", self.server)));
+        plan.add(CheckStage::Connect.passed(format!("connected to {}", self.pool.server)));
         plan.add_tls(self.tls != SmtpTls::None);
         plan.add(match self.login {
             Some(_) => CheckStage::Login.passed("the server accepted the login"),
@@ -47,7 +47,7 @@ impl Smtp {
         let (mut stage, limit) = (Stage::Token, self.timeout.min(TEST_TIMEOUT));
         let attempt = match timeout(limit, self.probe(&mail, sends, &mut stage)).await {
             Ok(Ok(())) => return plan.results(Ok(())),
-            Ok(Err(fault)) => attempt_after(fault, stage, &mail.given_address),
+            Ok(Err(fault)) => attempt_after(fault, stage, &mail, self.provider.is_some()),
             Err(_) => attempt_without_end(limit, stage, self.tls),
         };
         let (stage, fix) = self.stage_and_fix(stage);
@@ -58,9 +58,9 @@ impl Smtp {
         if let Some(tokens) = self.login.as_ref().and_then(Authenticator::tokens) {
             tokens.forget().await;
         }
-        let mut session = self.open(stage).await?;
+        let mut session = self.open(&self.pool.server, stage).await?;
         let result = if sends {
-            session.submit(mail, stage).await
+            session.submit(mail, stage).await.map(drop)
         } else {
             *stage = Stage::Sender;
             let command = format!("MAIL FROM:<{}>", mail.return_path);

@@ -7,14 +7,25 @@ use super::SmtpFault;
 use super::options::SmtpTls;
 use super::reply::Reply;
 use super::session::Stage;
-use crate::mail::{BounceCause, FailureStage, MailReport};
+use crate::fault::Fault;
+use crate::mail::{BounceCause, FailureStage, Mail, MailReport, stated_fault};
 use crate::verdict::{Attempt, AttemptClass, NO_ANSWER};
 
 /// Added to the failure reason if the connection ended after the whole email was sent.
 const MAY_HAVE_ARRIVED: &str = "after the mail was sent: it may have arrived";
 
 /// The attempt that ended with a fault.
-pub(super) fn attempt_after(fault: SmtpFault, stage: Stage, recipient: &str) -> Attempt {
+pub(super) fn attempt_after(
+    fault: SmtpFault,
+    stage: Stage,
+    mail: &Mail,
+    is_provider: bool,
+) -> Attempt {
+    if let SmtpFault::Refused(reply) = &fault
+        && let Some(fault) = fault_of_relay(reply, stage, mail, is_provider)
+    {
+        return fault.attempt("", reply.said(), None);
+    }
     match fault {
         SmtpFault::Token(fault) => fault.into(),
         SmtpFault::Connect(fault) => Attempt::without_connection(&fault),
@@ -34,9 +45,23 @@ pub(super) fn attempt_after(fault: SmtpFault, stage: Stage, recipient: &str) -> 
             Attempt::failed_for_good(AttemptClass::Unaddressed, reason)
         }
         SmtpFault::Refused(reply) if stage >= Stage::Recipient => {
-            refused_mail(&reply, stage, recipient)
+            refused_mail(&reply, stage, &mail.given_address)
         }
         SmtpFault::Refused(reply) => refused_sender(&reply, stage),
+    }
+}
+
+/// The fault of a reply that is not about the recipient's mailbox.
+fn fault_of_relay(reply: &Reply, stage: Stage, mail: &Mail, is_provider: bool) -> Option<Fault> {
+    let is_permanent = reply.code >= 500;
+    let is_final_reply = is_provider
+        && stage >= Stage::Content
+        && reply.cause(FailureStage::Content) != BounceCause::DeadAddress;
+    match stated_fault(&reply.lines.join(" "), mail, is_provider) {
+        Some(Fault::Message) if !(is_final_reply && is_permanent) => None,
+        None if is_final_reply && is_permanent => Some(Fault::Account),
+        None if is_final_reply => Some(Fault::Outage),
+        stated => stated,
     }
 }
 
@@ -52,9 +77,10 @@ pub(super) fn attempt_without_end(limit: Duration, stage: Stage, tls: SmtpTls) -
         _ => String::new(),
     };
     // Before the end of the email the server cannot have it, so a retry is never a duplicate.
-    let silence = match stage == Stage::Accepting {
-        true => NO_ANSWER,
-        false => "no reply",
+    let silence = if stage == Stage::Accepting {
+        NO_ANSWER
+    } else {
+        "no reply"
     };
     let reason = format!("{silence} within {} ms{hint}", limit.as_millis());
     Attempt::failed_for_now(AttemptClass::Timeout, reason)
@@ -107,6 +133,7 @@ fn refused_mail(reply: &Reply, stage: Stage, recipient: &str) -> Attempt {
         | BounceCause::Unknown => Attempt {
             bounce: Some(MailReport::Bounced {
                 address: recipient.to_owned(),
+                final_recipient: None,
                 cause,
                 status: reply.status().map(|status| status.to_string()),
                 reason: reason.clone(),

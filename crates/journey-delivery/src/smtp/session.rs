@@ -1,12 +1,18 @@
 //! An SMTP session on one connection.
 
+use journey_types::Value;
 use tokio::io::{AsyncWriteExt as _, BufReader};
 use tokio::net::TcpStream;
+use tokio::time::timeout;
 
 use super::SmtpFault;
 use super::reply::Reply;
 use crate::connection::OpenConnection;
-use crate::mail::Mail;
+use crate::limits::POOLED_REPLY_TIMEOUT;
+use crate::mail::{BounceCause, FailureStage, Mail};
+use crate::message_event::MessageEvent;
+
+const LACKS_UTF8: &str = "the mail server does not support non-ASCII addresses";
 
 /// The stage of an attempt, which determines the meaning of a rejection or timeout.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -38,6 +44,10 @@ pub(super) struct Session {
     stream: BufReader<OpenConnection>,
     /// The lines of the answer to `EHLO`, in upper case.
     abilities: Vec<String>,
+    /// Whether an email has been submitted before.
+    is_reused: bool,
+    /// The commands whose replies have not been read.
+    n_unanswered: usize,
 }
 
 impl Session {
@@ -45,6 +55,8 @@ impl Session {
         Self {
             stream: BufReader::new(connection),
             abilities: Vec::new(),
+            is_reused: false,
+            n_unanswered: 0,
         }
     }
 
@@ -91,27 +103,40 @@ impl Session {
         offered.split_whitespace().any(|it| it == mechanism)
     }
 
-    /// Submits one email. On success, the server has taken responsibility for it.
-    pub(super) async fn submit(&mut self, mail: &Mail, stage: &mut Stage) -> Result<(), SmtpFault> {
+    /// Submits one email. On success, the server has taken responsibility for it, except for the
+    /// copies whose bounces are returned.
+    pub(super) async fn submit(
+        &mut self,
+        mail: &Mail,
+        stage: &mut Stage,
+    ) -> Result<Vec<MessageEvent>, SmtpFault> {
         *stage = Stage::Sender;
         let mut parameters = String::new();
         if self.ability("SIZE").is_some() {
             parameters = format!(" SIZE={}", mail.content.len());
         }
-        if !mail.recipient.is_ascii() {
-            if self.ability("SMTPUTF8").is_none() {
-                let reason = "the mail server does not support non-ASCII addresses";
-                return Err(SmtpFault::Unaddressable(reason.to_owned()));
-            }
+        let has_utf8 = self.ability("SMTPUTF8").is_some();
+        if !mail.recipient.is_ascii() && !has_utf8 {
+            return Err(SmtpFault::Unaddressable(LACKS_UTF8.to_owned()));
+        }
+        if has_utf8
+            && mail
+                .copies
+                .iter()
+                .chain([&mail.recipient])
+                .any(|it| !it.is_ascii())
+        {
             parameters.push_str(" BODY=8BITMIME SMTPUTF8");
         }
         let sender = format!("MAIL FROM:<{}>{parameters}", mail.return_path);
         let recipient = format!("RCPT TO:<{}>", mail.recipient.as_str());
-        // Pipelining (RFC 2920) saves two of the four round trips of each email.
-        let pipelines = self.ability("PIPELINING").is_some();
+        // Pipelining (RFC 2920) saves two of the four round trips of each email. With copies, the
+        // replies decide whether `DATA` is sent at all.
+        let pipelines = self.ability("PIPELINING").is_some() && mail.copies.is_empty();
         if pipelines {
             self.write_lines(&[&sender, &recipient, "DATA"]).await?;
         }
+        let mut bounces = Vec::new();
         for (next, command, class) in [
             (Stage::Sender, sender.as_str(), 2),
             (Stage::Recipient, recipient.as_str(), 2),
@@ -121,13 +146,55 @@ impl Session {
             if !pipelines {
                 self.write_lines(&[command]).await?;
             }
-            expect(Reply::read(&mut self.stream).await?, class)?;
+            let reply = if next == Stage::Sender && std::mem::replace(&mut self.is_reused, true) {
+                let reply = timeout(POOLED_REPLY_TIMEOUT, self.reply()).await;
+                reply.map_err(|_| SmtpFault::Broken("the server is silent".to_owned()))?
+            } else {
+                self.reply().await
+            };
+            expect(reply?, class)?;
+            if next == Stage::Recipient {
+                bounces = self.add_copies(mail).await?;
+            }
         }
         let mut content = with_stuffed_dots(&mail.content);
         content.extend(b".\r\n");
         self.write(&content).await?;
         *stage = Stage::Accepting;
-        expect(Reply::read(&mut self.stream).await?, 2).map(drop)
+        expect(Reply::read(&mut self.stream).await?, 2)?;
+        Ok(bounces)
+    }
+
+    /// A copy that bounces does not keep the email from its other recipients.
+    async fn add_copies(&mut self, mail: &Mail) -> Result<Vec<MessageEvent>, SmtpFault> {
+        let mut bounces = Vec::new();
+        for copy in &mail.copies {
+            if !copy.is_ascii() && self.ability("SMTPUTF8").is_none() {
+                let bounce = MessageEvent::undelivered("", LACKS_UTF8);
+                bounces.push(bounce.with("address", Value::text(copy.as_str())));
+                continue;
+            }
+            let reply = self
+                .exchange(&format!("RCPT TO:<{}>", copy.as_str()))
+                .await?;
+            match bounce_of_copy(&reply, copy.as_str()) {
+                Some(bounce) => bounces.push(bounce),
+                None => drop(expect(reply, 2)?),
+            }
+        }
+        Ok(bounces)
+    }
+
+    /// Ends a rejected transaction. Returns whether the connection can take another email.
+    pub(super) async fn reset(&mut self) -> bool {
+        let reset = async {
+            while self.n_unanswered > 0 {
+                // After 354, the server would read `RSET` as content.
+                self.reply().await.ok().filter(|it| it.code / 100 != 3)?;
+            }
+            self.command("RSET", 2).await.ok()
+        };
+        matches!(timeout(POOLED_REPLY_TIMEOUT, reset).await, Ok(Some(_)))
     }
 
     /// Sends `QUIT` and ignores any failure.
@@ -154,6 +221,11 @@ impl Session {
     /// Sends a command and returns any reply.
     pub(super) async fn exchange(&mut self, command: &str) -> Result<Reply, SmtpFault> {
         self.write_lines(&[command]).await?;
+        self.reply().await
+    }
+
+    async fn reply(&mut self) -> Result<Reply, SmtpFault> {
+        self.n_unanswered = self.n_unanswered.saturating_sub(1);
         Reply::read(&mut self.stream).await
     }
 
@@ -162,6 +234,7 @@ impl Session {
             !commands.iter().any(|it| it.contains(['\r', '\n'])),
             "what a command is made of was checked: it is one line"
         );
+        self.n_unanswered += commands.len();
         self.write((commands.join("\r\n") + "\r\n").as_bytes())
             .await
     }
@@ -171,6 +244,23 @@ impl Session {
         self.stream.write_all(bytes).await.map_err(broken)?;
         self.stream.flush().await.map_err(broken)
     }
+}
+
+/// The bounce in a reply to a copy's `RCPT TO`. The server has accepted the sender and the main
+/// recipient, so a permanent rejection is about the copy. After a temporary one, the email is
+/// retried, but a full mailbox can stay full for days.
+fn bounce_of_copy(reply: &Reply, address: &str) -> Option<MessageEvent> {
+    let cause = (reply.code >= 400).then(|| reply.cause(FailureStage::Recipient))?;
+    if reply.code < 500 && cause != BounceCause::MailboxFull {
+        return None;
+    }
+    let status = reply.status().map(|it| it.to_string()).unwrap_or_default();
+    let bounce = if cause.is_permanent() {
+        MessageEvent::dead_address(&status, &reply.said())
+    } else {
+        MessageEvent::undelivered(&status, &reply.said())
+    };
+    Some(bounce.with("address", Value::text(address)))
 }
 
 /// Requires a reply of the given class: 2 for completion, 3 for an intermediate reply.
@@ -197,9 +287,10 @@ fn with_stuffed_dots(content: &[u8]) -> Vec<u8> {
         }
         let line = line.strip_suffix(b"\r").unwrap_or(line);
         // A mail must not contain a CR without an LF.
-        match line.contains(&b'\r') {
-            true => stuffed.extend(line.iter().filter(|byte| **byte != b'\r')),
-            false => stuffed.extend_from_slice(line),
+        if line.contains(&b'\r') {
+            stuffed.extend(line.iter().filter(|byte| **byte != b'\r'))
+        } else {
+            stuffed.extend_from_slice(line)
         }
         stuffed.extend(b"\r\n");
     }

@@ -1,6 +1,7 @@
 //! Tests SMTP sessions against various server behaviors.
 
 mod providers;
+mod relay;
 mod server;
 
 use std::time::Duration;
@@ -27,7 +28,7 @@ fn options(server: &Server) -> SmtpOptions {
         mail: MailOptions {
             sender: "Corner shop <hello@shop.example>".to_owned(),
             return_path: Some("bounces@shop.example".to_owned()),
-            unsubscribe: None,
+            ..MailOptions::default()
         },
         provider: None,
         // Long enough that no test that expects a reply times out.
@@ -129,6 +130,7 @@ async fn a_refused_address_is_told_as_a_bounce() {
         let attempt = deliver(options(&server)).await;
         let expected = MailReport::Bounced {
             address: "ann@mail.example".to_owned(),
+            final_recipient: None,
             cause,
             status: status.map(str::to_owned),
             reason: answer.to_owned(),
@@ -140,6 +142,38 @@ async fn a_refused_address_is_told_as_a_bounce() {
         let server = answering(command, answer).await;
         assert_eq!(deliver(options(&server)).await.bounce, None);
     }
+}
+
+#[tokio::test]
+async fn a_dead_copy_bounces_alone_and_a_deferred_one_delays_the_email() {
+    let mut delivery = message();
+    delivery.extras.cc = vec!["ben@mail.example".to_owned()];
+    delivery.extras.bcc = vec!["cat@mail.example".to_owned()];
+    let server = answering("RCPT TO:<ben", "550 5.1.1 no such user").await;
+    let smtp = Smtp::new(options(&server)).unwrap();
+    let attempt = smtp.deliver(&delivery, Timestamp::EPOCH).await;
+    assert_eq!((attempt.verdict, attempt.bounce), (Verdict::Sent, None));
+    let bounced = attempt
+        .events
+        .iter()
+        .map(|it| it.properties["address"].as_text());
+    assert_eq!(bounced.collect::<Vec<_>>(), [Some("ben@mail.example")]);
+    assert_eq!((server.n_heard("RCPT"), server.n_heard(".")), (3, 1));
+
+    for reply in ["554 5.7.1 relay access denied", "452 4.2.2 mailbox full"] {
+        let server = answering("RCPT TO:<cat", reply).await;
+        let smtp = Smtp::new(options(&server)).unwrap();
+        let attempt = smtp.deliver(&delivery, Timestamp::EPOCH).await;
+        assert_eq!((attempt.verdict, attempt.events.len()), (Verdict::Sent, 1));
+    }
+
+    let server = answering("RCPT TO:<cat", "450 4.2.0 greylisted").await;
+    let smtp = Smtp::new(options(&server)).unwrap();
+    let attempt = smtp.deliver(&delivery, Timestamp::EPOCH).await;
+    assert_eq!(
+        (attempt.class, server.n_heard("DATA")),
+        (AttemptClass::Deferred, 0)
+    );
 }
 
 fn message_to(address: &str) -> Delivery {
@@ -236,7 +270,11 @@ fn a_silence_is_told_by_how_far_the_attempt_came() {
 
 #[tokio::test]
 async fn a_connection_that_the_server_gave_up_is_opened_anew() {
-    for last_word in ["close", "421 idle for too long"] {
+    for last_word in [
+        "close",
+        "421 idle for too long",
+        "451 4.4.2 Timeout waiting for data",
+    ] {
         let n_mails = std::sync::atomic::AtomicUsize::new(0);
         let server = Server::start(None, move |line| {
             let is_second = line.starts_with("MAIL")
@@ -403,6 +441,7 @@ async fn what_cannot_be_a_mail_server_is_refused_with_its_key() {
             sender: "shop".to_owned(),
             return_path: Some("{effect}".to_owned()),
             unsubscribe: Some("http://shop.example".to_owned()),
+            ..MailOptions::default()
         },
         extra_roots: Some(b"none".to_vec()),
         ..options(&server)

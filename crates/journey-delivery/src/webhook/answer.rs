@@ -8,13 +8,13 @@ use http::header::{LOCATION, RETRY_AFTER};
 use http_body_util::{BodyExt as _, LengthLimitError, Limited};
 use hyper::body::Incoming;
 use journey_types::limits::VARS_SIZE_BYTES_MAX;
-use journey_types::{TimeSpan, Timestamp, Value, read_json};
+use journey_types::{Timestamp, Value, read_json};
 use tokio::time::{Instant, timeout_at};
 
 use crate::limits::ANSWER_SIZE_BYTES_MAX;
 use crate::retry_after::parse_retry_after;
 use crate::said::shortened;
-use crate::verdict::{Attempt, AttemptClass, NO_ANSWER, Verdict};
+use crate::verdict::{Attempt, AttemptClass, NO_ANSWER};
 
 /// The request context needed to classify a response.
 #[derive(Clone, Copy, Default)]
@@ -95,27 +95,16 @@ pub(crate) async fn judge(
         | AttemptClass::Forbidden
         | AttemptClass::Blocked
         | AttemptClass::AssumedSent
-        | AttemptClass::Unaddressed => for_now(class, head.status.as_u16(), body.ok(), retry_after),
+        | AttemptClass::Unaddressed => {
+            let status = head.status.as_u16();
+            Attempt::retry_status(status, class, reason(status, body.ok()), retry_after)
+        }
     }
 }
 
 /// A successful call, with the same result as an empty response.
 fn without_result(class: AttemptClass) -> Attempt {
     Attempt::delivered(class, Some(Value::Map(BTreeMap::new())))
-}
-
-fn for_now(
-    class: AttemptClass,
-    status: u16,
-    body: Option<Bytes>,
-    retry_after: Option<TimeSpan>,
-) -> Attempt {
-    let reason = reason(status, body);
-    let verdict = Verdict::FailedForNow {
-        reason,
-        retry_after,
-    };
-    Attempt::new(class, verdict)
 }
 
 /// Parses a call's result, which must be a JSON object. An empty body counts as an empty object.

@@ -66,8 +66,11 @@ pub(crate) fn message() -> Delivery {
         purpose: "service".to_owned(),
         created_at: now().minus(TimeSpan::from_secs(5)),
         send_by: None,
+        first_attempt_at: None,
         quiet_hours_at: None,
+        channel_kind: journey_types::ChannelKind::Other,
         devices: Vec::new(),
+        extras: crate::EmailExtras::default(),
         is_result_read: false,
     }
 }

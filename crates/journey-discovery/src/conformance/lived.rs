@@ -1,4 +1,4 @@
-//! What the instances of a journey have lived, step by step.
+//! The conformance report: the actual behavior of a journey's instances, by step.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -12,72 +12,72 @@ use crate::chance::{MomentOfTruth, Outcomes, Share};
 use crate::tally::Tally;
 use crate::waits::Times;
 
-/// A journey as it was lived.
+/// The actual behavior of a journey's instances.
 #[derive(Debug, Clone, Serialize)]
 pub struct Lived {
-    /// Its id.
+    /// The journey's ID.
     pub journey: String,
-    /// Its first goal.
+    /// The journey's first goal.
     pub goal: Option<String>,
-    /// The instances that took steps.
+    /// Instances that entered and were not held out.
     pub entered: Tally,
-    /// Those that were held out, and are in no other number.
+    /// Instances that were held out. No other count includes them.
     pub held_out: u64,
-    /// Those that reached the goal.
+    /// Instances that reached the goal.
     pub reached: Tally,
-    /// Those that left the design somewhere.
+    /// Instances that deviated from the design at some step.
     pub left_design: Tally,
-    /// In the order of the design.
+    /// The steps, in the order of the design.
     pub steps: Vec<LivedStep>,
-    /// Where there is a goal, and enough cases.
+    /// Present if there is a goal and there are enough cases.
     pub moment_of_truth: Option<MomentOfTruth>,
 }
 
-/// A step as it was lived. An instance counts once in each number.
+/// The actual behavior at one step. An instance counts once in each number.
 #[derive(Debug, Clone, Serialize)]
 pub struct LivedStep {
-    /// Its id.
+    /// The step's ID.
     pub id: String,
-    /// What it does.
+    /// A description of the step as designed.
     pub designed: String,
-    /// Who came to it.
+    /// Instances that reached the step.
     pub came: Tally,
-    /// Who is there still.
+    /// Instances that are still at the step.
     pub still_there: Tally,
-    /// Who left the design here.
+    /// Instances that deviated from the design at this step.
     pub left_design: Tally,
-    /// How it was left, most first.
+    /// The outcomes of the step, most frequent first.
     pub ways: Vec<Way>,
-    /// What those who left the design did first while they were here, most first.
+    /// The first event at this step of the instances that deviated, most frequent first.
     pub instead: Vec<Instead>,
-    /// How long people stayed.
+    /// The time spent at the step.
     pub stay: Times,
-    /// How many events of theirs a stay took, on average.
+    /// The mean number of customer events per stay.
     pub effort: f64,
 }
 
-/// One way in which a step was left.
+/// One outcome of a step.
 #[derive(Debug, Clone, Serialize)]
 pub struct Way {
     /// The branch, the exit or the failure.
     pub outcome: String,
-    /// The step that followed; `None`: the end.
+    /// The next step, or `None` if the instance ended.
     pub to: Option<String>,
-    /// Whether time ran out, an exit came, or the step failed or was refused.
+    /// Whether the step timed out, failed or was suppressed, or an exit rule applied.
     pub leaves_design: bool,
-    /// Who went it.
+    /// Instances with this outcome.
     #[serde(flatten)]
     pub tally: Tally,
-    /// Those of them who reached the goal.
+    /// Instances with this outcome that reached the goal.
     pub reached: u64,
 }
 
-/// What people did in the place of what was designed.
+/// An event that customers had instead of the designed behavior.
 #[derive(Debug, Clone, Serialize)]
 pub struct Instead {
-    /// `None`: nothing.
+    /// The event name, or `None` if there was no event.
     pub event: Option<String>,
-    /// Who.
+    /// The instances with this first event.
     #[serde(flatten)]
     pub tally: Tally,
 }
@@ -103,7 +103,7 @@ impl Conformance {
         }
     }
 
-    /// How first visits ended. Outcomes that determine the goal are left out: the goal itself, and
+    /// The outcomes of first visits. Omits outcomes that determine the goal: the goal itself, and
     /// an end after which the goal cannot count.
     fn outcomes(&self, steps: &BTreeMap<String, StepSums>) -> Vec<Outcomes> {
         let outlasts = self.late_goal().is_some()

@@ -11,7 +11,7 @@ use crate::selection::Selection;
 use crate::tally::{Case, Tally, mergeable};
 use crate::waits::Waits;
 
-/// What a client asks the nodes. `R` has the documents.
+/// The request that a client sends to the nodes. `R` contains the documents.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct LivedQuestion<R> {
     /// The replay that produces the facts.
@@ -20,7 +20,7 @@ pub struct LivedQuestion<R> {
     pub journey: String,
     /// The events to replay.
     pub selection: Selection,
-    /// The example cases for each number.
+    /// The number of example cases for each count.
     pub n_examples: usize,
 }
 
@@ -75,8 +75,8 @@ impl Conformance {
         let runs = runs.flat_map(|(customer, runs)| runs.iter().map(move |run| (customer, run)));
         for (number, (customer, run)) in (0..).zip(runs) {
             let key = printable(run.key.as_deref().unwrap_or_default());
-            let whose = format!("{}\n{key}", customer.customer);
-            totals.count(run, &Case::new((number, 0), run.entered_at, &whose));
+            let case_name = format!("{}\n{key}", customer.customer);
+            totals.count(run, &Case::new((number, 0), run.entered_at, &case_name));
         }
         totals
     }

@@ -1,4 +1,4 @@
-//! A map as it is told: names for numbers, and the most frequent first.
+//! The process map report, with names resolved and the most frequent items first.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -8,127 +8,128 @@ use serde::Serialize;
 use super::MapOptions;
 use super::sums::{Sums, without_loops};
 use crate::chance::{MomentOfTruth, Outcomes};
-use crate::frequent::{Frequent, Walked};
-use crate::limits::VARIANTS_TOLD_MAX;
+use crate::frequent::{Frequent, WalkSums};
+use crate::limits::VARIANTS_REPORTED_MAX;
 use crate::names::{Name, Names};
 use crate::tally::Tally;
 use crate::waits::{Times, Waits};
 
-/// What people do.
+/// A process map.
 #[derive(Debug, Clone, Serialize)]
 pub struct Map {
-    /// The event at which a case has succeeded.
+    /// The event that ends a case successfully.
     pub goal: Option<String>,
-    /// Events, each once; not those of a case behind its goal.
+    /// The number of distinct events, excluding those after a case's goal.
     pub events: u64,
-    /// People; not told of a group.
+    /// The number of customers. `None` in the map of a group.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub people: Option<u64>,
-    /// Cases.
+    /// The number of cases.
     pub cases: u64,
-    /// Those that reached the goal.
+    /// Cases that reached the goal.
     pub reached: u64,
-    /// Those that may still go on.
+    /// Cases that may still continue.
     pub open: u64,
-    /// Events that lack the field of a case: those of a customer are one more case.
+    /// Events without the case field. They form one additional case per customer.
     pub events_without_case: u64,
-    /// How long a case takes.
+    /// The duration of cases.
     pub took: Times,
-    /// All steps, by their cases.
+    /// All steps, most cases first.
     pub steps: Vec<Step>,
-    /// All transitions, by their count.
+    /// All transitions, most frequent first.
     pub transitions: Vec<Transition>,
     /// The most frequent paths.
     pub paths: Vec<Path>,
-    /// The same of those that reached the goal.
+    /// The most frequent paths that reached the goal.
     pub paths_to_goal: Vec<Path>,
     /// The most frequent loops.
     pub loops: Vec<Walk>,
-    /// No count of a path, variant or loop lacks more cases; 0 where they are exact.
+    /// The maximum number of cases missing from the count of any path, variant or loop. 0 if the
+    /// counts are exact.
     pub shortfall: u64,
-    /// Where there is a goal, and enough cases.
+    /// Present if there is a goal and there are enough cases.
     pub moment_of_truth: Option<MomentOfTruth>,
-    /// The same of each group.
+    /// The map of each group.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub groups: Vec<Group>,
-    /// A journey to the goal as YAML, or why there is none; where one was asked for.
+    /// If requested, a draft journey to the goal as YAML, or the reason why there is none.
     #[serde(skip)]
     pub draft: Option<Result<String, String>>,
 }
 
-/// The map of some of the cases.
+/// The map of one group of cases.
 #[derive(Debug, Clone, Serialize)]
 pub struct Group {
-    /// What they have in common.
+    /// The group's name.
     pub name: String,
-    /// What they do.
+    /// The group's map.
     #[serde(flatten)]
     pub map: Map,
 }
 
-/// Events of one name.
+/// The events with one name.
 #[derive(Debug, Clone, Serialize)]
 pub struct Step {
     /// The name, with its detail.
     pub name: String,
-    /// How many there are: more than cases where it takes several tries.
+    /// The number of events. It exceeds the number of cases if the step is repeated.
     pub events: u64,
-    /// The cases that came by.
+    /// Cases that passed the step.
     #[serde(flatten)]
     pub tally: Tally,
-    /// Those that began with it.
+    /// Cases that started with the step.
     pub began: u64,
-    /// Those whose last event it is.
+    /// Cases that ended with the step.
     pub ended: u64,
-    /// Those that went on to the goal.
+    /// Cases that later reached the goal.
     pub reached: u64,
-    /// Those that ended with it, are over, and have not reached the goal.
+    /// Cases that dropped off here: they are finished and did not reach the goal.
     pub gave_up: Tally,
-    /// Those in which a failure came next.
+    /// Cases whose next event was a failure.
     pub failed: Tally,
-    /// Until the next event.
+    /// The time until the next event.
     pub stay: Times,
 }
 
 /// One step directly after another.
 #[derive(Debug, Clone, Serialize)]
 pub struct Transition {
-    /// The earlier.
+    /// The earlier step.
     pub from: String,
-    /// The later.
+    /// The later step.
     pub to: String,
-    /// How often.
+    /// The number of occurrences.
     pub count: u64,
-    /// In which cases.
+    /// Cases with this transition.
     #[serde(flatten)]
     pub tally: Tally,
-    /// The time between them.
+    /// The time between the two steps.
     pub wait: Times,
 }
 
-/// Cases that are equal once their loops are cut out.
+/// Cases that are equal after their loops are removed.
 #[derive(Debug, Clone, Serialize)]
 pub struct Path {
-    /// What is left.
+    /// The sequence without loops.
     #[serde(flatten)]
     pub walk: Walk,
-    /// The most frequent ways in which it was really walked.
+    /// The most frequent actual sequences, including loops.
     pub variants: Vec<Walk>,
 }
 
-/// A row of steps.
+/// A sequence of steps.
 #[derive(Debug, Clone, Serialize)]
 pub struct Walk {
-    /// In order; a loop leads from the last to the first.
+    /// The steps in order. A loop continues from the last step to the first.
     pub steps: Vec<String>,
-    /// How often it was walked.
+    /// The number of occurrences.
     pub count: u64,
-    /// In which cases.
+    /// Cases with this sequence.
     #[serde(flatten)]
     pub tally: Tally,
-    /// Those that reached the goal.
+    /// Cases with this sequence that reached the goal.
     pub reached: u64,
-    /// How long it takes.
+    /// The mean duration.
     pub mean_ms: u64,
 }
 
@@ -161,7 +162,7 @@ impl Map {
             paths: paths(sums, names, ranked(&sums.paths).take(options.n_walks)),
             paths_to_goal: paths(sums, names, to_goal.take(options.n_walks)),
             loops: loops
-                .map(|(steps, walked)| Walk::of(steps, walked, names))
+                .map(|(steps, walk_sums)| Walk::of(steps, walk_sums, names))
                 .collect(),
             shortfall: walks.iter().map(|it| it.shortfall).max().unwrap_or(0),
             moment_of_truth: (goal.filter(|_| sums.n_reached > 0))
@@ -171,9 +172,9 @@ impl Map {
         }
     }
 
-    /// The steps at which cases gave up, most first.
+    /// The steps at which cases dropped off, most cases first.
     #[must_use]
-    pub fn given_up(&self) -> Vec<&Step> {
+    pub fn drop_off_steps(&self) -> Vec<&Step> {
         let steps = self.steps.iter().filter(|it| it.gave_up.cases > 0);
         let mut steps: Vec<&Step> = steps.collect();
         steps.sort_by_key(|it| Reverse(it.gave_up.cases));
@@ -182,20 +183,20 @@ impl Map {
 }
 
 impl Walk {
-    /// The steps of a loop, back to its first.
+    /// The steps of a loop, with the first step repeated at the end.
     #[must_use]
     pub fn round(&self) -> Vec<String> {
         let steps = self.steps.iter().chain(self.steps.first());
         steps.cloned().collect()
     }
 
-    fn of(steps: &[Name], walked: &Walked, names: &Names) -> Self {
+    fn of(steps: &[Name], walk_sums: &WalkSums, names: &Names) -> Self {
         Self {
             steps: names.texts(steps),
-            count: walked.n_times,
-            tally: walked.tally.clone(),
-            reached: walked.n_reached,
-            mean_ms: walked.total_ms / walked.n_times.max(1),
+            count: walk_sums.n_times,
+            tally: walk_sums.tally.clone(),
+            reached: walk_sums.n_reached,
+            mean_ms: walk_sums.total_ms / walk_sums.n_times.max(1),
         }
     }
 }
@@ -221,7 +222,7 @@ fn steps(sums: &Sums, names: &Names) -> Vec<Step> {
     steps
 }
 
-fn ranked(frequent: &Frequent) -> impl Iterator<Item = (&Vec<Name>, &Walked)> {
+fn ranked(frequent: &Frequent) -> impl Iterator<Item = (&Vec<Name>, &WalkSums)> {
     let mut walks: Vec<_> = frequent.walks.iter().collect();
     walks.sort_by_key(|(steps, it)| (Reverse(it.tally.cases), steps.len()));
     walks.into_iter()
@@ -230,25 +231,26 @@ fn ranked(frequent: &Frequent) -> impl Iterator<Item = (&Vec<Name>, &Walked)> {
 fn paths<'s>(
     sums: &Sums,
     names: &Names,
-    told: impl Iterator<Item = (&'s Vec<Name>, &'s Walked)>,
+    reported: impl Iterator<Item = (&'s Vec<Name>, &'s WalkSums)>,
 ) -> Vec<Path> {
-    let told: Vec<_> = told.collect();
+    let reported: Vec<_> = reported.collect();
     let mut variants: BTreeMap<&[Name], Vec<Walk>> =
-        told.iter().map(|it| (&it.0[..], Vec::new())).collect();
-    for (steps, walked) in ranked(&sums.variants) {
+        reported.iter().map(|it| (&it.0[..], Vec::new())).collect();
+    for (steps, walk_sums) in ranked(&sums.variants) {
         let of_path = variants.get_mut(&without_loops(steps, |_, _| {})[..]);
-        if let Some(of_path) = of_path.filter(|it| it.len() < VARIANTS_TOLD_MAX) {
-            of_path.push(Walk::of(steps, walked, names));
+        if let Some(of_path) = of_path.filter(|it| it.len() < VARIANTS_REPORTED_MAX) {
+            of_path.push(Walk::of(steps, walk_sums, names));
         }
     }
-    let path = |(steps, walked): (&Vec<Name>, &Walked)| Path {
+    let path = |(steps, walk_sums): (&Vec<Name>, &WalkSums)| Path {
         variants: variants.remove(&steps[..]).unwrap_or_default(),
-        walk: Walk::of(steps, walked, names),
+        walk: Walk::of(steps, walk_sums, names),
     };
-    told.into_iter().map(path).collect()
+    reported.into_iter().map(path).collect()
 }
 
-/// The goal itself is no outcome, nor is the end of a case: both would say what everybody knows.
+/// The outcomes of each step. The goal and the end of a case are omitted, because they predict the
+/// goal trivially.
 fn outcomes(sums: &Sums, names: &Names, goal: Name) -> Vec<Outcomes> {
     let mut steps: BTreeMap<&str, Vec<_>> = BTreeMap::new();
     for ((from, to), transition) in &sums.transitions {

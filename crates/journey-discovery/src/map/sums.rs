@@ -1,5 +1,4 @@
-//! The sums behind a map. Each case adds its part, so those of any two sets of people add up to
-//! those of both.
+//! The totals of a process map. They add up over disjoint sets of customers.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::chance::Share;
 use crate::encoding::pairs;
-use crate::frequent::{Frequent, Passage};
+use crate::frequent::{CaseContext, Frequent};
 use crate::limits::{KINDS_MAX, LEAD_STEPS_MAX, LOOP_STEPS_MAX, WALK_STEPS_MAX};
 use crate::names::Name;
 use crate::sighting::Sighting;
@@ -17,7 +16,7 @@ use crate::waits::Waits;
 
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Sums {
-    /// How long each case took.
+    /// The duration of each case.
     pub(crate) cases: Waits,
     pub(crate) n_reached: u64,
     pub(crate) n_open: u64,
@@ -26,7 +25,7 @@ pub(crate) struct Sums {
     pub(crate) steps: BTreeMap<Name, StepSums>,
     #[serde(with = "pairs")]
     pub(crate) transitions: BTreeMap<(Name, Name), TransitionSums>,
-    /// From the first visit of one step to the first of a later one; kept for drafts.
+    /// From the first visit of a step to the first visit of a later step. Kept only for drafts.
     #[serde(with = "pairs")]
     pub(crate) leads: BTreeMap<(Name, Name), Lead>,
     pub(crate) paths: Frequent,
@@ -42,14 +41,15 @@ pub(crate) struct StepSums {
     pub(crate) n_began: u64,
     pub(crate) n_ended: u64,
     pub(crate) n_reached: u64,
-    /// Cases that came by, and are over without the goal.
+    /// Finished cases that passed the step and did not reach the goal.
     pub(crate) n_lost: u64,
     #[serde(with = "mergeable")]
     pub(crate) gave_up: Tally,
-    /// A failure came next.
+    /// Cases whose next event was a failure.
     #[serde(with = "mergeable")]
     pub(crate) failed: Tally,
-    /// Thousandths of the way to the goal at which it was first visited, of all that reached it.
+    /// The relative position of the first visit in thousandths, summed over the cases that reached
+    /// the goal.
     pub(crate) places: u64,
 }
 
@@ -58,29 +58,30 @@ pub(crate) struct TransitionSums {
     #[serde(with = "mergeable")]
     pub(crate) tally: Tally,
     pub(crate) waits: Waits,
-    /// Of the cases that left their first visit this way and are over, those that reached the goal.
+    /// The share that reached the goal, among the finished cases that took this transition after
+    /// their first visit of the step.
     pub(crate) outcome: Share,
 }
 
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Lead {
-    /// Of the cases that reached the goal.
+    /// The waits of the cases that reached the goal.
     pub(crate) waits: Waits,
     pub(crate) n_lost: u64,
 }
 
 impl Sums {
-    /// Adds a case of at least one event.
-    pub(crate) fn count(&mut self, events: &[Sighting], passage: &Passage, keeps_leads: bool) {
-        let (case, n_examples) = (&passage.case, passage.n_examples);
-        let is_lost = !passage.has_reached && !passage.is_open;
+    /// Adds a case, which must have at least one event.
+    pub(crate) fn count(&mut self, events: &[Sighting], context: &CaseContext, keeps_leads: bool) {
+        let (case, n_examples) = (&context.case, context.n_examples);
+        let is_lost = !context.has_reached && !context.is_open;
         let mut first_visits = Vec::new();
         for (event_idx, event) in events.iter().enumerate() {
             let step = self.steps.entry(event.seen.step).or_default();
             step.n_events += 1;
             step.n_began += u64::from(event_idx == 0);
             let is_first = step.tally.count(case, n_examples);
-            if is_first && passage.has_reached {
+            if is_first && context.has_reached {
                 step.n_reached += 1;
                 step.places += (1_000 * event_idx / events.len()) as u64;
             }
@@ -102,37 +103,37 @@ impl Sums {
             let transition = transition.or_default();
             transition.tally.count(case, n_examples);
             transition.waits.record(next.at.since(event.at));
-            if is_first && !passage.is_open {
-                transition.outcome.count(passage.has_reached);
+            if is_first && !context.is_open {
+                transition.outcome.count(context.has_reached);
             }
         }
         let took = events[events.len() - 1].at.since(events[0].at);
         self.cases.record(took);
-        self.n_reached += u64::from(passage.has_reached);
-        self.n_open += u64::from(passage.is_open);
+        self.n_reached += u64::from(context.has_reached);
+        self.n_open += u64::from(context.is_open);
         self.n_keyless += events.len() as u64 * u64::from(events[0].case == Name::NONE);
-        self.count_walks(events, took, passage);
-        if !passage.is_open {
-            self.count_leads(&first_visits, passage.has_reached);
+        self.count_walks(events, took, context);
+        if !context.is_open {
+            self.count_leads(&first_visits, context.has_reached);
         }
     }
 
-    fn count_walks(&mut self, events: &[Sighting], took: TimeSpan, passage: &Passage) {
+    fn count_walks(&mut self, events: &[Sighting], took: TimeSpan, context: &CaseContext) {
         let steps: Vec<Name> = events.iter().map(|it| it.seen.step).collect();
         let mut round = Vec::new();
         let path = without_loops(&steps, |body, (from_idx, to_idx)| {
             if body.len() <= LOOP_STEPS_MAX {
-                // It is one loop wherever it was entered.
+                // Rotate to a canonical start, so that the entry point of a loop does not matter.
                 let least_idx = (0..body.len()).min_by_key(|idx| body[*idx]);
                 body.clone_into(&mut round);
                 round.rotate_left(least_idx.unwrap_or(0));
                 let took = events[to_idx].at.since(events[from_idx].at);
-                self.loops.count(&round, took, passage);
+                self.loops.count(&round, took, context);
             }
         });
-        self.paths.count(&path, took, passage);
+        self.paths.count(&path, took, context);
         if steps.len() <= WALK_STEPS_MAX {
-            self.variants.count(&steps, took, passage);
+            self.variants.count(&steps, took, context);
         }
     }
 
@@ -140,20 +141,21 @@ impl Sums {
         for (visit_idx, visit) in first_visits.iter().enumerate() {
             for later in &first_visits[visit_idx + 1..] {
                 let pair = (visit.seen.step, later.seen.step);
-                // The pairs of a common path have come long before.
+                // The pairs of a common path are added long before the limit is reached.
                 if self.leads.len() >= KINDS_MAX && !self.leads.contains_key(&pair) {
                     continue;
                 }
                 let lead = self.leads.entry(pair).or_default();
-                match has_reached {
-                    true => lead.waits.record(later.at.since(visit.at)),
-                    false => lead.n_lost += 1,
+                if has_reached {
+                    lead.waits.record(later.at.since(visit.at))
+                } else {
+                    lead.n_lost += 1
                 }
             }
         }
     }
 
-    /// Adds those of other cases.
+    /// Adds the totals of other cases.
     pub(crate) fn add(&mut self, other: &Self, n_examples: usize) {
         self.cases.add(&other.cases);
         self.n_reached += other.n_reached;
@@ -188,15 +190,15 @@ impl Sums {
     }
 }
 
-/// Cuts out whatever leads back to a step. `cut` gets each loop with where it began and ended.
+/// Removes all loops. `on_loop` receives each loop with its start and end index.
 pub(super) fn without_loops(
     steps: &[Name],
-    mut cut: impl FnMut(&[Name], (usize, usize)),
+    mut on_loop: impl FnMut(&[Name], (usize, usize)),
 ) -> Vec<Name> {
     let (mut path, mut visited_at) = (Vec::new(), Vec::new());
     for (step_idx, step) in steps.iter().enumerate() {
         if let Some(back) = path.iter().rposition(|it| it == step) {
-            cut(&path[back..], (visited_at[back], step_idx));
+            on_loop(&path[back..], (visited_at[back], step_idx));
             path.truncate(back);
             visited_at.truncate(back);
         }

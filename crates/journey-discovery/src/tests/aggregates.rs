@@ -1,8 +1,8 @@
-//! Zones, credit, topics and preferences.
+//! Zones, attribution, topics and preferences.
 
 use journey_types::TimeSpan;
 
-use super::{analysis, crowd, did};
+use super::{analysis, customer_events, scripted_events};
 use crate::{
     AttributionRule, AttributionStudy, PreferenceStudy, Selection, TopicStudy, ZoneCell, ZoneStudy,
 };
@@ -13,7 +13,7 @@ fn zones_are_counted_by_page_and_device() {
         "page=/,zone=hero,device=phone",
         "page=/,zone=foot,device=desk",
     );
-    let events = crowd(&[
+    let events = scripted_events(&[
         (
             3,
             &format!("zoneShown,{hero} clicked,{hero} clicked,{hero}"),
@@ -60,7 +60,7 @@ fn each_goal_is_attributed_once_by_its_rule() {
             rule,
             TimeSpan::from_secs(300),
         );
-        let attribution = analysis(study, &did("ann", script));
+        let attribution = analysis(study, &customer_events("ann", script));
         let rows = attribution.rows.iter();
         let rows = rows.map(|it| {
             format!(
@@ -77,7 +77,7 @@ fn each_goal_is_attributed_once_by_its_rule() {
 
 #[test]
 fn topics_of_mentions_are_counted() {
-    let events = crowd(&[
+    let events = scripted_events(&[
         (
             2,
             "mention,topic=price,sentiment=-0.5 chat,topic=price,text=hm",
@@ -88,8 +88,8 @@ fn topics_of_mentions_are_counted() {
         ),
     ]);
     let topics = analysis(TopicStudy::new(None), &events);
-    let told = topics.iter();
-    let told = told.map(|it| {
+    let rows = topics.iter();
+    let rows = rows.map(|it| {
         (
             it.topic.as_deref(),
             it.mentions,
@@ -99,13 +99,13 @@ fn topics_of_mentions_are_counted() {
         )
     });
     let expected = [(Some("price"), 5, 3, 2, Some(0.0)), (None, 1, 1, 0, None)];
-    assert_eq!(told.collect::<Vec<_>>(), expected);
+    assert_eq!(rows.collect::<Vec<_>>(), expected);
 }
 
 #[test]
-fn no_row_and_no_difference_of_rows_is_about_fewer_people() {
-    // With exact counts, colours less sizes would be the one who wears XXL.
-    let events = crowd(&[
+fn no_row_or_difference_reveals_a_group_below_the_minimum() {
+    // With exact counts, subtracting sizes from colours would reveal the one XXL customer.
+    let events = scripted_events(&[
         (23, "buy,colour=blue,size=M buy,colour=blue buy,colour=red"),
         (1, "buy,colour=blue,size=XXL"),
         (6, "buy,colour=red,size=M"),
@@ -132,8 +132,8 @@ fn conditions_on_one_field_are_alternatives() {
     for condition in ["name=a", "name = b", "lifecycle!=START"] {
         selection.require(condition.parse().unwrap());
     }
-    let events = did("ann", "a b,lifecycle=DONE b,lifecycle=START c");
-    let taken: Vec<bool> = events.iter().map(|it| selection.takes(it)).collect();
+    let events = customer_events("ann", "a b,lifecycle=DONE b,lifecycle=START c");
+    let taken: Vec<bool> = events.iter().map(|it| selection.matches(it)).collect();
     assert_eq!(taken, [true, true, false, false]);
     assert!("a==b".parse::<crate::Condition>().is_err());
 }

@@ -10,11 +10,11 @@ use crate::{Alert, Alerts, Analysis, ChangeKind, ChangeStudy, Evidence, Watch};
 
 const HOUR: i64 = 3_600;
 const DAY: i64 = 24 * HOUR;
-/// In the third afternoon, within a slot.
-const PLANTED: i64 = 2 * DAY + 14 * HOUR + 190;
+/// The start of the incident: on the third afternoon, in the middle of a slot.
+const INCIDENT_START: i64 = 2 * DAY + 14 * HOUR + 190;
 
 #[derive(Clone, Copy, PartialEq)]
-enum Trouble {
+enum Incident {
     None,
     Fails,
     AnswersWithErrors,
@@ -22,41 +22,41 @@ enum Trouble {
     Silent,
 }
 
-/// Some 200 visits an hour by day, a tenth of that at night, half as many again at weekends. At night
-/// people browse more and buy less, and each day has a mood of its own.
-fn shop(seed: u64, until: i64, trouble: Trouble) -> Vec<CustomerEvent> {
+/// About 200 visits an hour by day, a tenth of that at night, and 50% more at weekends. At night
+/// customers browse more and buy less, and the conversion rate varies by day.
+fn shop(seed: u64, until: i64, incident: Incident) -> Vec<CustomerEvent> {
     let mut random = SmallRng::seed_from_u64(seed);
-    let moods: Vec<f64> = (0..=until / DAY)
+    let daily_factors: Vec<f64> = (0..=until / DAY)
         .map(|_| random.random_range(0.85..1.15))
         .collect();
     let (mut events, mut arrival) = (Vec::new(), 0);
     while arrival < until {
         let is_night = !(7..23).contains(&(arrival % DAY / HOUR));
         let apart = if is_night { 360 } else { 36 } * 2 / (2 + i64::from(arrival / DAY % 7 >= 5));
-        let mood =
-            moods[usize::try_from(arrival / DAY).unwrap()] * if is_night { 0.5 } else { 1.0 };
+        let factor = daily_factors[usize::try_from(arrival / DAY).unwrap()]
+            * if is_night { 0.5 } else { 1.0 };
         let customer = format!("c{}", random.random_range(0..200_000));
         let (mut step, mut second) = ("home", arrival);
         while !step.is_empty() && second < until {
-            let planted = if second >= PLANTED {
-                trouble
+            let active = if second >= INCIDENT_START {
+                incident
             } else {
-                Trouble::None
+                Incident::None
             };
             let mut next = event(&customer, events.len(), step, second);
-            if step == "pay" && planted == Trouble::AnswersWithErrors {
+            if step == "pay" && active == Incident::AnswersWithErrors {
                 next.properties.insert("status".to_owned(), Value::Int(503));
             }
             events.push(next);
-            let is_slow = step == "pay" && planted == Trouble::Slow;
+            let is_slow = step == "pay" && active == Incident::Slow;
             second += random.random_range(3..40) * if is_slow { 6 } else { 1 };
             step = match (step, random.random_range(0.0..1.0)) {
                 ("home", ..0.8) => "product",
-                ("product", draw) if draw < 0.6 * mood => "cart",
+                ("product", draw) if draw < 0.6 * factor => "cart",
                 ("product", 0.85..) => "product",
                 ("cart", ..0.8) | ("pay_failed", ..0.5) => "pay",
-                ("pay", _) if planted == Trouble::Silent => "",
-                ("pay", ..0.8) if planted == Trouble::Fails => "pay_failed",
+                ("pay", _) if active == Incident::Silent => "",
+                ("pay", ..0.8) if active == Incident::Fails => "pay_failed",
                 ("pay", ..0.03) => "pay_failed",
                 ("pay", ..0.95) => "purchase",
                 _ => "",
@@ -75,18 +75,18 @@ fn alerts(events: &[CustomerEvent]) -> Vec<Alert> {
 }
 
 #[test]
-fn what_is_planted_is_told_within_fifteen_minutes() {
-    for (trouble, kind, step) in [
-        (Trouble::Fails, ChangeKind::Failure, "pay"),
-        (Trouble::AnswersWithErrors, ChangeKind::Failure, "cart"),
-        (Trouble::Slow, ChangeKind::Wait, "pay"),
-        (Trouble::Silent, ChangeKind::Stall, "pay"),
+fn an_incident_is_reported_within_fifteen_minutes() {
+    for (incident, kind, step) in [
+        (Incident::Fails, ChangeKind::Failure, "pay"),
+        (Incident::AnswersWithErrors, ChangeKind::Failure, "cart"),
+        (Incident::Slow, ChangeKind::Wait, "pay"),
+        (Incident::Silent, ChangeKind::Stall, "pay"),
     ] {
-        let alerts = alerts(&shop(1, PLANTED + HOUR, trouble));
+        let alerts = alerts(&shop(1, INCIDENT_START + HOUR, incident));
         let [Alert { since, change, .. }] = &alerts[..] else {
             panic!("{alerts:#?}");
         };
-        let took_s = since.since(at(PLANTED)).ms() / 1_000;
+        let took_s = since.since(at(INCIDENT_START)).ms() / 1_000;
         println!("{kind:?}: told after {took_s} s: {}", change.text);
         assert_eq!((change.kind, &*change.step), (kind, step));
         assert!((0..=15 * 60).contains(&took_s), "{alerts:#?}");
@@ -101,7 +101,7 @@ fn four_quiet_weeks_raise_at_most_one_alarm() {
         1
     };
     for seed in 0..n_shops {
-        let events = shop(seed, 29 * DAY, Trouble::None);
+        let events = shop(seed, 29 * DAY, Incident::None);
         let alerts = alerts(&events);
         println!("alarms in {} events: {alerts:?}", events.len());
         assert!(alerts.len() <= 1, "{alerts:#?}");
@@ -109,22 +109,25 @@ fn four_quiet_weeks_raise_at_most_one_alarm() {
 }
 
 #[test]
-fn one_person_who_fails_again_and_again_is_no_change() {
-    let mut events = shop(2, PLANTED + HOUR, Trouble::None);
-    for (id, second) in (PLANTED..PLANTED + HOUR).enumerate() {
+fn repeated_failures_of_one_customer_are_not_an_anomaly() {
+    let mut events = shop(2, INCIDENT_START + HOUR, Incident::None);
+    for (id, second) in (INCIDENT_START..INCIDENT_START + HOUR).enumerate() {
         events.push(event("robot", id, ["pay", "pay_failed"][id % 2], second));
     }
     assert_eq!(alerts(&events), []);
 }
 
 #[test]
-fn partitions_add_up_to_what_one_watch_sees() {
-    let (events, now) = (shop(3, PLANTED + 900, Trouble::Fails), at(PLANTED + 900));
+fn summed_partitions_equal_a_single_watch() {
+    let (events, now) = (
+        shop(3, INCIDENT_START + 900, Incident::Fails),
+        at(INCIDENT_START + 900),
+    );
     let mut watches = [(); 5].map(|()| Watch::new(100_000));
     for event in &events {
         let last_digit = event.customer.customer.as_str().bytes().last().unwrap();
-        watches[usize::from(last_digit % 4)].take(event, event.occurred_at);
-        watches[4].take(event, event.occurred_at);
+        watches[usize::from(last_digit % 4)].observe(event, event.occurred_at);
+        watches[4].observe(event, event.occurred_at);
     }
     let mut added = Evidence::default();
     for watch in &mut watches[..4] {
@@ -149,7 +152,7 @@ fn first_anomaly_after_a_move(outage: i64, ignored_until: i64) -> Option<i64> {
         for (customer, step) in purchase.into_iter().chain([(second, "pay")]) {
             let has_moved = second >= MOVED && customer % 8 != 0;
             let next = event(&format!("c{customer}"), 0, step, second);
-            watches[usize::from(has_moved)].take(&next, at(second));
+            watches[usize::from(has_moved)].observe(&next, at(second));
         }
         if second >= MOVED && second % 60 == 0 {
             let mut sum = watches[0].evidence(at(second));
@@ -164,7 +167,7 @@ fn first_anomaly_after_a_move(outage: i64, ignored_until: i64) -> Option<i64> {
 }
 
 #[test]
-fn a_slot_move_is_no_stall_and_hides_no_outage() {
+fn a_slot_move_is_not_a_stall_and_does_not_hide_an_outage() {
     let false_alert = first_anomaly_after_a_move(i64::MAX, 0);
     assert!(false_alert.is_some(), "an unknown move looks like a stall");
     assert_eq!(first_anomaly_after_a_move(i64::MAX, MOVED), None);
@@ -173,9 +176,11 @@ fn a_slot_move_is_no_stall_and_hides_no_outage() {
 }
 
 #[test]
-fn the_receipts_of_a_broadcast_are_no_anomaly() {
-    let mut events = shop(4, PLANTED + HOUR, Trouble::None);
-    let recent = events.iter().filter(|it| it.occurred_at >= at(PLANTED));
+fn broadcast_receipts_are_not_an_anomaly() {
+    let mut events = shop(4, INCIDENT_START + HOUR, Incident::None);
+    let recent = events
+        .iter()
+        .filter(|it| it.occurred_at >= at(INCIDENT_START));
     let receipt = |(id, visit): (usize, &CustomerEvent)| CustomerEvent {
         id: format!("receipt{id}").parse().unwrap(),
         name: "message_delivered".parse().unwrap(),

@@ -9,7 +9,7 @@ use rand::seq::SliceRandom as _;
 use rand::{Rng as _, SeedableRng as _};
 use serde_json::json;
 
-use super::{analysis, crowd, did, event};
+use super::{analysis, customer_events, event, scripted_events};
 use crate::chance::Share;
 use crate::limits::WALKS_MAX;
 use crate::waits::Waits;
@@ -25,14 +25,14 @@ pub(super) fn options(goal: &str) -> MapOptions {
     }
 }
 
-/// With a late event, so that the other cases are over.
+/// Adds a late event, so that all other cases are finished.
 fn map(options: MapOptions, events: &[CustomerEvent]) -> Map {
     let events = [events, &[event("late", 0, "late", 86_400)]].concat();
     analysis(MapStudy::new(options), &events)
 }
 
-/// Many events share their instant.
-fn wanderers(random: &mut SmallRng) -> Vec<CustomerEvent> {
+/// Random walks in which many events have the same time.
+fn random_walks(random: &mut SmallRng) -> Vec<CustomerEvent> {
     let mut events = Vec::new();
     for n in 0..200 {
         let mut second = 0;
@@ -48,9 +48,9 @@ fn wanderers(random: &mut SmallRng) -> Vec<CustomerEvent> {
 }
 
 #[test]
-fn transitions_are_those_of_a_plain_count_in_any_order_and_with_repeats() {
+fn transition_counts_do_not_depend_on_order_or_duplicates() {
     let mut random = SmallRng::seed_from_u64(1);
-    let events = wanderers(&mut random);
+    let events = random_walks(&mut random);
     let mut expected: BTreeMap<_, (u64, u64)> = BTreeMap::new();
     for pair in events
         .windows(2)
@@ -80,8 +80,8 @@ fn transitions_are_those_of_a_plain_count_in_any_order_and_with_repeats() {
 }
 
 #[test]
-fn the_sums_of_parts_add_up_to_those_of_all() {
-    let events = wanderers(&mut SmallRng::seed_from_u64(2));
+fn group_totals_add_up_to_the_ungrouped_map() {
+    let events = random_walks(&mut SmallRng::seed_from_u64(2));
     let in_parts = MapOptions {
         by: Some(Grouping::Field("channel".to_owned())),
         ..options("buy")
@@ -93,7 +93,7 @@ fn the_sums_of_parts_add_up_to_those_of_all() {
 }
 
 #[test]
-fn events_of_one_instant_whose_ids_count_nothing_stay_as_they_came() {
+fn simultaneous_events_without_counter_ids_keep_input_order() {
     let ids = [
         "9f0c2a7e-1111-4222-8333-000000000009",
         "ffffffffffff0003",
@@ -111,8 +111,8 @@ fn events_of_one_instant_whose_ids_count_nothing_stay_as_they_came() {
 }
 
 #[test]
-fn paths_loops_failures_and_where_people_give_up() {
-    let events = crowd(&[
+fn reports_paths_loops_failures_and_drop_offs() {
+    let events = scripted_events(&[
         (5, "home cart pay buy home"),
         (3, "home cart pay payFailed pay payFailed pay buy"),
         (4, "home cart"),
@@ -132,7 +132,7 @@ fn paths_loops_failures_and_where_people_give_up() {
         (round.tally.cases, round.count, round.mean_ms),
         (3, 6, 120_000)
     );
-    let [cart] = map.given_up()[..] else {
+    let [cart] = map.drop_off_steps()[..] else {
         panic!("{map:?}");
     };
     assert_eq!((&*cart.name, cart.gave_up.cases), ("cart", 4));
@@ -147,8 +147,8 @@ fn paths_loops_failures_and_where_people_give_up() {
 }
 
 #[test]
-fn a_key_or_a_pause_parts_cases() {
-    let events = did("ann", "a,order=1 a,order=2 b,order=1 c,order=2");
+fn a_key_or_a_gap_splits_cases() {
+    let events = customer_events("ann", "a,order=1 a,order=2 b,order=1 c,order=2");
     let by_key = MapOptions {
         case: Some("order".to_owned()),
         ..options("")
@@ -171,8 +171,8 @@ fn a_key_or_a_pause_parts_cases() {
 }
 
 #[test]
-fn rare_paths_are_forgotten_and_it_says_by_how_much() {
-    let mut events = crowd(&[(300, "a b")]);
+fn rare_paths_are_evicted_and_the_error_bound_is_reported() {
+    let mut events = scripted_events(&[(300, "a b")]);
     for n in 0..WALKS_MAX + 500 {
         events.push(event(&format!("r{n}"), 0, &format!("rare{n}"), 0));
     }
@@ -183,7 +183,7 @@ fn rare_paths_are_forgotten_and_it_says_by_how_much() {
 }
 
 #[test]
-fn percentiles_are_within_six_of_a_hundred() {
+fn percentiles_are_within_six_percent() {
     for ms in (0..40).map(|power| 3_i64.pow(power) / 2_i64.pow(power / 2)) {
         let mut waits = Waits::default();
         for ms in [0, ms, 2 * ms] {
@@ -195,8 +195,8 @@ fn percentiles_are_within_six_of_a_hundred() {
 }
 
 #[test]
-fn the_moment_of_truth_is_the_surest_large_difference() {
-    let events = crowd(&[
+fn the_moment_of_truth_is_the_most_significant_difference() {
+    let events = scripted_events(&[
         (90, "home quote accept sign buy"),
         (10, "home quote accept sign"),
         (20, "home quote call sign buy"),
@@ -216,7 +216,7 @@ fn the_moment_of_truth_is_the_surest_large_difference() {
 }
 
 #[test]
-fn a_moment_of_truth_is_seldom_found_where_there_is_none() {
+fn the_moment_of_truth_has_a_low_false_positive_rate() {
     let mut random = SmallRng::seed_from_u64(3);
     let mut is_found = |_: &u32| {
         let mut outcome = |_| {
@@ -232,9 +232,9 @@ fn a_moment_of_truth_is_seldom_found_where_there_is_none() {
 }
 
 #[test]
-fn a_draft_passes_check_whatever_events_are_called() {
+fn a_draft_is_valid_for_any_event_names() {
     let (a, b, goal) = ("{{it's}}:#", "null", "✓Completed");
-    let events = crowd(&[
+    let events = scripted_events(&[
         (10, &format!("{a},p=\"x\\ {b} 決済 支払 {goal}")),
         (10, &format!("{a},p=\"x\\ {b} 決済 Pay-Failed")),
         (20, &format!("{a},p=\"x\\")),
@@ -260,7 +260,7 @@ fn a_draft_passes_check_whatever_events_are_called() {
 
 #[test]
 fn without_a_common_path_there_is_no_draft() {
-    let events = crowd(&[(1, "a buy"), (1, "b buy"), (1, "c buy")]);
+    let events = scripted_events(&[(1, "a buy"), (1, "b buy"), (1, "c buy")]);
     let reason = |goal| map(options(goal), &events).draft.unwrap().unwrap_err();
     assert!(reason("buy").starts_with("there is no common path"));
     assert_eq!(reason("bye"), "no case has reached `bye`");

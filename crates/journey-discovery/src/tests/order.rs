@@ -51,7 +51,7 @@ fn simultaneous_events_keep_the_order_of_the_file_with_any_ids() {
 }
 
 #[test]
-fn late_events_do_not_make_random_numbers_count() {
+fn late_events_do_not_make_random_ids_pass_as_counters() {
     let mut events = file(|_, hash| hash.to_string());
     events.sort_by_key(|it| it.name.as_str() == "d");
     assert_eq!(transitions(&events), "ab bc cd de ef");

@@ -13,7 +13,7 @@ use super::evidence::Evidence;
 use super::recovery::Trend;
 use crate::limits::ALERTS_MAX;
 
-/// An anomaly near a threshold comes and goes. Within this time, it is the same incident.
+/// An anomaly near a threshold flaps. Within this time, it is the same incident.
 const ENDS_AFTER: TimeSpan = TimeSpan::from_secs(30 * 60);
 /// After this time, a change is the new normal. An alert also resolves if it is not confirmed for
 /// this long, because its step has too little traffic.
@@ -29,19 +29,19 @@ const LISTED_FOR: TimeSpan = TimeSpan::from_days(1);
 /// One incident.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Alert {
-    /// When it was first reported.
+    /// The time of the first report.
     #[serde(with = "instant")]
     pub since: Timestamp,
-    /// When it was last confirmed.
+    /// The time of the last confirmation.
     #[serde(with = "instant")]
     pub last_seen: Timestamp,
-    /// Whether it is resolved.
+    /// Whether the alert is resolved.
     pub is_over: bool,
-    /// The change that describes it best.
+    /// The change that best describes the incident.
     pub change: Change,
-    /// Whether it was resolved as the new normal, without a recovery.
+    /// Whether the alert was resolved as the new normal, without a recovery.
     is_accepted: bool,
-    /// When it last suppressed a repeat.
+    /// The last time that the alert suppressed a repeat.
     #[serde(with = "instant")]
     repeated_at: Timestamp,
 }
@@ -51,15 +51,16 @@ pub struct Alert {
 pub struct Alerts(Vec<Alert>);
 
 impl Alert {
-    fn follow(&mut self, evidence: &Evidence, now: Timestamp) {
+    fn update_status(&mut self, evidence: &Evidence, now: Timestamp) {
         let age = now.since(self.since);
         let trend = evidence.trend(&self.change, age);
         if trend == Some(Trend::Continues) {
             self.last_seen = self.last_seen.max(now);
         }
-        let open_max = match self.change.kind == ChangeKind::Failure {
-            true => FAILURE_OPEN_MAX,
-            false => OPEN_MAX,
+        let open_max = if self.change.kind == ChangeKind::Failure {
+            FAILURE_OPEN_MAX
+        } else {
+            OPEN_MAX
         };
         let unseen = now.since(self.last_seen);
         let has_recovered = trend == Some(Trend::Recovered) && unseen > ENDS_AFTER;
@@ -108,7 +109,7 @@ impl Alerts {
             self.report(change, now);
         }
         for alert in self.0.iter_mut().filter(|it| !it.is_over) {
-            alert.follow(evidence, now);
+            alert.update_status(evidence, now);
         }
         self.sort();
     }

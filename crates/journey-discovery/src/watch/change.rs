@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use journey_types::TimeSpan;
 use serde::{Deserialize, Serialize};
 
-use super::PATIENCE;
+use super::STALL_TIMEOUT;
 use crate::names::{Name, Names};
 use crate::words::{percent, span};
 
@@ -39,7 +39,8 @@ impl ChangeKind {
     }
 }
 
-/// A sliding window. A sudden change appears in a short one, and a change at low volume in a long one.
+/// A sliding window. A sudden change appears in a short one, and a change at low volume in a long
+/// one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Window {
@@ -140,9 +141,12 @@ impl Change {
     ) -> Self {
         let (kind, step, next) = metric.parts();
         let (from, to) = (names.text(step), names.text(next));
-        let [was, is] = [usual, now].map(|value| match kind == ChangeKind::Wait {
-            true => span((value * 1e3).round() as u64),
-            false => percent(value),
+        let [was, is] = [usual, now].map(|value| {
+            if kind == ChangeKind::Wait {
+                span((value * 1e3).round() as u64)
+            } else {
+                percent(value)
+            }
         });
         let finding = match metric {
             Metric::Failure(Name::NONE, _) => format!("{is} begin with `{to}`"),
@@ -151,7 +155,7 @@ impl Change {
                 format!("after `{from}`, {is} come to `{to}`")
             }
             Metric::Wait(..) => format!("from `{from}` to `{to}` takes {is}"),
-            Metric::Stall(_) => format!("after `{from}`, {is} continue within {PATIENCE}"),
+            Metric::Stall(_) => format!("after `{from}`, {is} continue within {STALL_TIMEOUT}"),
         };
         let text = match window {
             Window::Hour => format!("{finding}, usually {was}"),
@@ -187,9 +191,10 @@ impl Change {
     /// about the behavior after the other's failure.
     pub(super) fn is_related(&self, other: &Self) -> bool {
         let follows = |failure: &Self, change: &Self| {
-            let event = match change.kind == ChangeKind::Failure {
-                true => &change.next,
-                false => &change.step,
+            let event = if change.kind == ChangeKind::Failure {
+                &change.next
+            } else {
+                &change.step
             };
             failure.kind == ChangeKind::Failure && failure.next == *event
         };

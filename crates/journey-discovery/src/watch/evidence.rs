@@ -17,8 +17,8 @@ use crate::chance::Share;
 use crate::names::{Name, Names};
 use crate::waits::Waits;
 
-/// Until then, some times of day have no baseline.
-const LEARNS_FOR: TimeSpan = TimeSpan::from_days(1);
+/// The warm-up period. Before it ends, some times of day have no baseline.
+const WARM_UP: TimeSpan = TimeSpan::from_days(1);
 
 /// The counts of one workspace. [`Evidence::changes`] evaluates them.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
@@ -96,7 +96,7 @@ impl Evidence {
     /// Whether the baseline is too short for any window.
     #[must_use]
     pub fn is_learning(&self, now: Timestamp) -> bool {
-        self.earliest().is_none_or(|it| now.since(it) < LEARNS_FOR)
+        self.earliest().is_none_or(|it| now.since(it) < WARM_UP)
     }
 
     /// The anomalies of all windows, most important first. One incident usually causes several.
@@ -116,9 +116,10 @@ impl Evidence {
 
     /// The metric of a transition's share.
     pub(super) fn transition(&self, step: Name, next: Name) -> Metric {
-        match self.failures.contains(&next) {
-            true => Metric::Failure(step, next),
-            false => Metric::Transition(step, next),
+        if self.failures.contains(&next) {
+            Metric::Failure(step, next)
+        } else {
+            Metric::Transition(step, next)
         }
     }
 }

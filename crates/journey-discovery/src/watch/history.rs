@@ -1,7 +1,7 @@
 //! Five weeks of counts by hour, and their sums by day.
 //!
-//! A partition applies no threshold, because it may have only a few events of a step. It sends sums,
-//! and the windows are evaluated on the sums of all partitions.
+//! A partition applies no threshold, because it may have only a few events of a step. It sends
+//! sums, and the windows are evaluated on the sums of all partitions.
 
 use std::collections::BTreeMap;
 use std::ops::Range;

@@ -1,7 +1,7 @@
 //! Finds anomalies in the last day and the last week.
 //!
-//! The baseline is the four weeks before the last week. It has every hour and weekday equally often,
-//! and a change needs a week to reach it.
+//! The baseline is the four weeks before the last week. It has every hour and weekday equally
+//! often, and a change needs a week to reach it.
 
 use journey_types::{TimeSpan, Timestamp};
 
@@ -13,8 +13,8 @@ use super::short_windows::{self, DIFFERENCE_MIN, PEOPLE_MIN, WAIT_DIFFERENCE_MIN
 use crate::chance::Share;
 use crate::names::Name;
 
-/// The minimum statistic for up to [`TRANSITIONS_FEW`] transitions. Chance reaches it three times in
-/// a million tests, and a month has about ten thousand independent ones.
+/// The minimum statistic for up to [`TRANSITIONS_FEW`] transitions. Chance reaches it three times
+/// in a million tests, and a month has about ten thousand independent ones.
 const STATISTIC_MIN: f64 = 22.0;
 /// With more transitions, the minimum rises so that false alarms do not become more frequent.
 const TRANSITIONS_FEW: f64 = 100.0;

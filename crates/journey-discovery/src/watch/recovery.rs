@@ -1,7 +1,7 @@
 //! Decides whether an anomaly continues or has recovered.
 //!
-//! A lack of events is no recovery, and neither is a baseline that absorbs the change. The metric is
-//! therefore compared with the two values of the alert: the old baseline and the anomaly.
+//! A lack of events is no recovery, and neither is a baseline that absorbs the change. The metric
+//! is therefore compared with the two values of the alert: the old baseline and the anomaly.
 
 use journey_types::TimeSpan;
 
@@ -28,12 +28,16 @@ pub(super) enum Trend {
 type Reading = (Window, f64, u64);
 
 impl Evidence {
-    /// The decision of the shortest window that has enough customers. `age` is the age of the alert.
+    /// The decision of the shortest window that has enough customers. `age` is the age of the
+    /// alert.
     pub(super) fn trend(&self, change: &Change, age: TimeSpan) -> Option<Trend> {
         let is_wait = matches!(change.metric, Metric::Wait(..));
-        let scale = |value: f64| match is_wait {
-            true => value.ln_1p() / WAIT_DEVIATION,
-            false => value.sqrt().asin() / SHARE_DEVIATION,
+        let scale = |value: f64| {
+            if is_wait {
+                value.ln_1p() / WAIT_DEVIATION
+            } else {
+                value.sqrt().asin() / SHARE_DEVIATION
+            }
         };
         let (usual, distance) = (scale(change.usual), scale(change.now) - scale(change.usual));
         let mut readings = self.readings(change.metric);
@@ -43,9 +47,10 @@ impl Evidence {
             // The baseline is at 0, and the anomaly is at 1.
             let position = (scale(value) - usual) / distance;
             let margin = ERRORS_MIN / (size as f64).sqrt() / distance.abs();
-            match position + margin < 0.5 {
-                true => Some(Trend::Recovered),
-                false => (position > margin).then_some(Trend::Continues),
+            if position + margin < 0.5 {
+                Some(Trend::Recovered)
+            } else {
+                (position > margin).then_some(Trend::Continues)
             }
         })
     }

@@ -47,7 +47,7 @@ impl Sample for Share {
     }
 
     fn statistic(self, other: Self) -> f64 {
-        self.surprise(other)
+        self.g_statistic(other)
     }
 
     fn plus(mut self, other: Self) -> Self {

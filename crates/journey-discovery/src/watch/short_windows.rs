@@ -11,7 +11,7 @@ use crate::waits::Waits;
 
 /// The minimum G statistic. Chance reaches it once in four billion tests, and four weeks have about
 /// ten million.
-const SURPRISE_MIN: f64 = 40.0;
+const G_STATISTIC_MIN: f64 = 40.0;
 /// The minimum factor by which the odds of a step, or the median of a wait, have changed.
 pub(super) const FACTOR_MIN: f64 = 3.0;
 /// The minimum change of a share. A very rare transition may triple without an alert.
@@ -104,20 +104,20 @@ impl Evidence {
 /// Returns the number of affected customers if the share is an anomaly.
 fn differs([now, usual, part, next, before]: Sides<Share>) -> Option<f64> {
     let is_up = now.rate() > usual.rate();
-    let stands_out = |from: Share, surprise_min| {
+    let stands_out = |from: Share, statistic_min| {
         let factor = now.odds() / from.odds();
         (if is_up { factor } else { factor.recip() }) >= FACTOR_MIN
-            && now.surprise(from) >= surprise_min
+            && now.g_statistic(from) >= statistic_min
     };
     let difference = (now.rate() - usual.rate()).abs();
     let n_people = difference * now.whole as f64;
     let is_change = usual.whole >= USUAL_MIN[0]
         && difference >= DIFFERENCE_MIN
         && n_people >= PEOPLE_MIN
-        && stands_out(usual, SURPRISE_MIN)
+        && stands_out(usual, G_STATISTIC_MIN)
         // Behavior does not change exactly where a part of the day ends.
-        && [(part, SURPRISE_MIN / 2.0), (next, 0.0), (before, 0.0)]
+        && [(part, G_STATISTIC_MIN / 2.0), (next, 0.0), (before, 0.0)]
             .into_iter()
-            .all(|(it, surprise_min)| it.whole < USUAL_MIN[1] || stands_out(it, surprise_min));
+            .all(|(it, statistic_min)| it.whole < USUAL_MIN[1] || stands_out(it, statistic_min));
     is_change.then_some(n_people)
 }

@@ -32,7 +32,7 @@ impl Default for ChangeStudy {
 }
 
 impl ChangeStudy {
-    fn look(&mut self, now: Timestamp) {
+    fn scan(&mut self, now: Timestamp) {
         let (hour, mut evidence) = (end_hour(now), self.watch.recent_evidence(now));
         // The baseline is the expensive part, and at low volume most scans do not need it.
         if evidence.has_busy_step() {
@@ -54,18 +54,18 @@ impl ChangeStudy {
 impl Study for ChangeStudy {
     type Report = Alerts;
 
-    const GOES_BY_TIME: bool = true;
+    const IS_TIME_ORDERED: bool = true;
 
-    fn look_at(&mut self, event: &CustomerEvent, names: &mut Names) -> Option<Seen> {
+    fn extract(&mut self, event: &CustomerEvent, names: &mut Names) -> Option<Seen> {
         let (step, is_failure) = step_of(event)?;
         Some(Seen {
-            step: names.learn(&step),
+            step: names.intern(&step),
             mark: is_failure.into(),
             ..Seen::default()
         })
     }
 
-    fn take(
+    fn process(
         &mut self,
         all: &[Sighting],
         names: &Names,
@@ -77,19 +77,19 @@ impl Study for ChangeStudy {
             let before = before.map_or(slot, |it| it.unix_ms() / SLOT_MS);
             // Later in a period without events, the short windows are empty.
             for begun in before + 1..=slot.min(before + SLOTS_KEPT) {
-                self.look(Timestamp::from_unix_ms(begun * SLOT_MS));
+                self.scan(Timestamp::from_unix_ms(begun * SLOT_MS));
             }
             let (step, is_failure) = (names.text(sighting.seen.step), sighting.seen.mark != 0);
             self.watch.advance(sighting.at);
             self.watch
-                .note(sighting.person, step, is_failure, sighting.at);
+                .record_step(sighting.person, step, is_failure, sighting.at);
         }
         Ok(())
     }
 
     fn report(mut self, _: &Names) -> Alerts {
         if let Some(last) = self.last {
-            self.look(last);
+            self.scan(last);
         }
         self.alerts
     }

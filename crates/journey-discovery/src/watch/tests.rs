@@ -1,4 +1,4 @@
-//! The long windows and the life of an alert, on a synthetic checkout with two outcomes.
+//! The long windows and the alert lifecycle, on a synthetic checkout with two outcomes.
 
 use std::ops::Range;
 
@@ -66,12 +66,13 @@ impl Checkout {
         self.next_visit -= mean_gap * (1.0 - self.random.random::<f64>()).ln();
         if (8..22).contains(&(second % DAY / HOUR)) {
             let customer = self.random.random();
-            let next = match self.random.random_bool(share) {
-                true => self.outcome,
-                false => "home",
+            let next = if self.random.random_bool(share) {
+                self.outcome
+            } else {
+                "home"
             };
-            self.watch.note(customer, "pay", false, at(second));
-            (self.watch).note(customer, next, next == "pay_failed", at(second + 20));
+            self.watch.record_step(customer, "pay", false, at(second));
+            (self.watch).record_step(customer, next, next == "pay_failed", at(second + 20));
         }
     }
 }

@@ -1,4 +1,4 @@
-//! What came of a journey, read off the facts of its customer.
+//! Derives the actual results of a test from its customer's facts.
 
 use std::collections::BTreeMap;
 
@@ -10,14 +10,14 @@ use journey_types::{InstanceNumber, JourneyId, Sequence, Value};
 
 use crate::sent_message::SentMessage;
 
-/// What came of the journey, as its facts tell.
+/// The actual results of the journey under test.
 pub(super) struct Found {
     pub(super) newest: Option<InstanceNumber>,
     pub(super) state: &'static str,
     pub(super) outcome: String,
     pub(super) n_entered: u64,
     pub(super) goals: Vec<String>,
-    /// Messages that went out, with the fact that granted each.
+    /// The sent messages, with the sequence number of the fact that granted each.
     pub(super) sent: Vec<(Sequence, SentMessage)>,
     pub(super) emitted: Vec<String>,
     pub(super) vars: BTreeMap<String, Value>,
@@ -36,7 +36,7 @@ impl Found {
             vars: BTreeMap::new(),
         };
         for (at, fact) in facts.iter().enumerate() {
-            found.note(fact, journey);
+            found.record(fact, journey);
             found
                 .emitted
                 .extend(emitted_to_another(&facts[at..], journey));
@@ -48,7 +48,7 @@ impl Found {
         clippy::wildcard_enum_match_arm,
         reason = "what a test can expect; the other facts are shown in the journal"
     )]
-    fn note(&mut self, fact: &Fact, of: &JourneyId) {
+    fn record(&mut self, fact: &Fact, of: &JourneyId) {
         match &fact.body {
             FactBody::Instance(InstanceFact::Entered(entered)) if entered.journey == *of => {
                 self.newest = Some(entered.instance);
@@ -120,8 +120,8 @@ impl Found {
     }
 }
 
-/// The name of the event that the first of these facts sends to another customer, if the step that is
-/// left next is one of the journey.
+/// If the first fact sends an event to another customer, returns the event's name. The next step
+/// move must belong to `journey`, which identifies it as the sender.
 fn emitted_to_another(facts: &[Fact], journey: &JourneyId) -> Option<String> {
     let FactBody::Identity(IdentityFact::Sent(message)) = &facts.first()?.body else {
         return None;

@@ -1,4 +1,4 @@
-//! Claims about embedded tests: what passes, and what a failing one tells.
+//! Passing embedded tests, and the reports of failing ones.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -50,7 +50,7 @@ variants: [{ channel: email, body: Look }]
 "#;
 
 #[test]
-fn tests_pass_or_tell_what_was_expected_and_what_was_found() {
+fn a_failing_test_reports_expected_and_found_values() {
     let verdicts = verdicts_of(&[Source::new("help.yaml", JOURNEY)]).unwrap();
     let (wrong, right) = verdicts.split_last().unwrap();
     for one in right {
@@ -72,7 +72,7 @@ fn tests_pass_or_tell_what_was_expected_and_what_was_found() {
 }
 
 #[test]
-fn tests_are_checked_and_say_nothing_of_the_version() {
+fn tests_are_validated_and_do_not_affect_the_document_hash() {
     let misspelt = JOURNEY.replace("expect: { state: exited,", "expect: { stat: exited,");
     let error = verdicts_of(&[Source::new("help.yaml", misspelt.as_str())]).unwrap_err();
     let error = error.to_string();
@@ -98,7 +98,7 @@ fn tests_are_checked_and_say_nothing_of_the_version() {
 }
 
 #[test]
-fn a_test_enrolls_and_may_expect_that_the_rules_refuse_it() {
+fn a_test_can_enroll_and_expect_a_denied_entry() {
     const ENROLLED: &str = r"
 journey: offer
 entry: [{ api: enroll, where: input.tier == 'gold' }]
@@ -123,7 +123,7 @@ tests:
 }
 
 #[test]
-fn what_timers_begin_is_answered_like_anything_else() {
+fn effects_started_by_timers_are_settled() {
     const TIMED: &str = r"
 journey: timed
 entry: [{ event: a }]
@@ -157,7 +157,7 @@ variants: [{ channel: email, subject: s, body: x }, { channel: push, body: y }]
 }
 
 #[test]
-fn an_answer_to_one_step_leaves_the_others_their_work() {
+fn an_outcome_for_one_step_leaves_other_steps_pending() {
     const TWO: &str = r"
 journey: two
 entry: [{ event: a }]
@@ -229,7 +229,7 @@ variants: [{ channel: sms, body: x }]
 }
 
 #[test]
-fn a_test_may_expect_what_the_customer_reads() {
+fn a_test_can_assert_on_rendered_messages() {
     const SPOKEN: &str = r#"
 journey: spoken
 entry: [{ event: a }]
@@ -255,12 +255,12 @@ variants:
   - { channel: email, locale: de, subject: "Hallo {{ customer.traits.first_name | default('du') }}", body: "{{ entry.properties.total | money('EUR') }}" }
 "#;
     let verdicts = verdicts_of(&[Source::new("spoken.yaml", SPOKEN)]).unwrap();
-    let told: Vec<String> = verdicts
+    let lines: Vec<String> = verdicts
         .iter()
         .map(|one| format!("{}: {}", one.name, one.differences.join("; ")))
         .collect();
     assert_eq!(
-        told,
+        lines,
         [
             "in her language: ".to_owned(),
             r#"in another: sent k, locale: expected "de", found none; sent k, subject: expected "Hallo Ann", found "Hello there"; sent k, title: expected "x", found none"#.to_owned(),
@@ -272,8 +272,8 @@ variants:
 }
 
 #[test]
-fn a_test_ends_when_nobody_waits_any_more() {
-    const RESTLESS: &str = r"
+fn cancellation_stops_a_test() {
+    const ENDLESS_LOOP: &str = r"
 journey: restless
 entry: [{ event: a }]
 steps:
@@ -283,9 +283,9 @@ tests:
   - { name: short, given: [{ at: 0s, event: a }], until: 1m, expect: { state: active } }
   - { name: long, given: [{ at: 0s, event: a }], until: 300d, expect: { state: active } }
 ";
-    let compiled = compile(&[Source::new("restless.yaml", RESTLESS)]).unwrap();
-    let n_asked = AtomicU64::new(0);
-    let is_over: IsOver = Arc::new(move || n_asked.fetch_add(1, Ordering::Relaxed) > 1_000);
+    let compiled = compile(&[Source::new("restless.yaml", ENDLESS_LOOP)]).unwrap();
+    let n_polls = AtomicU64::new(0);
+    let is_over: IsOver = Arc::new(move || n_polls.fetch_add(1, Ordering::Relaxed) > 1_000);
     let ended = run_tests(&compiled, &is_over);
     let ended = ended.unwrap_err().to_string();
     let expected =
@@ -294,7 +294,7 @@ tests:
 }
 
 #[test]
-fn a_test_sees_into_branches_chooses_arms_and_is_of_one_customer() {
+fn a_test_checks_branches_forces_arms_and_ignores_other_customers() {
     const TOGETHER: &str = r#"
 journey: both
 entry: [{ event: a }]
@@ -322,4 +322,28 @@ tests:
         differences,
         ["", "", "", "", "", "step: expected tell, found both"]
     );
+}
+
+#[test]
+fn a_test_needs_no_event() {
+    let yaml = r#"
+journey: trial
+policy: { purpose: service }
+entry:
+  - qualify: has(customer.traits.ends) && customer.traits.ends - now <= span("3d")
+  - schedule: "0 9 1 2 *"
+steps: { rest: { delay: 90d } }
+tests:
+  - name: a date comes near
+    customer: { traits: { ends: "2026-01-15T09:00:00Z" } }
+    until: 8d
+    expect: { entered: 1 }
+  - { name: the schedule runs, given: [], until: 30d, expect: { entered: 1 } }
+  - { name: nothing happens, expect: { state: none } }
+"#;
+    let verdicts = verdicts_of(&[Source::new("trial.yaml", yaml)]).unwrap();
+    assert_eq!(verdicts.len(), 3);
+    for verdict in verdicts {
+        assert!(verdict.differences.is_empty(), "{verdict:?}");
+    }
 }

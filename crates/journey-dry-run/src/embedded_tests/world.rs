@@ -1,5 +1,4 @@
-//! One customer in virtual time: what a test gives happens, and what came of it is held against
-//! what it expects.
+//! Runs one test for one customer in virtual time, and compares the results with the expectations.
 
 use std::collections::BTreeMap;
 use std::fmt::Debug;
@@ -24,30 +23,30 @@ use super::found::Found;
 use super::requests;
 use crate::sent_message::SentMessage;
 
-/// The id of the customer of a test.
+/// The ID of the test's customer.
 const CUSTOMER: &str = "test";
-/// The worker that answers calls and tasks, there only while it does. Messages are answered by the
-/// partition itself.
-const WORK: WorkerId = WorkerId(2);
-/// Bytes of customers that wait to be written: a test has one customer.
+/// The worker for calls and tasks. It is subscribed only while it takes a dispatch. The partition
+/// settles messages itself.
+const WORKER: WorkerId = WorkerId(2);
+/// Maximum bytes of unflushed customer state. A test has only one customer.
 const DIRTY_SIZE_BYTES_MAX: usize = 16 * 1024 * 1024;
 
-/// Why a test does not come to its end.
+/// A test could not run to completion.
 #[derive(Debug)]
-pub(super) enum Fault {
-    /// What it gives cannot happen.
-    OfTest(String),
-    /// The partition failed, or nobody waits any more.
-    OfPartition(PartitionError),
+pub(super) enum TestError {
+    /// An input of the test cannot be applied.
+    InvalidInput(String),
+    /// The partition failed, or the run was cancelled.
+    Partition(PartitionError),
 }
 
-impl From<PartitionError> for Fault {
+impl From<PartitionError> for TestError {
     fn from(error: PartitionError) -> Self {
-        Self::OfPartition(error)
+        Self::Partition(error)
     }
 }
 
-pub(super) struct World {
+pub(super) struct TestRun {
     partition: SoloPartition,
     catalog: Arc<Catalog>,
     journey: JourneyId,
@@ -56,7 +55,7 @@ pub(super) struct World {
     n_events: usize,
 }
 
-impl World {
+impl TestRun {
     pub(super) fn new(
         catalog: &Arc<Catalog>,
         journey: &JourneyId,
@@ -77,7 +76,7 @@ impl World {
         let facts = Arc::new(Mutex::new(Vec::new()));
         let seen = Arc::clone(&facts);
         partition.observe(Box::new(move |of, fact| {
-            // Those to whom it emits have instances with the same numbers.
+            // Ignore the recipients of emitted events, whose instance numbers would collide.
             if of.customer.as_str() == CUSTOMER {
                 let mut seen = seen.lock().unwrap_or_else(PoisonError::into_inner);
                 seen.push(fact.clone());
@@ -96,9 +95,10 @@ impl World {
         })
     }
 
-    /// Lets happen what the test gives, until its time is over.
-    pub(super) fn play(&mut self, test: &EmbeddedTest) -> Result<(), Fault> {
-        if !test.traits.is_empty() {
+    /// Applies the test's inputs, and advances time to the end of the test.
+    pub(super) fn play(&mut self, test: &EmbeddedTest) -> Result<(), TestError> {
+        // Without inputs, only this event creates the customer.
+        if !test.traits.is_empty() || test.given.is_empty() {
             self.event(
                 EventName::new("identify").expect("a valid name"),
                 test.traits.clone(),
@@ -110,7 +110,7 @@ impl World {
             if at > end {
                 break;
             }
-            self.go_to(at)?;
+            self.advance_to(at)?;
             match &given.kind {
                 GivenKind::Event { name, properties } => {
                     self.event(name.clone(), properties.clone())?;
@@ -122,20 +122,20 @@ impl World {
         Ok(self.finish(end)?)
     }
 
-    /// Lets happen what is due up to and with an instant. A timer fires in a turn stamped one
-    /// millisecond after it is due, and what follows from it is due later by as much: that is no
-    /// time that its author meant.
+    /// Runs everything that is due up to and including `instant`. A timer fires in a turn stamped
+    /// one millisecond after its due time, which delays later timers too. This method compensates
+    /// for that drift.
     fn finish(&mut self, instant: Timestamp) -> Result<(), PartitionError> {
         let mut n_fired = None;
         while n_fired != Some(self.n_fired()) {
             let n = self.n_fired();
             n_fired = Some(n);
-            self.go_to(instant.plus(TimeSpan::from_ms(1 + n)))?;
+            self.advance_to(instant.plus(TimeSpan::from_ms(1 + n)))?;
         }
         Ok(())
     }
 
-    /// How many timers have taken effect.
+    /// The number of timers that have fired.
     fn n_fired(&self) -> i64 {
         let is_fired = |fact: &&Fact| {
             matches!(
@@ -147,12 +147,16 @@ impl World {
         i64::try_from(facts.iter().filter(is_fired).count()).unwrap_or(i64::MAX)
     }
 
-    fn go_to(&mut self, instant: Timestamp) -> Result<(), PartitionError> {
+    fn advance_to(&mut self, instant: Timestamp) -> Result<(), PartitionError> {
         let instant = instant.max(self.partition.now());
         self.partition.advance_to(instant)
     }
 
-    fn event(&mut self, name: EventName, properties: BTreeMap<String, Value>) -> Result<(), Fault> {
+    fn event(
+        &mut self,
+        name: EventName,
+        properties: BTreeMap<String, Value>,
+    ) -> Result<(), TestError> {
         self.n_events += 1;
         let event = CustomerEvent {
             customer: self.customer.clone(),
@@ -164,22 +168,23 @@ impl World {
             device: None,
             properties,
         };
-        // Values get their declared types, as on a node. An event that does not fit is used as written.
+        // Values get their declared types, as on a node. An event that does not fit is used as
+        // written.
         let mut converted = event.clone();
         let schemas = &self.catalog.within(&event.customer.workspace).schemas;
         let event = schemas
             .conform(&mut converted)
             .map_or(event, |()| converted);
         if let Answer::Rejected(rejection) = self.partition.ingest(event, IngestMode::Live)? {
-            return Err(Fault::OfTest(format!(
+            return Err(TestError::InvalidInput(format!(
                 "an event of the test was rejected: {rejection}"
             )));
         }
         Ok(())
     }
 
-    /// What the rules refuse is no fault of the test: it may expect just that.
-    fn enroll(&mut self, input: BTreeMap<String, Value>) -> Result<(), Fault> {
+    /// An enrollment that the entry rules deny does not fail the test, which may expect it.
+    fn enroll(&mut self, input: BTreeMap<String, Value>) -> Result<(), TestError> {
         self.n_events += 1;
         let command = Command::Enroll(Arc::new(Enrollment {
             journey: self.journey.clone(),
@@ -190,7 +195,7 @@ impl World {
             .partition
             .submit(vec![(self.customer.clone(), command)])?;
         if let Some(Answer::Rejected(rejection)) = answers.into_iter().next() {
-            return Err(Fault::OfTest(format!(
+            return Err(TestError::InvalidInput(format!(
                 "an enroll call of the test was rejected: {rejection}"
             )));
         }
@@ -214,30 +219,31 @@ impl World {
         }))
     }
 
-    fn answer(&mut self, step: &StepId, result: &Result<Value, String>) -> Result<(), Fault> {
+    fn answer(&mut self, step: &StepId, result: &Result<Value, String>) -> Result<(), TestError> {
         if self.destination_of(step)?.is_none() {
             // A timer due at this very instant may lead to the step.
             self.finish(self.partition.now())?;
         }
         let Some(destination) = self.destination_of(step)? else {
             let now = self.partition.now();
-            return Err(Fault::OfTest(format!(
+            return Err(TestError::InvalidInput(format!(
                 "nothing waits for the outcome of step `{step}` at {now}"
             )));
         };
-        self.subscribe(WORK, Destinations::only([destination]))?;
+        self.subscribe(WORKER, Destinations::only([destination]))?;
         let dispatches = self.partition.take_dispatches();
-        self.partition.input(Input::Unsubscribe(WORK))?;
-        let is_it = |one: &Dispatch| one.row.step == *step && one.row.journey == self.journey;
-        let (mut asked, mut others): (Vec<_>, Vec<_>) = dispatches.into_iter().partition(is_it);
-        if !asked.is_empty() {
-            others.extend(asked.drain(1..));
+        self.partition.input(Input::Unsubscribe(WORKER))?;
+        let is_target = |one: &Dispatch| one.row.step == *step && one.row.journey == self.journey;
+        let (mut targets, mut others): (Vec<_>, Vec<_>) =
+            dispatches.into_iter().partition(is_target);
+        if !targets.is_empty() {
+            others.extend(targets.drain(1..));
         }
         for other in &others {
             self.settle(other, Outcome::Returned { retry_at: None })?;
         }
-        let Some(dispatch) = asked.pop() else {
-            return Err(Fault::OfTest(format!(
+        let Some(dispatch) = targets.pop() else {
+            return Err(TestError::InvalidInput(format!(
                 "step `{step}` was answered less than a minute ago, or waits for its retry"
             )));
         };
@@ -252,7 +258,7 @@ impl World {
         Ok(self.settle(&dispatch, outcome)?)
     }
 
-    /// Where the work of a step went that is not done.
+    /// The destination of the step's pending effect.
     fn destination_of(&self, step: &StepId) -> Result<Option<Destination>, PartitionError> {
         let state = self.state()?;
         let rows = state.iter().flat_map(|state| state.outbox.values());
@@ -281,18 +287,18 @@ impl World {
         facts.clone()
     }
 
-    /// What was sent, as it was granted.
+    /// The sent messages, as they were granted.
     pub(super) fn messages(&self) -> Vec<SentMessage> {
         let sent = Found::of(&self.facts(), &self.journey).sent;
         sent.into_iter().map(|(_, message)| message).collect()
     }
 
-    /// What happened, one line a fact.
+    /// The facts of the run, one per line.
     pub(super) fn into_journal(self) -> Vec<String> {
         self.facts().iter().map(printer::line).collect()
     }
 
-    /// What differs from what was expected.
+    /// One line per failed expectation.
     pub(super) fn differences(&self, expect: &Expectation) -> Result<Vec<String>, PartitionError> {
         let found = Found::of(&self.facts(), &self.journey);
         let state = self.state()?;
@@ -302,7 +308,7 @@ impl World {
                 differences.push(format!("{what}: expected {expected}, found {found}"));
             }
         };
-        let (step, is_parked) = place_of(state.as_deref(), found.newest, expect);
+        let (step, is_parked) = current_step(state.as_deref(), found.newest, expect);
         compare(
             "state",
             expect.state.map(str::to_owned),
@@ -330,10 +336,10 @@ impl World {
             .map(|(_, message)| message.content.as_str());
         let contents: Vec<&str> = contents.collect();
         compare("sent", expect.sent.as_ref().map(print), print(&contents));
-        for ((_, message), said) in found.sent.iter().zip(&expect.said) {
-            for (name, text) in said {
+        for ((_, message), fields) in found.sent.iter().zip(&expect.said) {
+            for (name, text) in fields {
                 let what = format!("sent {}, {name}", message.content);
-                compare(&what, Some(print(text)), message.told(name));
+                compare(&what, Some(print(text)), message.quoted_field(name));
             }
         }
         compare(
@@ -361,23 +367,23 @@ impl World {
     }
 }
 
-/// The step of an instance, or the one that is expected where a branch of it is there; and whether
-/// any of them is parked.
-fn place_of<'s>(
+/// Returns the instance's current step, or the expected step if one of its branches is there. Also
+/// returns whether the instance or a branch is parked.
+fn current_step<'s>(
     state: Option<&'s CustomerState>,
     number: Option<InstanceNumber>,
     expect: &Expectation,
 ) -> (&'s str, bool) {
     let mut family: Vec<&Arc<Instance>> = Vec::new();
-    // A branch comes behind its parent.
+    // A branch is ordered after its parent.
     for it in state.into_iter().flat_map(|it| it.instances.values()) {
         if Some(it.number) == number || family.iter().any(|one| Some(one.number) == it.parent) {
             family.push(it);
         }
     }
-    let is_meant = |it: &&Arc<Instance>| Some(&it.step) == expect.step.as_ref();
-    let meant = family.iter().copied().find(is_meant);
-    let shown = meant.or(family.first().copied());
+    let is_expected = |it: &&Arc<Instance>| Some(&it.step) == expect.step.as_ref();
+    let expected = family.iter().copied().find(is_expected);
+    let shown = expected.or(family.first().copied());
     (
         shown.map_or("none", |it| it.step.as_str()),
         family.iter().any(|it| it.parked.is_some()),

@@ -34,7 +34,7 @@ impl PastEvent {
         received_at: Timestamp,
         event: CustomerEvent,
     ) -> Self {
-        // A customer does not store its time of creation. A short history shows in the timeline.
+        // A customer's creation time is not stored, so the timeline's first stamp is used.
         let has_no_past = customer
             .timeline
             .first_stamp()

@@ -1,4 +1,4 @@
-//! What a simulation has learned about the bad outcomes of its policies.
+//! The predictive signals that a simulation found for the bad outcomes of its policies.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,7 +7,8 @@ use journey_model::Catalog;
 use journey_types::{DefinitionVersion, JourneyId, WorkspaceId};
 use serde::Serialize;
 
-/// The results of one bad outcome in one workspace. The fields mean the same as in `BadOutcomeReport` of the API.
+/// The results of one bad outcome in one workspace. The fields mean the same as in
+/// `BadOutcomeReport` of the API.
 #[derive(Debug, Clone, Serialize)]
 pub struct OutcomeResults {
     /// The name of the outcome.
@@ -52,11 +53,11 @@ pub struct ThresholdResults {
 /// The cases that a signal or a threshold selects.
 #[derive(Debug, Clone, Copy, Serialize)]
 pub struct SelectedCases {
-    /// Their number.
+    /// The number of cases.
     pub cases: u64,
-    /// The share of them that ended badly.
+    /// The share of these cases that ended badly.
     pub precision: f64,
-    /// Their share of all bad cases.
+    /// The share of all bad cases that were selected.
     pub recall: f64,
 }
 

@@ -1,5 +1,5 @@
-//! What a draft does otherwise than a baseline. Both are played the same events in step, so what
-//! they do alike is forgotten at once.
+//! Compares a draft with a baseline. Both replay the same events in lockstep, so matching
+//! observations are discarded immediately.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,41 +11,41 @@ use serde::{Deserialize, Serialize};
 use super::{JourneyReport, SimulationReport};
 use crate::sent_message::{SentMessage, as_text, instant_of_text};
 
-/// Differences that are kept to be looked at; the others are counted.
+/// Maximum number of differences kept as examples. The others are only counted.
 const EXAMPLES_MAX: usize = 10;
 
 /// How a draft differs from its baseline.
 #[derive(Debug, Clone, Serialize)]
 pub struct Comparison {
-    /// Whether nothing differs.
+    /// Whether there are no differences.
     pub equal: bool,
-    /// Customers with another entry, message or ending, or with one at another time.
+    /// The number of customers whose entries, messages or endings differ in content or time.
     pub customers: u64,
     /// The counts that differ.
     pub counts: Vec<CountDifference>,
-    /// The earliest things that only one of the two does.
+    /// The earliest observations that occur on only one side.
     pub examples: Vec<Difference>,
 }
 
 /// A count that differs.
 #[derive(Debug, Clone, Serialize)]
 pub struct CountDifference {
-    /// Of which journey; empty for counts of events.
+    /// The journey. Empty for event counts.
     pub journey: String,
-    /// Such as `entered`, `messages reminder`.
+    /// The name of the count, such as `entered` or `messages reminder`.
     pub what: String,
-    /// With the baseline.
+    /// The value in the baseline.
     pub baseline: u64,
-    /// With the draft.
+    /// The value in the draft.
     pub draft: u64,
 }
 
-/// Something that only one of the two does.
+/// An observation that occurs on only one side.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Difference {
-    /// Whether that is the draft.
+    /// Whether it occurs in the draft, as opposed to the baseline.
     pub in_draft: bool,
-    /// What.
+    /// The observation.
     #[serde(flatten)]
     pub observation: Observation,
 }
@@ -53,14 +53,14 @@ pub struct Difference {
 /// An entry, a message or an ending.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Observation {
-    /// When.
+    /// The time.
     #[serde(serialize_with = "as_text", deserialize_with = "instant_of_text")]
     pub at: Timestamp,
-    /// Where.
+    /// The customer's workspace.
     pub workspace: String,
-    /// To whom.
+    /// The customer.
     pub customer_id: String,
-    /// In words.
+    /// A human-readable description.
     pub what: String,
     /// The fields of a message.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
@@ -106,8 +106,8 @@ pub(super) struct Differences {
 }
 
 impl Differences {
-    /// Takes what each of the two has done in the same stretch of time.
-    pub(super) fn note(&mut self, baseline: Vec<Observation>, draft: Vec<Observation>) {
+    /// Compares the observations of both sides for the same time span.
+    pub(super) fn record(&mut self, baseline: Vec<Observation>, draft: Vec<Observation>) {
         let mut surplus: BTreeMap<Observation, i64> = BTreeMap::new();
         for (observations, sign) in [(baseline, -1), (draft, 1)] {
             for observation in observations {

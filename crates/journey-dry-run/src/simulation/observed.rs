@@ -1,4 +1,4 @@
-//! What is noted of a simulation while the journeys run.
+//! Collects durations, messages and observations during a simulation.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -11,42 +11,42 @@ use serde::{Deserialize, Serialize};
 use super::comparison::Observation;
 use crate::sent_message::SentMessage;
 
-/// Messages kept with their text: enough to see how they read; nobody reads on.
+/// Maximum number of messages kept with their text. A sample is enough for review.
 pub(super) const MESSAGES_KEPT_MAX: usize = 100;
 
-/// A message and who got it.
+/// A message and its recipient.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct SentTo {
     /// The customer.
     pub customer_id: String,
-    /// What they got.
+    /// The message.
     #[serde(flatten)]
     pub message: SentMessage,
 }
 
-/// What was noted.
+/// The data collected from facts.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Observed {
-    /// Seconds that completed instances took, by journey.
+    /// The durations of completed instances in seconds, by journey.
     pub(super) durations: BTreeMap<JourneyId, Vec<f64>>,
     /// The first messages.
     pub(super) messages: Vec<SentTo>,
     pub(super) n_messages: u64,
-    /// What was not compared yet; `None` where nothing is.
+    /// Observations that were not compared yet. `None` if there is no comparison.
     observations: Option<Vec<Observation>>,
 }
 
-/// Shares what it notes with the partition that it looks at.
+/// A handle to the collected data, shared with the observed partition.
 #[derive(Debug, Default)]
 pub(super) struct Observer(Arc<Mutex<Observed>>);
 
 impl Observer {
-    pub(super) fn of_facts(&self) -> FactObserver {
+    pub(super) fn fact_observer(&self) -> FactObserver {
         let observed = Arc::clone(&self.0);
-        Box::new(move |customer, fact| lock(&observed).note(customer, fact))
+        Box::new(move |customer, fact| lock(&observed).record(customer, fact))
     }
 
-    /// What has happened since the last call; before the first, nothing is kept.
+    /// Takes the observations since the last call. The first call starts the collection.
     pub(super) fn observations(&self) -> Vec<Observation> {
         lock(&self.0)
             .observations
@@ -54,7 +54,7 @@ impl Observer {
             .unwrap_or_default()
     }
 
-    /// What was noted so far.
+    /// Takes the data collected so far.
     pub(super) fn take(&self) -> Observed {
         std::mem::take(&mut *lock(&self.0))
     }
@@ -65,7 +65,7 @@ fn lock(observed: &Mutex<Observed>) -> MutexGuard<'_, Observed> {
 }
 
 impl Observed {
-    fn note(&mut self, customer: &CustomerKey, fact: &Fact) {
+    fn record(&mut self, customer: &CustomerKey, fact: &Fact) {
         if let Some(observations) = &mut self.observations {
             observations.extend(Observation::of(customer, fact));
         }

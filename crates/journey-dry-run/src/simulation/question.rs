@@ -12,8 +12,8 @@ use super::{SimulationOptions, check_answers};
 use crate::compile::Compiled;
 use crate::error::DryRunError;
 
-/// How far after the last event a replay on the nodes can end, which is as far as one without an end
-/// runs. With a recurring schedule, the time and memory of a task grow with this span.
+/// How far after the last event a replay on the nodes can end, which is as far as one without an
+/// end runs. With a recurring schedule, the time and memory of a task grow with this span.
 const DAYS_AFTER_LAST_EVENT_MAX: i64 = 400;
 
 /// The kind, id, hash, file name and text of a document.
@@ -28,7 +28,7 @@ pub struct ReplayQuestion {
     until: Option<Timestamp>,
     /// A JSON object with the answer of each step.
     answers: String,
-    /// Whether the nodes must give up if their result could differ from that of a local replay.
+    /// Whether the nodes must abort if their result could differ from that of a local replay.
     pub is_exact: bool,
 }
 
@@ -39,7 +39,7 @@ impl ReplayQuestion {
     /// Creates a question that requires an exact result.
     ///
     /// # Errors
-    /// When an answer is for a step that is no call and no task.
+    /// If an answer is for a step that is neither a call nor a task.
     pub fn new(
         draft: &Compiled,
         baseline: Option<&Compiled>,
@@ -107,7 +107,8 @@ impl Compiled {
         if self.catalog.learns() {
             Some("learned models")
         } else {
-            (channels.any(|it| it.rate.is_some())).then_some("a channel rate")
+            (channels.any(|it| it.rate.is_some() || it.warm_up.is_some()))
+                .then_some("a channel rate")
         }
     }
 }

@@ -1,4 +1,4 @@
-//! The events of a simulation, gathered from files or one by one.
+//! The input events of a simulation, read from files or added one by one.
 
 use std::sync::Arc;
 
@@ -10,19 +10,19 @@ use super::{LineCounts, Notice, Recording, SimulationOptions};
 use crate::error::DryRunError;
 use crate::sorted_events::{EventSorter, PlacedEvent, SORT_SIZE_BYTES_MAX};
 
-/// Events that wait to be played, however many.
+/// Events to replay. They spill to disk if they do not fit in memory.
 #[derive(Debug)]
 pub struct RecordedEvents {
     pub(super) sorter: EventSorter,
     pub(super) lines: LineCounts,
-    /// What people call the places that they come from.
+    /// The display names of the events' sources.
     pub(super) names: Vec<Arc<str>>,
-    /// If these are the events of only some customers, the time of the last event of all.
+    /// If these events cover only some customers, the time of the last event of all customers.
     pub(super) last: Option<Timestamp>,
 }
 
 impl RecordedEvents {
-    /// None yet, of a place that is no file.
+    /// An empty set of events, for a source that is not a file.
     #[must_use]
     pub fn named(name: &str) -> Self {
         Self {
@@ -44,10 +44,10 @@ impl RecordedEvents {
         }
     }
 
-    /// Takes the next event of that place.
+    /// Adds the next event.
     ///
     /// # Errors
-    /// When what does not fit into memory cannot be spilled to disk.
+    /// If events cannot be spilled to disk.
     pub fn push(&mut self, event: CustomerEvent, mode: IngestMode) -> Result<(), DryRunError> {
         self.lines.read += 1;
         let placed = PlacedEvent {
@@ -59,10 +59,10 @@ impl RecordedEvents {
         self.sorter.push(placed).map_err(DryRunError::Spill)
     }
 
-    /// Reads every file.
+    /// Reads all files.
     ///
     /// # Errors
-    /// When a file cannot be read or holds too much, or it is over before the end.
+    /// If a file cannot be read or has too many events, or if the read is cancelled.
     pub fn read(
         recording: &Recording<'_>,
         options: &SimulationOptions,

@@ -1,4 +1,4 @@
-//! One set of documents in a partition of its own, and events on their way into it.
+//! Replays events through one set of documents, on its own partition.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -17,15 +17,16 @@ use crate::compile::Compiled;
 use crate::error::DryRunError;
 
 /// How long virtual time continues after the last event.
-const RUN_ON_MAX: TimeSpan = TimeSpan::from_days(400);
-/// Customers the partition's core keeps in memory.
+const RUN_AFTER_LAST_EVENT_MAX: TimeSpan = TimeSpan::from_days(400);
+/// Maximum number of customers that the partition keeps in memory.
 const HOSTED_CUSTOMERS_MAX: usize = 10_000;
-/// Bytes of customers that wait to be written into the memory engine.
+/// Maximum bytes of customer state not yet flushed to the in-memory storage engine.
 const DIRTY_SIZE_BYTES_MAX: usize = 256 * 1024 * 1024;
-/// Names of events that are counted one by one: more than anybody compares with those of journeys.
+/// Maximum number of event names that are counted. Users compare the list with their journeys by
+/// eye, so a longer one would not help.
 const EVENT_NAMES_MAX: usize = 50;
 
-/// How often events of a name were accepted, of the first names that came.
+/// The number of accepted events by name, for the first [`EVENT_NAMES_MAX`] names.
 pub(super) type EventNames = BTreeMap<EventName, u64>;
 
 pub(super) struct Replay {
@@ -38,7 +39,7 @@ pub(super) struct Replay {
 }
 
 impl Replay {
-    /// Begins with nobody inside, and with the counts of what was read.
+    /// Starts without customers. `lines` holds the counts from reading the events.
     pub(super) fn begin(
         catalog: &Arc<Catalog>,
         start: Timestamp,
@@ -57,7 +58,7 @@ impl Replay {
         partition.answer_steps(options.answers.clone());
         partition.interrupt_when(Arc::clone(&options.is_over));
         let observer = Observer::default();
-        partition.observe(observer.of_facts());
+        partition.observe(observer.fact_observer());
         Ok(Self {
             partition,
             catalog: Arc::clone(catalog),
@@ -99,7 +100,8 @@ impl Replay {
         &self.partition
     }
 
-    /// Gives an event in at its own time, unless that is behind the end; says why it is refused.
+    /// Ingests an event at its own time, unless that is after the end. Returns the reason if the
+    /// event is rejected.
     pub(super) fn play(
         &mut self,
         event: CustomerEvent,
@@ -110,26 +112,26 @@ impl Replay {
             self.lines.after_until += 1;
             return Ok(None);
         }
-        // Also for one that is refused: two replays stay in step.
+        // Advance for rejected events too, so that two replays stay in lockstep.
         self.partition.advance_to(event.occurred_at)?;
-        let refused = self.take(event, mode)?.err();
-        self.lines.rejected += u64::from(refused.is_some());
-        Ok(refused)
+        let rejection = self.ingest(event, mode)?.err();
+        self.lines.rejected += u64::from(rejection.is_some());
+        Ok(rejection)
     }
 
-    /// What has happened since the last call; before the first, nothing is kept.
+    /// Takes the observations since the last call. The first call starts the collection.
     pub(super) fn observations(&self) -> Vec<Observation> {
         self.observer.observations()
     }
 
-    /// Lets time run out, and returns the totals with the last observations. If this replay has only
-    /// some customers, `last` is the time of the last event of all.
+    /// Advances to the end, and returns the totals with the last observations. If this replay has
+    /// only some customers, `last` is the time of the last event of all customers.
     pub(super) fn finish(
         &mut self,
         last: Option<Timestamp>,
     ) -> Result<(Totals, Vec<Observation>), DryRunError> {
         let last = last.unwrap_or(self.partition.now());
-        let end = self.until.unwrap_or(last.plus(RUN_ON_MAX));
+        let end = self.until.unwrap_or(last.plus(RUN_AFTER_LAST_EVENT_MAX));
         // A timer due at the very end still fires, in a turn stamped one millisecond later.
         let last_change = self.partition.run_out(end.plus(TimeSpan::from_ms(1)))?;
         let n_timers_left = self.partition.timers_left()?;
@@ -154,21 +156,21 @@ impl Replay {
         Ok((totals, observations))
     }
 
-    /// Takes one event in, checked as a node checks it, or tells why it is refused.
-    fn take(
+    /// Validates and ingests one event as a node does. The inner error is the rejection reason.
+    fn ingest(
         &mut self,
         mut event: CustomerEvent,
         mode: IngestMode,
     ) -> Result<Result<(), String>, DryRunError> {
         let at = event.occurred_at;
-        if let Err(fault) = event.validate(at) {
-            return Ok(Err(fault.to_string()));
+        if let Err(error) = event.validate(at) {
+            return Ok(Err(error.to_string()));
         }
         let catalog = self.catalog.within(&event.customer.workspace);
-        if let Err(fault) = catalog.schemas.conform(&mut event)
+        if let Err(error) = catalog.schemas.conform(&mut event)
             && !journey_customer::ConsentStatement::overrides_schema(&event, catalog)
         {
-            return Ok(Err(fault.to_string()));
+            return Ok(Err(error.to_string()));
         }
         let is_unmerged = catalog.identity.leaves_unmerged(&event);
         let name = event.name.clone();
@@ -182,7 +184,7 @@ impl Replay {
                 self.lines.accepted_not_merged_yet += u64::from(is_unmerged);
             }
             Answer::Rejected(rejection) => return Ok(Err(rejection.to_string())),
-            Answer::Refused(refusal) => return Ok(Err(refusal.to_string())),
+            Answer::Refused(reason) => return Ok(Err(reason.to_string())),
         }
         Ok(Ok(()))
     }

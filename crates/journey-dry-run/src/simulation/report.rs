@@ -1,4 +1,4 @@
-//! What a simulation says when it is over: the counts of every journey.
+//! The final report of a simulation, with the counts of every journey.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -14,51 +14,51 @@ use super::replay::EventNames;
 use crate::findings::Findings;
 use crate::sent_message::as_text;
 
-/// What came of a simulation.
+/// The result of a simulation.
 #[derive(Debug, Clone, Serialize)]
 pub struct SimulationReport {
-    /// What became of the lines of the files.
+    /// The counts of input lines.
     pub lines: LineCounts,
-    /// Every journey by its id, also those that nobody entered.
+    /// Every journey by ID, including those without entries.
     pub journeys: BTreeMap<String, JourneyReport>,
     /// The learned signals of each bad outcome.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub bad_outcomes: Vec<super::bad_outcomes::OutcomeResults>,
-    /// When virtual time ended.
+    /// The end of virtual time.
     #[serde(serialize_with = "as_text")]
     pub virtual_end: Timestamp,
     /// Timers that would have fired later.
     pub timers_left: u64,
-    /// How often events of each name were accepted. Told where nobody came to an entry: a name that
-    /// is written otherwise is seen at once.
+    /// The number of accepted events by name. Present only if an entry was never triggered, to help
+    /// find a misspelled event name.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub event_names: Option<BTreeMap<String, u64>>,
-    /// How it differs from a baseline, where there is one.
+    /// The differences from the baseline, if any was given.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub comparison: Option<Comparison>,
-    /// The first messages that were sent. For whoever asks: no part of the report's JSON.
+    /// The first messages that were sent. Not part of the JSON report.
     #[serde(skip)]
     pub sent: Vec<SentTo>,
-    /// How many more there were.
+    /// The number of sent messages that are not in `sent`.
     #[serde(skip)]
     pub sent_not_shown: u64,
 }
 
-/// What became of lines.
+/// Counts of input lines by result.
 #[derive(Debug, Clone, Copy, Default, Serialize)]
 pub struct LineCounts {
-    /// Lines with something on them; of a list each event.
+    /// Non-blank lines. Each event in a JSON array counts as one.
     pub read: u64,
-    /// Taken in.
+    /// Accepted events.
     pub accepted: u64,
-    /// Taken in before.
+    /// Duplicates of accepted events.
     pub duplicate: u64,
-    /// No event, refused, or left out.
+    /// Invalid lines, rejected events, and events after the requested end.
     pub rejected: u64,
-    /// Of the accepted: they say that two ids are one customer.
+    /// Accepted events that link two customer IDs, which were not merged.
     #[serde(skip_serializing_if = "is_zero")]
     pub accepted_not_merged_yet: u64,
-    /// Of the rejected: they occurred after the end that was asked for, which is no fault.
+    /// Rejected events that occurred after the requested end. These are not errors.
     #[serde(skip)]
     pub after_until: u64,
     /// Whether the events merged customers, or otherwise linked one to another.
@@ -67,7 +67,7 @@ pub struct LineCounts {
 }
 
 impl LineCounts {
-    /// Whether a line was rejected for a fault of its own.
+    /// Whether a line was rejected for a reason other than occurring after the end.
     #[must_use]
     pub const fn has_faults(&self) -> bool {
         self.rejected > self.after_until
@@ -79,41 +79,41 @@ const fn is_zero(n: &u64) -> bool {
     *n == 0
 }
 
-/// What came of one journey.
+/// The results of one journey.
 #[derive(Debug, Clone, Serialize)]
 pub struct JourneyReport {
     /// Instances that entered.
     pub entered: u64,
-    /// Instances that are inside at the end.
+    /// Instances that are active at the end.
     pub active: u64,
     /// Instances that are parked at the end.
     pub parked: u64,
-    /// Instances that came to the end of their steps, or to a goal.
+    /// Instances that finished their steps or reached a goal.
     pub completed: u64,
     /// Instances held out.
     pub held_out: u64,
     /// Instances that exited, by reason.
     pub exited: BTreeMap<String, u64>,
-    /// Every step by its id.
+    /// Every step by ID.
     pub steps: BTreeMap<String, StepReport>,
     /// Messages that were granted and not withdrawn, by content.
     pub messages: BTreeMap<String, u64>,
     /// How many of `messages` were not sent, by status.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub messages_not_sent: BTreeMap<String, u64>,
-    /// Entries and messages that were refused, by reason.
+    /// Denied entries and skipped messages, by reason.
     pub refused: BTreeMap<String, u64>,
     /// Events that the journey raised, by name.
     pub emitted: BTreeMap<String, u64>,
     /// Goals reached, by id.
     pub goals: BTreeMap<String, u64>,
-    /// What they brought, by id.
+    /// The value of the reached goals, by ID.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub goal_values: BTreeMap<String, f64>,
-    /// Customers whom experiments drew into each arm, as `greet/b`.
+    /// The number of customers assigned to each experiment arm, keyed like `greet/b`.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub arms: BTreeMap<String, u64>,
-    /// Timers that took effect.
+    /// Timers that fired.
     pub timers_fired: u64,
     /// By step, the struggles that began there and the mean of each emotion.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
@@ -121,9 +121,9 @@ pub struct JourneyReport {
     /// The journey's predictions beside their outcomes.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub calibration: Vec<CalibrationReport>,
-    /// How long instances took.
+    /// The durations of instances.
     pub duration_s: Durations,
-    /// Why somebody did not enter, and the skip reasons, where there is anything to tell.
+    /// The entry counts and skip reasons, if there is anything to report.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub why: Option<Findings>,
 }
@@ -135,7 +135,7 @@ pub struct CalibrationReport {
     pub prediction: &'static str,
     /// The number of predictions that have reached their deadline.
     pub cases: f64,
-    /// Their mean probability.
+    /// The mean predicted probability.
     pub predicted: f64,
     /// The share that came true.
     pub observed: f64,
@@ -157,37 +157,37 @@ fn calibration(counts: &JourneyCounts, plan: &Plan) -> Vec<CalibrationReport> {
     .collect()
 }
 
-/// How far instances got.
+/// The instance counts of one step.
 #[derive(Debug, Clone, Copy, Serialize)]
 pub struct StepReport {
-    /// Instances that came to it.
+    /// Instances that reached the step.
     pub entered: u64,
-    /// Instances that left it, also by ending there.
+    /// Instances that left the step, including those that ended there.
     pub left: u64,
-    /// Instances that are at it.
+    /// Instances that are at the step now.
     pub now: u64,
 }
 
-/// How long instances took.
+/// The durations of instances.
 #[derive(Debug, Clone, Copy, Serialize)]
 pub struct Durations {
-    /// Those that completed; `None`: none did.
+    /// The durations of completed instances, or `None` if none completed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub completed: Option<CompletedDurations>,
 }
 
-/// How long completed instances took, in seconds.
+/// The durations of completed instances, in seconds.
 #[derive(Debug, Clone, Copy, Serialize)]
 pub struct CompletedDurations {
-    /// Half of them took no longer.
+    /// The median.
     pub p50: f64,
-    /// Nine of ten took no longer.
+    /// The 90th percentile.
     pub p90: f64,
-    /// None took longer.
+    /// The maximum.
     pub max: f64,
 }
 
-/// How a simulation ended.
+/// The final state of a simulation.
 #[derive(Debug, Clone)]
 pub(super) struct Finish {
     pub(super) virtual_end: Timestamp,
@@ -195,8 +195,7 @@ pub(super) struct Finish {
     pub(super) event_names: EventNames,
 }
 
-/// The report of a simulation, with every journey and step of the catalog, also those that nothing
-/// reached.
+/// Builds the report. It lists every journey and step of the catalog, including unreached ones.
 pub(super) fn report(
     counts: &BTreeMap<(JourneyId, DefinitionVersion), JourneyCounts>,
     catalog: &Catalog,
@@ -204,8 +203,8 @@ pub(super) fn report(
     mut observed: Observed,
     finish: Finish,
 ) -> SimulationReport {
-    let mut by_journey = nothing_yet(catalog);
-    // A placement is no journey.
+    let mut by_journey = zero_counts(catalog);
+    // The counts also include placements, which are not journeys.
     for ((journey, _), counts) in counts
         .iter()
         .filter(|((id, _), _)| catalog.journeys.contains_key(id))
@@ -223,21 +222,21 @@ pub(super) fn report(
     });
     let journeys: BTreeMap<String, JourneyReport> = journeys.collect();
     let mut found = journeys.values().filter_map(|journey| journey.why.as_ref());
-    let is_missed = found.any(|why| why.entries.iter().any(|entry| entry.came == 0));
+    let has_unused_entry = found.any(|why| why.entries.iter().any(|entry| entry.came == 0));
     SimulationReport {
         lines,
         journeys,
         bad_outcomes: super::bad_outcomes::results(counts, catalog),
         virtual_end: finish.virtual_end,
         timers_left: finish.n_timers_left,
-        event_names: is_missed.then(|| by_name(&finish.event_names)),
+        event_names: has_unused_entry.then(|| by_name(&finish.event_names)),
         comparison: None,
         sent_not_shown: observed.n_messages - observed.messages.len() as u64,
         sent: observed.messages,
     }
 }
 
-fn nothing_yet(catalog: &Catalog) -> BTreeMap<JourneyId, JourneyCounts> {
+fn zero_counts(catalog: &Catalog) -> BTreeMap<JourneyId, JourneyCounts> {
     let journeys = catalog.journeys.iter();
     let counts = journeys.map(|(journey, versions)| {
         let steps = versions.versions.values().flat_map(|plan| &plan.steps);
@@ -313,7 +312,7 @@ fn messages_not_sent(counts: &JourneyCounts) -> BTreeMap<String, u64> {
 impl CompletedDurations {
     fn of(sorted: &[f64]) -> Option<Self> {
         let max = *sorted.last()?;
-        // The smallest value that at least so many percent of all do not exceed.
+        // The nearest-rank percentile.
         let nearest_rank = |percent: usize| sorted[(sorted.len() * percent).div_ceil(100) - 1];
         Some(Self {
             p50: nearest_rank(50),

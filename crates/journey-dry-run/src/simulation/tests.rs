@@ -1,4 +1,4 @@
-//! What a simulation does with more than anybody waits for.
+//! Cancellation and limits of simulations.
 
 use std::fmt::Write as _;
 use std::sync::Arc;
@@ -11,8 +11,8 @@ use journey_types::WorkspaceId;
 use super::*;
 use crate::{compile, never};
 
-/// Goes round every minute, for ever.
-const RESTLESS: &str = "
+/// Loops every minute, forever.
+const ENDLESS_LOOP: &str = "
 journey: restless
 entry: [{ event: a }]
 steps:
@@ -20,7 +20,7 @@ steps:
   count: { update: { vars.n: 1 }, next: rest }
 ";
 
-/// One event of each customer, all at one instant.
+/// One event per customer, all at the same time.
 fn events(n_customers: usize) -> InputFile {
     let mut lines = String::new();
     for customer in 0..n_customers {
@@ -33,10 +33,10 @@ fn events(n_customers: usize) -> InputFile {
     InputFile::in_memory("events.jsonl", lines)
 }
 
-/// Says that it is over when it was asked so often.
-fn after(n_asked_max: u64) -> IsOver {
-    let n_asked = AtomicU64::new(0);
-    Arc::new(move || n_asked.fetch_add(1, Ordering::Relaxed) >= n_asked_max)
+/// A cancellation check that returns `true` after the given number of polls.
+fn cancel_after(n_polls_max: u64) -> IsOver {
+    let n_polls = AtomicU64::new(0);
+    Arc::new(move || n_polls.fetch_add(1, Ordering::Relaxed) >= n_polls_max)
 }
 
 fn played(
@@ -44,7 +44,7 @@ fn played(
     events_max: Option<u64>,
     is_over: IsOver,
 ) -> Result<SimulationReport, String> {
-    let compiled = compile(&[Source::new("restless.yaml", RESTLESS)]).unwrap();
+    let compiled = compile(&[Source::new("restless.yaml", ENDLESS_LOOP)]).unwrap();
     let format = LineFormat::json(WorkspaceId::default_workspace());
     let recording = Recording {
         files,
@@ -63,48 +63,48 @@ fn played(
 }
 
 #[test]
-fn journeys_that_never_rest_end_when_nobody_waits_any_more() {
-    let refused = played(&[events(20)], None, after(400)).unwrap_err();
+fn cancellation_stops_an_endless_journey() {
+    let error = played(&[events(20)], None, cancel_after(400)).unwrap_err();
     let expected = "timed out: 20 of 20 events were replayed, up to 2026-01-05T";
-    assert!(refused.starts_with(expected), "{refused}");
+    assert!(error.starts_with(expected), "{error}");
 }
 
-/// The first number of a refusal that says how far it came.
-fn n_done(refused: &str) -> u64 {
-    let rest = refused.strip_prefix("timed out: ").unwrap();
+/// Parses the progress count from a timeout error.
+fn n_done(error: &str) -> u64 {
+    let rest = error.strip_prefix("timed out: ").unwrap();
     rest.split(' ').next().unwrap().parse().unwrap()
 }
 
 #[test]
-fn between_events_it_is_asked_whether_anybody_waits() {
-    let refused = played(&[events(200)], None, after(500)).unwrap_err();
-    assert!((1..200).contains(&n_done(&refused)), "{refused}");
+fn cancellation_is_checked_between_events() {
+    let error = played(&[events(200)], None, cancel_after(500)).unwrap_err();
+    assert!((1..200).contains(&n_done(&error)), "{error}");
     let rest = " of 200 events were replayed, up to 2026-01-05T09:00:00Z";
-    assert!(refused.ends_with(rest), "{refused}");
+    assert!(error.ends_with(rest), "{error}");
 }
 
 #[test]
-fn reading_ends_when_nobody_waits_any_more() {
-    let refused = played(&[events(200)], None, after(100)).unwrap_err();
-    assert!((1..100).contains(&n_done(&refused)), "{refused}");
-    assert!(refused.ends_with(" events were read, and none was replayed"));
-    let refused = played(&[events(200)], None, after(0)).unwrap_err();
-    assert_eq!(n_done(&refused), 0, "{refused}");
+fn cancellation_stops_reading() {
+    let error = played(&[events(200)], None, cancel_after(100)).unwrap_err();
+    assert!((1..100).contains(&n_done(&error)), "{error}");
+    assert!(error.ends_with(" events were read, and none was replayed"));
+    let error = played(&[events(200)], None, cancel_after(0)).unwrap_err();
+    assert_eq!(n_done(&error), 0, "{error}");
 }
 
 #[test]
-fn more_events_than_are_taken_are_refused_where_they_begin() {
+fn the_event_limit_error_names_the_first_excess_line() {
     let files = [events(3), events(3)];
-    let refused = played(&files, Some(5), never()).unwrap_err();
+    let error = played(&files, Some(5), never()).unwrap_err();
     assert_eq!(
-        refused,
+        error,
         "there are more than 5 events: reading ended at events.jsonl:3"
     );
 }
 
 #[test]
 fn a_replay_on_the_nodes_ends_at_most_400_days_after_the_last_event() {
-    let compiled = compile(&[Source::new("restless.yaml", RESTLESS)]).unwrap();
+    let compiled = compile(&[Source::new("restless.yaml", ENDLESS_LOOP)]).unwrap();
     let at = |text: &str| Timestamp::parse(text).unwrap();
     let check = |until: Option<&str>| {
         let options = SimulationOptions {

@@ -14,7 +14,7 @@ use super::report::{Finish, report};
 use super::{LineCounts, SimulationReport};
 use crate::compile::Compiled;
 
-/// Reasons of rejected events that are kept: more than a client prints.
+/// Maximum number of rejection reasons kept. This is more than a client prints.
 const REJECTIONS_MAX: usize = 25;
 
 /// The totals of a draft, and of the baseline that it is compared with.

@@ -1,4 +1,4 @@
-//! A sorted run in a temporary file, which has no name and is gone with the process.
+//! A sorted run in an anonymous temporary file, which is deleted when the process exits.
 
 use std::fs::File;
 use std::io::{self, BufReader, BufWriter, ErrorKind, Read as _, Seek as _, SeekFrom, Write as _};
@@ -8,10 +8,10 @@ use journey_customer::IngestMode;
 
 use super::PlacedEvent;
 
-/// File, line, mode and length before each event.
-const HEAD_SIZE_BYTES: usize = 32;
+/// The header of each event: file, line, mode and length.
+const HEADER_SIZE_BYTES: usize = 32;
 
-/// A run that is written.
+/// Writes a run.
 #[derive(Debug)]
 pub(super) struct RunWriter {
     file: BufWriter<File>,
@@ -25,7 +25,7 @@ impl RunWriter {
 
     pub(super) fn write(&mut self, placed: &PlacedEvent) -> io::Result<()> {
         let bytes = encode_event(&placed.event);
-        let mut head = Vec::with_capacity(HEAD_SIZE_BYTES);
+        let mut header = Vec::with_capacity(HEADER_SIZE_BYTES);
         let is_history = u64::from(placed.mode == IngestMode::History);
         for number in [
             placed.file_idx as u64,
@@ -33,9 +33,9 @@ impl RunWriter {
             is_history,
             bytes.len() as u64,
         ] {
-            head.extend(number.to_le_bytes());
+            header.extend(number.to_le_bytes());
         }
-        self.file.write_all(&head)?;
+        self.file.write_all(&header)?;
         self.file.write_all(&bytes)
     }
 
@@ -45,7 +45,7 @@ impl RunWriter {
     }
 }
 
-/// A run that was written.
+/// A complete run.
 #[derive(Debug)]
 pub(super) struct Run {
     file: File,
@@ -62,7 +62,7 @@ impl Run {
     }
 }
 
-/// A run that is read.
+/// Reads a run.
 #[derive(Debug)]
 pub(super) struct RunReader {
     file: BufReader<File>,
@@ -70,7 +70,7 @@ pub(super) struct RunReader {
 }
 
 impl RunReader {
-    /// The next event; `None` at the end.
+    /// Returns the next event, or `None` at the end.
     pub(super) fn next(&mut self) -> io::Result<Option<PlacedEvent>> {
         let mut numbers = [0_u64; 4];
         for (number_idx, number) in numbers.iter_mut().enumerate() {
@@ -84,10 +84,10 @@ impl RunReader {
             }
         }
         let [file_idx, line, is_history, size_bytes] = numbers;
-        self.bytes.resize(small(size_bytes)?, 0);
+        self.bytes.resize(to_usize(size_bytes)?, 0);
         self.file.read_exact(&mut self.bytes)?;
         Ok(Some(PlacedEvent {
-            file_idx: small(file_idx)?,
+            file_idx: to_usize(file_idx)?,
             line,
             mode: match is_history {
                 0 => IngestMode::Live,
@@ -98,7 +98,7 @@ impl RunReader {
     }
 }
 
-/// A number that this process wrote as one of its own.
-fn small(number: u64) -> io::Result<usize> {
+/// Converts back a number that this process wrote from a `usize`.
+fn to_usize(number: u64) -> io::Result<usize> {
     usize::try_from(number).map_err(io::Error::other)
 }

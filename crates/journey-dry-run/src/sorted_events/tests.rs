@@ -1,4 +1,4 @@
-//! The order is the same however little memory there is.
+//! The sort order does not depend on the memory limit.
 
 use journey_customer::IngestMode;
 use journey_model::{JsonEventReader, LineDefaults};
@@ -51,17 +51,17 @@ fn spilled_events_come_back_whole_and_in_order() {
 }
 
 #[test]
-fn many_runs_are_joined_so_that_few_are_open() {
+fn runs_are_merged_to_limit_open_files() {
     let events = events(RUNS_MAX * 3 + 7);
     let mut expected = events.clone();
     expected.sort_by_key(PlacedEvent::key);
-    // Every event is a run of its own.
+    // Each event becomes a separate run.
     let (spilled, n_runs) = sorted(&events, 0);
     assert_eq!(n_runs, RUNS_MAX - 1, "then they became one");
     assert!(spilled == expected);
 }
 
 #[test]
-fn nothing_sorts_to_nothing() {
+fn empty_input_yields_no_events() {
     assert_eq!(sorted(&[], 0), (Vec::new(), 0));
 }

@@ -80,9 +80,10 @@ impl Schedule {
         if lead >= LEAD_TIME {
             return Ok(());
         }
-        let problem = match lead.is_positive() {
-            true => format!("less than {} seconds away", LEAD_TIME.as_secs()),
-            false => "in the past".to_owned(),
+        let problem = if lead.is_positive() {
+            format!("less than {} seconds away", LEAD_TIME.as_secs())
+        } else {
+            "in the past".to_owned()
         };
         Err(EditError::Invalid(format!(
             "{} is {problem} in {}, where it is now {}. Choose a later time, or send now.",
@@ -117,9 +118,10 @@ impl Schedule {
     }
 
     pub(super) fn open_until(&self) -> Timestamp {
-        let last = match self.is_local {
-            true => self.at_offset(LAST_OFFSET),
-            false => self.instant(),
+        let last = if self.is_local {
+            self.at_offset(LAST_OFFSET)
+        } else {
+            self.instant()
         };
         last.checked_add(SCAN_TIME).unwrap_or(Timestamp::MAX)
     }
@@ -160,9 +162,10 @@ impl Schedule {
 
 impl fmt::Display for Schedule {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.is_local {
-            true => write!(out, "{} in each customer's time zone", self.text()),
-            false => write!(out, "{} {}", self.text(), self.zone),
+        if self.is_local {
+            write!(out, "{} in each customer's time zone", self.text())
+        } else {
+            write!(out, "{} {}", self.text(), self.zone)
         }
     }
 }

@@ -1,10 +1,10 @@
 //! Writes a row in the first form of its operator, and reads a term in any form.
 
 use journey_model::TimeValue;
-use journey_types::{EventName, TimeSpan};
+use journey_types::{ContentId, EventName, TimeSpan};
 
 use super::Row;
-use super::operators::{OPERATORS, Operator};
+use super::operators::{Group, OPERATORS, Operator};
 use super::subject::Subject;
 use super::tokens::{Token, quoted, tokens};
 
@@ -33,6 +33,9 @@ const RESERVED: [&str; 21] = [
     "while",
 ];
 
+/// The filter that selects the events of one message, up to the message's id.
+const MESSAGE_FILTER: &str = "event.properties.?content.orValue('') == '";
+
 /// Returns the CEL of a row, or what the user must correct.
 pub(super) fn write(row: &Row) -> Result<String, String> {
     if row.subject.is_named() && row.name.trim().is_empty() {
@@ -49,7 +52,8 @@ pub(super) fn write(row: &Row) -> Result<String, String> {
     if matches!(row.subject, Subject::Event | Subject::Total) {
         EventName::new(&row.name).map_err(|error| format!("invalid event name: {error}"))?;
     }
-    let mut parts = operator.forms[0].split('$');
+    let is_for_all_time = operator.group == Group::Message && row.period.is_empty();
+    let mut parts = operator.forms[usize::from(is_for_all_time)].split('$');
     let mut written = parts.next().unwrap_or_default().to_owned();
     for part in parts {
         let (hole, rest) = part.split_at(1);
@@ -64,6 +68,10 @@ fn fill(hole: &str, row: &Row) -> Result<String, String> {
     match hole {
         "F" => path(row),
         "S" => text(&row.name, "a name"),
+        "M" => match ContentId::new(&row.name) {
+            Ok(id) => Ok(quoted(&format!("{MESSAGE_FILTER}{id}'"))),
+            Err(_) => Err("choose a message".to_owned()),
+        },
         "T" => text(&row.value, "a value"),
         "K" => text(row.property.trim(), "the property to add up"),
         "N" => number(value).ok_or_else(|| expected("a number such as 10 or 2.5", value)),
@@ -161,6 +169,11 @@ impl<'t> Reader<'t> {
             Token::Word("$F") => self.path(false)?,
             Token::Word("$O") => self.path(true)?,
             Token::Word("$S") => self.row.name = self.text()?,
+            Token::Word("$M") => {
+                let filter = self.text()?;
+                let id = filter.strip_prefix(MESSAGE_FILTER)?.strip_suffix('\'')?;
+                id.clone_into(&mut self.row.name);
+            }
             Token::Word("$K") => self.row.property = self.text().filter(|it| it.trim() == it)?,
             Token::Word("$T") => self.row.value = self.text()?,
             Token::Word("$D") => self.row.value = self.text().filter(|it| is_iso_date(it))?,
@@ -221,9 +234,10 @@ impl<'t> Reader<'t> {
             let is_indexed = self.skip("[");
             (is_indexed || self.skip(".")).then_some(())?;
             has_mark |= self.skip("?");
-            name = match is_indexed {
-                true => self.text().filter(|_| self.skip("]"))?,
-                false => self.word()?.to_owned(),
+            name = if is_indexed {
+                self.text().filter(|_| self.skip("]"))?
+            } else {
+                self.word()?.to_owned()
             };
         }
         let is_same = !self.has_path || (self.row.subject == subject && self.row.name == name);

@@ -2,12 +2,14 @@
 //!
 //! The first form is written. The others are the usual hand-written forms, which are only read. A
 //! form with a default is listed only if the default gives the operator's result for a missing value.
+//! A message operator without a period is written in its second form.
 //!
 //! ```text
 //!   $F  the subject's path          $O  the same with `?`           $S  the name, as text
 //!   $T  a text                      $D  a date                      $K  the property of a total
 //!   $N  a number                    $P  a number above 0            $Z  a number, 0 or more
 //!   $C  a count                     $U  a period                    $W  an optional `, period`
+//!   $M  the filter that selects the events of one message
 //! ```
 
 /// The operators for one type of value, or for one subject.
@@ -29,6 +31,8 @@ pub enum Group {
     Event,
     /// Sums over past events.
     Total,
+    /// Receipt of one message, and engagement with it.
+    Message,
     /// Segment membership.
     Segment,
     /// Running journeys.
@@ -50,6 +54,7 @@ impl Group {
             Self::Presence => "Any type",
             Self::Event => "Past event",
             Self::Total => "Event total",
+            Self::Message => "Message",
             Self::Segment => "Segment",
             Self::Journey => "Journey",
             Self::Consent => "Consent",
@@ -147,6 +152,7 @@ pub const OPERATORS: &[Operator] = operators! {
     Time "from" "is on or after"
         ["isTrue($F >= timestamp($D))", "$F >= timestamp($D)", "timestamp($F) >= timestamp($D)"]
     Time "within_last" "is within the last" ["isTrue($F <= now && $F > now - span($U))"]
+    Time "not_within_last" "is not within the last" ["!isTrue($F <= now && $F > now - span($U))"]
     Time "within_next" "is within the next"
         ["isTrue($F > now && $F <= now + span($U))", "$F > now && $F - now <= span($U)"]
     Time "older" "is older than" ["isTrue($F < now - span($U))", "now - $F > span($U)"]
@@ -170,6 +176,19 @@ pub const OPERATORS: &[Operator] = operators! {
     Total "total_greater" "is more than" ["history.sum($S, $K$W) > $N"]
     Total "total_at_least" "reaches" ["history.sum($S, $K$W) >= $N"]
     Total "total_less" "is below" ["history.sum($S, $K$W) < $N"]
+
+    Message "received" "was received"
+        ["history.count('journeyd.message_sent', $U, $M) > 0", "history.last('journeyd.message_sent', $M) != null"]
+    Message "not_received" "was not received"
+        ["history.absent('journeyd.message_sent', $U, $M)", "history.last('journeyd.message_sent', $M) == null"]
+    Message "opened" "was opened"
+        ["history.count('message_opened', $U, $M) > 0", "history.last('message_opened', $M) != null"]
+    Message "not_opened" "was not opened"
+        ["history.absent('message_opened', $U, $M)", "history.last('message_opened', $M) == null"]
+    Message "clicked" "was clicked"
+        ["history.count('message_clicked', $U, $M) > 0", "history.last('message_clicked', $M) != null"]
+    Message "not_clicked" "was not clicked"
+        ["history.absent('message_clicked', $U, $M)", "history.last('message_clicked', $M) == null"]
 
     Segment "member" "is a member" ["$S in customer.segments"]
     Segment "not_member" "is not a member" ["!($S in customer.segments)"]

@@ -16,6 +16,8 @@ pub enum Subject {
     Event,
     /// The sum of a property over the customer's events.
     Total,
+    /// Whether the customer has received, opened or clicked one message.
+    Message,
     /// The membership in a segment.
     Segment,
     /// Whether the customer is in a journey.
@@ -34,12 +36,13 @@ pub enum Subject {
 
 impl Subject {
     /// All subjects, in the order in which they are offered.
-    pub const ALL: [Self; 12] = [
+    pub const ALL: [Self; 13] = [
         Self::Trait,
         Self::EventProperty,
         Self::EntryProperty,
         Self::Event,
         Self::Total,
+        Self::Message,
         Self::Segment,
         Self::Journey,
         Self::Consent,
@@ -57,6 +60,7 @@ impl Subject {
             Self::EntryProperty => ("entry", "Trigger property", Some("entry.properties")),
             Self::Event => ("event", "Past event", None),
             Self::Total => ("total", "Event total", None),
+            Self::Message => ("message", "Message", None),
             Self::Segment => ("segment", "Segment", None),
             Self::Journey => ("journey", "Journey", None),
             Self::Consent => ("consent", "Consent", Some("customer.consent")),
@@ -109,6 +113,7 @@ impl Subject {
             }
             Self::Event => &[Group::Event],
             Self::Total => &[Group::Total],
+            Self::Message => &[Group::Message],
             Self::Segment => &[Group::Segment],
             Self::Journey => &[Group::Journey],
             Self::Consent => &[Group::Consent],

@@ -7,7 +7,7 @@ use journey_types::{CustomerId, Timestamp, Value};
 use proptest::prelude::*;
 use proptest::sample::select;
 
-use super::{Condition, Group, OPERATORS, Operand, Operator, Row, Subject};
+use super::{Condition, Group, OPERATORS, Operand, Operator, Row, Subject, past_events};
 
 fn compile(source: &str, position: Position) -> Expression {
     let compiled = Expression::compile(source, &Site::at(position));
@@ -95,6 +95,7 @@ fn each_operator_matches_exactly_the_expected_values_and_never_fails() {
         ("before", "2026-02-28", "2026-01-05"),
         ("from", "2026-02-28", "2026-02-28 2026-03-03"),
         ("within_last", "", "2026-02-28"),
+        ("not_within_last", "", "! 2026-02-28"),
         ("within_next", "", "2026-03-03"),
         ("older", "", "2026-01-05"),
         ("past", "", "2026-01-05 2026-02-28"),
@@ -142,6 +143,10 @@ fn hand_written_forms_are_described_and_keep_their_text() {
             "the lifecycle stage is set and is not “closed”",
         ),
         (r#""uk" in customer.segments"#, "in segment uk"),
+        (
+            "customer.traits.a && (customer.traits.b || customer.traits.c && vars.d)",
+            "a is true and (b is true or (c is true and vars.d))",
+        ),
         ("customer.consent.news", "consent to news is granted"),
         (
             "history.count('buy') > 0\n  && history.absent('buy', '30d')",
@@ -199,6 +204,36 @@ fn a_change_rewrites_only_its_own_row() {
 }
 
 #[test]
+fn a_message_row_selects_one_message_and_its_negation_includes_never() {
+    let operators = OPERATORS.iter().filter(|it| it.group == Group::Message);
+    for (operator, period) in operators.flat_map(|it| [(it, ""), (it, "7d")]) {
+        let rows = vec![Row {
+            subject: Subject::Message,
+            name: "broadcast/spring_sale".to_owned(),
+            operator: operator.id.to_owned(),
+            period: period.to_owned(),
+            ..Row::default()
+        }];
+        let condition = Condition {
+            is_any: false,
+            rows,
+        };
+        let source = condition.write("").unwrap();
+        let matches_nothing = holds(&compile(&source, Position::Segment), "x", None);
+        assert_eq!(matches_nothing, operator.id.starts_with("not_"), "{source}");
+        assert_eq!(
+            past_events(&source)[0].1.as_deref(),
+            Some("broadcast/spring_sale")
+        );
+        assert!(
+            condition
+                .describe()
+                .starts_with("the message “spring sale” was ")
+        );
+    }
+}
+
+#[test]
 fn an_incomplete_row_is_rejected_with_the_fix() {
     for (operator, value, error) in [
         ("is", "", "Condition 1: enter a value."),
@@ -249,7 +284,7 @@ fn any_row() -> impl Strategy<Value = Row> {
     );
     parts.prop_map(|((subject, operator), name, text, number, flag)| {
         let only = |is_used: bool, text: String| if is_used { text } else { String::new() };
-        let is_optional = matches!(operator.group, Group::Event | Group::Total);
+        let is_optional = matches!(operator.group, Group::Event | Group::Total | Group::Message);
         Row {
             subject,
             name: match subject.path() {

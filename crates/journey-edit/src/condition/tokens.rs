@@ -104,9 +104,10 @@ pub(super) fn terms(source: &str) -> (bool, Vec<&str>) {
         start = at + joint.len();
     }
     terms.push(&source[start..]);
-    match has("?") || terms.iter().any(|it| it.trim().is_empty()) {
-        true => (false, vec![source]),
-        false => (has("||"), terms),
+    if has("?") || terms.iter().any(|it| it.trim().is_empty()) {
+        (false, vec![source])
+    } else {
+        (has("||"), terms)
     }
 }
 

@@ -44,6 +44,7 @@ pub(super) fn describe(row: &Row) -> String {
             let property = &row.property;
             format!("the sum of {property} in {name} events{window} {label}{value}")
         }
+        Subject::Message => format!("the message “{}” {label}{window}", message_name(name)),
         Subject::Segment => format!("{not}in segment {name}"),
         Subject::Journey => format!("{not}in journey {name}"),
         Subject::Consent => format!("consent to {name} {label}"),
@@ -52,6 +53,12 @@ pub(super) fn describe(row: &Row) -> String {
         }
         Subject::Expression => name.clone(),
     }
+}
+
+/// `spring sale` for the message `broadcast/spring_sale`.
+#[must_use]
+pub fn message_name(id: &str) -> String {
+    crate::broadcast::name_of(id).replace('_', " ")
 }
 
 /// `30 days` for `30d`.

@@ -9,7 +9,7 @@ const DIRECTORIES: [&str; 4] = [
     "cluster/journeys",
     "cluster/stories/bank_customer",
     "cluster/stories/energy_supplier",
-    "crates/journey-model/src/json_schema",
+    "crates/journey-model/src/document/json_schema",
 ];
 
 /// The name and text of each file that contains a journey.
@@ -80,9 +80,10 @@ fn block(value: &Value, column: usize) -> String {
             block(child, column + 2).trim_start()
         ),
     };
-    match value.children().is_empty() {
-        true => format!(" {}", oracle::json_of(value)),
-        false => value.children().into_iter().map(line).collect(),
+    if value.children().is_empty() {
+        format!(" {}", oracle::json_of(value))
+    } else {
+        value.children().into_iter().map(line).collect()
     }
 }
 

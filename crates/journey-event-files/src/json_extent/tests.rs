@@ -1,4 +1,4 @@
-//! Values among others, and what is none.
+//! Finding the end of complete and truncated JSON values.
 
 use super::{Extent, JsonExtent};
 
@@ -17,19 +17,19 @@ fn the_end_of_a_value_is_found_wherever_the_bytes_are_cut() {
         for cut in 0..value.len() {
             let mut extent = JsonExtent::new();
             assert_eq!(
-                extent.follow(&value.as_bytes()[..cut]),
-                Extent::Open,
+                extent.scan(&value.as_bytes()[..cut]),
+                Extent::Incomplete,
                 "{value} {cut}"
             );
             let followed = format!("{value},{{}}");
-            let whole = Extent::Whole(value.len());
-            assert_eq!(extent.follow(followed.as_bytes()), whole, "{value} {cut}");
+            let whole = Extent::Complete(value.len());
+            assert_eq!(extent.scan(followed.as_bytes()), whole, "{value} {cut}");
         }
     }
 }
 
 #[test]
-fn a_line_that_was_cut_off_is_seen_when_the_next_one_begins() {
+fn a_truncated_line_is_detected_at_the_next_line() {
     let next = r#"{"id":"b","name":"n"}"#;
     for cut in [
         r#"{"id":"a"#,
@@ -42,11 +42,11 @@ fn a_line_that_was_cut_off_is_seen_when_the_next_one_begins() {
     ] {
         let text = format!("{cut}\n{next}\n{next}");
         assert_eq!(
-            JsonExtent::new().follow(text.as_bytes()),
-            Extent::Broken,
+            JsonExtent::new().scan(text.as_bytes()),
+            Extent::Invalid,
             "{cut}"
         );
     }
     let deep = "[".repeat(200);
-    assert_eq!(JsonExtent::new().follow(deep.as_bytes()), Extent::Broken);
+    assert_eq!(JsonExtent::new().scan(deep.as_bytes()), Extent::Invalid);
 }

@@ -1,4 +1,4 @@
-//! The order is the same however little memory there is.
+//! The sort order does not depend on the memory limit.
 
 use rand::rngs::SmallRng;
 use rand::{Rng as _, SeedableRng as _};

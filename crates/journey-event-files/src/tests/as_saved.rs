@@ -1,8 +1,8 @@
-//! The same events in files as people, SDKs and spreadsheets save them.
+//! Encodings and layouts that editors, SDKs and spreadsheets produce.
 
 use encoding_rs::{Encoding, SHIFT_JIS, WINDOWS_1250, WINDOWS_1251, WINDOWS_1252};
 
-use super::{event, gzip, json_lines, mapped, written};
+use super::{event, gzip, json_lines, mapped, test_file};
 use crate::{Listed, ReadError, read_customers, read_events};
 
 const ORDERS: &str = r#"
@@ -15,9 +15,9 @@ id: "{row}"
 properties: { city: { column: Stadt } }
 "#;
 
-/// Customer and city of each event, and what is wrong with lines.
+/// Returns the customer and city of each event, or the line's problem.
 fn orders(content: &[u8]) -> Vec<String> {
-    let file = written(content);
+    let file = test_file(content);
     let mut seen = Vec::new();
     read_events::<ReadError>(&file.input, &mapped(ORDERS).unwrap(), |line, event| {
         seen.push(match event {
@@ -73,7 +73,7 @@ fn tables_are_read_in_any_usual_encoding() {
 }
 
 #[test]
-fn an_encoding_shows_late_in_a_long_table() {
+fn encoding_is_detected_late_in_a_long_table() {
     let mut text = "Kundin;day;Stadt\n".to_owned();
     for n in 0..60_000 {
         text += &format!("c{n};2026-01-05;Bonn\n");
@@ -83,7 +83,7 @@ fn an_encoding_shows_late_in_a_long_table() {
     let seen = orders(&encoded(&text, WINDOWS_1252));
     assert_eq!(seen.len(), 60_001);
     assert_eq!(seen[60_000], "60002 ann Köln und schöne Grüße");
-    // Letters that were UTF-8 before: the line is damaged.
+    // After earlier non-ASCII UTF-8 text, an invalid byte is an error in its line.
     let text = text.replacen("Bonn", "Köln", 1).into_bytes();
     let mut damaged = text.clone();
     damaged.truncate(text.len() - 1);
@@ -95,7 +95,7 @@ fn an_encoding_shows_late_in_a_long_table() {
 }
 
 #[test]
-fn quotes_hold_line_breaks_and_lines_are_counted_as_an_editor_does() {
+fn quoted_line_breaks_are_kept_and_count_as_lines() {
     let text = "Kundin,day,Stadt\nann,2026-01-05,\"Bad\r\nNauheim\n\"\nben,2026-01-05,Ulm\n\"cleo,2026-01-05,Ulm\ndora,2026-01-05,Ulm\n";
     assert_eq!(
         orders(text.as_bytes()),
@@ -109,7 +109,7 @@ fn quotes_hold_line_breaks_and_lines_are_counted_as_an_editor_does() {
 }
 
 #[test]
-fn ids_in_braces_are_no_json() {
+fn ids_in_braces_are_not_json() {
     let text = "Kundin;day;Stadt\n{62e2af55-6d92};2026-01-05;Ulm\n  {72e2};2026-01-05;Ulm\n{\"a\":1};2026-01-05;Ulm\n";
     assert_eq!(
         orders(text.as_bytes()),
@@ -118,9 +118,9 @@ fn ids_in_braces_are_no_json() {
 }
 
 #[test]
-fn rows_keep_their_ids_when_the_file_grows_at_its_top() {
+fn row_ids_are_stable_when_rows_are_prepended() {
     let ids = |rows: &[&str]| {
-        let file = written(format!("Kundin;day;Stadt\n{}", rows.join("\n")));
+        let file = test_file(format!("Kundin;day;Stadt\n{}", rows.join("\n")));
         file.read(&mapped(ORDERS).unwrap()).unwrap()
     };
     let id = |seen: &str| seen.split_once(' ').unwrap().1.to_owned();
@@ -141,7 +141,7 @@ fn rows_keep_their_ids_when_the_file_grows_at_its_top() {
 }
 
 #[test]
-fn json_stands_on_a_line_over_several_or_in_a_list() {
+fn json_can_be_single_line_multiline_or_an_array() {
     let (a, b) = (event("a"), event("b"));
     let pretty = a.replace(",\"", ",\n  \"");
     for (content, expected) in [
@@ -160,14 +160,14 @@ fn json_stands_on_a_line_over_several_or_in_a_list() {
     ] {
         for packed in [content.as_bytes().to_vec(), gzip(&content)] {
             assert_eq!(
-                written(packed).read(&json_lines()).unwrap(),
+                test_file(packed).read(&json_lines()).unwrap(),
                 expected,
                 "{content}"
             );
         }
         let marked = utf_16(&format!("\u{feff}{content}"), u16::to_le_bytes);
         assert_eq!(
-            written(marked).read(&json_lines()).unwrap(),
+            test_file(marked).read(&json_lines()).unwrap(),
             expected,
             "{content}"
         );
@@ -179,20 +179,20 @@ fn a_list_of_any_length_is_read_event_by_event() {
     let events: Vec<String> = (0..20_000).map(|n| event(&n.to_string())).collect();
     let text = format!("[{}]", events.join(","));
     assert!(text.len() > super::LINE_SIZE_BYTES_MAX);
-    let seen = written(text).read(&json_lines()).unwrap();
+    let seen = test_file(text).read(&json_lines()).unwrap();
     assert_eq!(seen.len(), 20_000);
     assert_eq!(seen[19_999], "1 19999");
 }
 
 #[test]
-fn fences_around_a_list_are_no_customers() {
+fn code_fences_around_a_customer_list_are_ignored() {
     for text in [
         "```\nann\nben\n```\n",
         "```text\r\nann\r\nben\r\n```",
         "```csv\nname,customer_id\nAnn,ann\nBen,ben\n```\n",
     ] {
         let mut seen = Vec::new();
-        read_customers::<ReadError>(&written(text).input, |_, listed| {
+        read_customers::<ReadError>(&test_file(text).input, |_, listed| {
             seen.push(format!("{:?}", listed.unwrap()));
             Ok(())
         })
@@ -205,7 +205,7 @@ fn fences_around_a_list_are_no_customers() {
 fn lists_of_customers_are_read_like_tables() {
     let text = "Kunden,,\nname,customer_id,city\nÄnne,ann,Köln am schönen Rhein\nBen,{ben},\n,,\n";
     for content in [text.as_bytes().to_vec(), encoded(text, WINDOWS_1252)] {
-        let file = written(content);
+        let file = test_file(content);
         let mut seen = Vec::new();
         read_customers::<ReadError>(&file.input, |line, listed| {
             if let Ok(Listed::Id(id)) = listed {
@@ -216,12 +216,9 @@ fn lists_of_customers_are_read_like_tables() {
         .unwrap();
         assert_eq!(seen, ["3 ann", "4 {ben}"]);
     }
-    let file = written("id;name\n1;Ann\n2;Ben\n");
-    let refused = read_customers::<ReadError>(&file.input, |_, _| Ok(()))
+    let file = test_file("id;name\n1;Ann\n2;Ben\n");
+    let error = read_customers::<ReadError>(&file.input, |_, _| Ok(()))
         .unwrap_err()
         .to_string();
-    assert!(
-        refused.contains("none is called `customer_id`"),
-        "{refused}"
-    );
+    assert!(error.contains("none is called `customer_id`"), "{error}");
 }

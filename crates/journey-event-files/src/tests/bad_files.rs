@@ -1,7 +1,6 @@
-//! The table of bad event files: what each says, line by line, as it is printed behind the name of
-//! the file.
+//! Invalid event files, and the exact message for each line.
 
-use super::{gzip, json_lines, mapped, written};
+use super::{gzip, json_lines, mapped, test_file};
 
 const MAP: &str = r#"
 map: shop
@@ -20,20 +19,20 @@ fn native(rest: &str) -> String {
 }
 
 #[track_caller]
-fn says(content: impl AsRef<[u8]>, expected: &[&str]) {
-    let seen = written(content).read(&json_lines());
+fn assert_lines(content: impl AsRef<[u8]>, expected: &[&str]) {
+    let seen = test_file(content).read(&json_lines());
     assert_eq!(seen.unwrap(), expected);
 }
 
 #[test]
-fn files_without_faults() {
+fn valid_files() {
     let fine = native("");
-    says("", &[]);
-    says("\u{feff}", &[]);
-    says("\r\n\n  \n", &[]);
-    says(gzip(""), &[]);
-    says(format!("\u{feff}{fine}\r\n{fine}"), &["1 1", "2 1"]);
-    says(native(r#","properties":{"n":1e308,"m":-0.0}"#), &["1 1"]);
+    assert_lines("", &[]);
+    assert_lines("\u{feff}", &[]);
+    assert_lines("\r\n\n  \n", &[]);
+    assert_lines(gzip(""), &[]);
+    assert_lines(format!("\u{feff}{fine}\r\n{fine}"), &["1 1", "2 1"]);
+    assert_lines(native(r#","properties":{"n":1e308,"m":-0.0}"#), &["1 1"]);
 }
 
 #[test]
@@ -82,7 +81,7 @@ fn broken_lines() {
             "1: not_json: expected a value, found `a` at column 1; needs a map",
         ),
     ] {
-        let seen = written(line).read(&json_lines()).unwrap();
+        let seen = test_file(line).read(&json_lines()).unwrap();
         let expected = expected.replace(
             "1: not_json: an event is",
             "1: not_an_object: an event is a JSON object, found null; needs a map",
@@ -92,9 +91,9 @@ fn broken_lines() {
 }
 
 #[test]
-fn lines_that_were_cut_off_cost_no_other() {
+fn a_truncated_line_does_not_affect_other_lines() {
     let fine = native("");
-    says(
+    assert_lines(
         format!("{}\n{fine}\n{{\n{fine}\n{{\"id\":", &fine[..40]),
         &[
             "1: not_json: expected the closing quote of a string, found the end at column 41; is the file truncated here?",
@@ -104,7 +103,7 @@ fn lines_that_were_cut_off_cost_no_other() {
             "5: not_json: expected a value, found the end at column 7; is the file truncated here?",
         ],
     );
-    says(
+    assert_lines(
         format!("[{fine},\n{fine},"),
         &[
             "1 1",
@@ -112,19 +111,19 @@ fn lines_that_were_cut_off_cost_no_other() {
             "2: not_json: the list that begins at line 1 is never closed; is the file truncated here?",
         ],
     );
-    says(
+    assert_lines(
         b"{\"id\":\"\xff\"}",
         &["1: not_utf8: the line is not UTF-8 text; convert the file (iconv -t UTF-8)"],
     );
     let deep = format!("{{\"a\":{}", "[".repeat(200));
-    says(
+    assert_lines(
         deep,
         &["1: not_json: it nests deeper than 128 levels at column 133"],
     );
 }
 
 #[test]
-fn fields_that_do_not_fit() {
+fn invalid_fields() {
     let long = "x".repeat(257);
     for (fields, expected) in [
         (
@@ -174,17 +173,17 @@ fn fields_that_do_not_fit() {
             "unknown_field: unknown field `time`; an event has `workspace`, `customer_id`, `anonymous_id`, `source`, `id`, `name`, `occurred_at`, `channel`, `device` and `properties`; everything else belongs in `properties`",
         ),
     ] {
-        says(format!("{{{fields}}}"), &[&format!("1: {expected}")]);
+        assert_lines(format!("{{{fields}}}"), &[&format!("1: {expected}")]);
     }
     let rest = r#","properties":{"a":1,"a":2}"#;
-    says(
+    assert_lines(
         native(rest),
         &["1: not_json: `a` is written twice at column 97"],
     );
 }
 
 #[test]
-fn mapped_lines_that_do_not_fit() {
+fn invalid_mapped_lines() {
     let head = "customer,day,n,paid\n";
     for (line, expected) in [
         (
@@ -224,14 +223,14 @@ fn mapped_lines_that_do_not_fit() {
             "2: bad_columns: column 1 continues after its closing quote",
         ),
     ] {
-        let file = written(format!("{head}{line}"));
+        let file = test_file(format!("{head}{line}"));
         let seen = file.read(&mapped(MAP).unwrap()).unwrap();
         assert!(
             seen.len() == 1 && seen[0].starts_with(expected),
             "{line}: {seen:?}, expected {expected}"
         );
     }
-    let file = written("custmer,day,n,paid\nann,2026-01-05,1,true");
+    let file = test_file("custmer,day,n,paid\nann,2026-01-05,1,true");
     let seen = file.read(&mapped(MAP).unwrap()).unwrap();
     assert_eq!(
         seen[0],

@@ -1,14 +1,13 @@
-//! Files with bytes changed at random: nothing panics, nothing stops the rest, no line is answered
-//! twice.
+//! Fuzzes files with random mutations: no panics, and no line is reported twice.
 
 use rand::rngs::SmallRng;
 use rand::seq::IndexedRandom as _;
 use rand::{Rng as _, SeedableRng as _};
 
-use super::{CDNOW_MAP, event, gzip, json_lines, mapped, written};
+use super::{CDNOW_MAP, event, gzip, json_lines, mapped, test_file};
 
 const N_FILES: u64 = 1_500;
-/// Pieces that mean something to one of the readers.
+/// Byte sequences that are significant to one of the parsers.
 const PIECES: [&[u8]; 16] = [
     b"\"",
     b"\\",
@@ -63,7 +62,7 @@ pub(super) fn mutate(bytes: &mut Vec<u8>, random: &mut SmallRng) {
 }
 
 #[test]
-fn whatever_a_file_holds_each_line_is_answered_at_most_once() {
+fn each_line_of_a_mutated_file_is_reported_at_most_once() {
     let map = mapped(CDNOW_MAP).unwrap();
     for seed in 0..N_FILES {
         let mut random = SmallRng::seed_from_u64(seed);
@@ -73,9 +72,9 @@ fn whatever_a_file_holds_each_line_is_answered_at_most_once() {
             content = gzip(&content);
         }
         mutate(&mut content, &mut random);
-        let file = written(&content);
+        let file = test_file(&content);
         for format in [&json_lines(), &map] {
-            // Files of other kinds are refused whole, by name.
+            // A file that is detected as a binary format is rejected as a whole.
             let Ok(seen) = file.read(format) else {
                 continue;
             };

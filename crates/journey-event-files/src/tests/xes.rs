@@ -5,7 +5,7 @@ use rand::SeedableRng as _;
 use rand::rngs::SmallRng;
 
 use super::mutated_files::mutate;
-use super::{CDNOW_MAP, gzip, json_lines, mapped, written};
+use super::{CDNOW_MAP, gzip, json_lines, mapped, test_file};
 use crate::texts::LINE_SIZE_BYTES_MAX;
 use crate::{LineFormat, ReadError, read_events};
 
@@ -46,7 +46,7 @@ const READ: [&str; 3] = [
 /// Each event, problem and remark as text, and the events.
 fn read_as(format: &LineFormat, content: impl AsRef<[u8]>) -> (Vec<String>, Vec<CustomerEvent>) {
     let (mut seen, mut events) = (Vec::new(), Vec::new());
-    let remarks = read_events::<ReadError>(&written(content).input, format, |line, event| {
+    let remarks = read_events::<ReadError>(&test_file(content).input, format, |line, event| {
         seen.push(match &event {
             Ok(it) => format!(
                 "{line} {} {} {}",
@@ -193,7 +193,7 @@ fn mutated_logs_cause_no_panic_and_lines_never_decrease() {
         let mut bytes = LOG.as_bytes().to_vec();
         mutate(&mut bytes, &mut SmallRng::seed_from_u64(seed));
         let mut lines = Vec::new();
-        let read = read_events::<ReadError>(&written(bytes).input, &json_lines(), |line, _| {
+        let read = read_events::<ReadError>(&test_file(bytes).input, &json_lines(), |line, _| {
             lines.push(line);
             Ok(())
         });

@@ -1,4 +1,4 @@
-//! Rows of a table, in whatever encoding it is.
+//! Finds table rows and detects their encoding.
 
 use std::borrow::Cow;
 
@@ -7,39 +7,39 @@ use journey_model::RowEnd;
 use super::{Found, Kind, LINE_SIZE_BYTES_MAX, Rows, Texts};
 use crate::error::ReadError;
 
-/// What is looked at before a table is read: thousands of rows, so that rare values show how their
-/// column is written.
-const LOOK_SIZE_BYTES: usize = 1024 * 1024;
+/// Size of the sample for format detection: thousands of rows, so that it includes rare values of
+/// each column.
+const SAMPLE_SIZE_BYTES: usize = 1024 * 1024;
 
 impl<R: Rows> Texts<R> {
-    /// The row that begins here.
+    /// Finds the row at the current position.
     pub(super) fn find_row(&mut self) -> Result<Found, ReadError> {
-        if !self.has_looked {
-            self.has_looked = true;
-            self.window.fill(LOOK_SIZE_BYTES)?;
-            self.settle_encoding(self.window.bytes().len())?;
-            self.window.fill(LOOK_SIZE_BYTES)?;
+        if !self.is_format_detected {
+            self.is_format_detected = true;
+            self.window.fill(SAMPLE_SIZE_BYTES)?;
+            self.detect_encoding(self.window.bytes().len())?;
+            self.window.fill(SAMPLE_SIZE_BYTES)?;
             if let Some(rows) = &mut self.rows {
-                rows.look_at(valid(self.window.bytes()), self.window.line())?;
+                rows.detect_format(valid_utf8_prefix(self.window.bytes()), self.window.line())?;
             }
         }
         let Some(mut line_end) = self.line()? else {
             return Ok(Found::TooLong);
         };
-        if !self.is_encoding_settled {
-            self.settle_encoding(line_end)?;
+        if !self.is_encoding_known {
+            self.detect_encoding(line_end)?;
             line_end = match self.line()? {
                 Some(line_end) => line_end,
                 None => return Ok(Found::TooLong),
             };
         }
-        if valid(&self.window.bytes()[..line_end]).len() < line_end {
+        if valid_utf8_prefix(&self.window.bytes()[..line_end]).len() < line_end {
             return Ok(Found::Text(Kind::Row, line_end));
         }
         let mut reach = line_end;
         loop {
             let is_all = reach == self.window.bytes().len() && self.window.is_at_end();
-            let text = valid(&self.window.bytes()[..reach]);
+            let text = valid_utf8_prefix(&self.window.bytes()[..reach]);
             let text = if is_all {
                 Cow::Owned(format!("{text}\n"))
             } else {
@@ -49,7 +49,7 @@ impl<R: Rows> Texts<R> {
             if let Some(RowEnd::At(end)) = row_end {
                 return Ok(Found::Text(Kind::Row, end.min(reach)));
             }
-            // Quotes are open: the row goes on, unless they never close.
+            // A quote is open, so the row continues. If it never closes, the row is one line.
             if is_all || reach > LINE_SIZE_BYTES_MAX {
                 return Ok(Found::Text(Kind::Row, line_end));
             }
@@ -58,19 +58,19 @@ impl<R: Rows> Texts<R> {
         }
     }
 
-    /// The first letters beyond ASCII show whether the file is UTF-8: nothing before them could.
-    fn settle_encoding(&mut self, n_bytes: usize) -> Result<(), ReadError> {
+    /// Detects the encoding at the first non-ASCII bytes, because ASCII fits every encoding.
+    fn detect_encoding(&mut self, n_bytes: usize) -> Result<(), ReadError> {
         let bytes = &self.window.bytes()[..n_bytes];
         if bytes.is_ascii() {
             return Ok(());
         }
-        self.is_encoding_settled = true;
-        let text = valid(bytes);
-        // Four bytes make the longest character, which may be cut off here.
+        self.is_encoding_known = true;
+        let text = valid_utf8_prefix(bytes);
+        // A UTF-8 character has up to four bytes, and may be cut off here.
         let is_utf_8 =
             !text.is_ascii() || (bytes.len() - text.len() < 4 && !self.window.is_at_end());
         if !is_utf_8 {
-            self.window.fill(LOOK_SIZE_BYTES)?;
+            self.window.fill(SAMPLE_SIZE_BYTES)?;
             let declared = self.rows.as_ref().and_then(Rows::encoding);
             self.encoding = Some(self.window.decode(declared));
             self.window.fill(1)?;
@@ -79,8 +79,8 @@ impl<R: Rows> Texts<R> {
     }
 }
 
-/// The text up to the first byte that is none.
-fn valid(bytes: &[u8]) -> &str {
+/// The longest prefix that is valid UTF-8.
+fn valid_utf8_prefix(bytes: &[u8]) -> &str {
     let n_valid = match std::str::from_utf8(bytes) {
         Ok(text) => return text,
         Err(error) => error.valid_up_to(),

@@ -64,9 +64,12 @@ impl Attributes {
             }
         }
         elements.has_skipped_nested |= values.is_some() && !items.is_empty();
-        values.unwrap_or_else(|| match tag == Tag::Container {
-            true => Value::Map(items.into_iter().collect()),
-            false => Value::List(items.into_iter().map(|(_, value)| value).collect()),
+        values.unwrap_or_else(|| {
+            if tag == Tag::Container {
+                Value::Map(items.into_iter().collect())
+            } else {
+                Value::List(items.into_iter().map(|(_, value)| value).collect())
+            }
         })
     }
 }

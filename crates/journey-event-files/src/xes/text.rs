@@ -57,7 +57,8 @@ impl XmlText {
         self.n_ascii = None;
         self.window.fill(DETECTION_SIZE_BYTES)?;
         if Encoding::utf8_valid_up_to(self.window.bytes()) == 0 {
-            // UTF-16 also has the output encoding UTF-8. The window has already decoded real UTF-16.
+            // UTF-16 also has the output encoding UTF-8. The window has already decoded real
+            // UTF-16.
             let declared = self.declared.filter(|it| it.output_encoding() != UTF_8);
             let encoding = self.window.decode(declared);
             self.guessed = declared.is_none().then_some(encoding);
@@ -82,7 +83,7 @@ impl BufRead for XmlText {
     }
 
     fn consume(&mut self, n_bytes: usize) {
-        self.window.take(n_bytes);
+        self.window.consume(n_bytes);
         self.token_size_bytes += n_bytes;
         self.n_ascii = self.n_ascii.map(|it| it - n_bytes);
     }

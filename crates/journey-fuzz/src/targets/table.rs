@@ -2,10 +2,8 @@
 
 use std::sync::Arc;
 
-use journey_model::{
-    Catalog, CustomerListReader, LineDefaults, LineProblem, MapDocument, MapReader, RowEnd,
-    RowPlace, Source, check,
-};
+use journey_event_files::{CustomerListReader, MapReader, RowPlace};
+use journey_model::{Catalog, LineDefaults, LineProblem, MapDocument, RowEnd, Source, check};
 use journey_types::{CatalogRevision, Timestamp, WorkspaceId};
 
 use crate::target::{Target, outcome_of, shape_of};

@@ -2,8 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use journey_model::{Content, ContentSite, CustomerScope, Derived, NoHistory, Scope, Variant};
-use journey_types::{Channel, ContentVersion, CustomerId, Timestamp, Value};
+use journey_model::{
+    Catalog, Content, ContentSite, CustomerScope, Derived, NoHistory, Scope, Source, Variant, check,
+};
+use journey_types::{CatalogRevision, Channel, ContentVersion, CustomerId, Timestamp, Value};
 
 use crate::target::{Target, outcome_of, shape_of};
 
@@ -122,6 +124,26 @@ impl Target for Template {
             }
         }
     }
+}
+
+/// Checks files. If they are valid, loads them as a node does, and renders each content.
+pub(super) fn check_and_render(sources: &[Source]) -> u64 {
+    let report = check(sources, &Catalog::default());
+    if !report.is_publishable() {
+        assert!(!report.render().is_empty(), "a rejection without a reason");
+        let last = report.diagnostics.last();
+        return outcome_of(&last.map(|it| shape_of(&it.message)));
+    }
+    let documents = report.documents.into_iter().map(|it| it.published(1));
+    let catalog = Catalog::build(CatalogRevision::new(1), &documents.collect::<Vec<_>>());
+    let catalog = catalog.expect("a checked document loads");
+    let (traits, values) = (traits(), values());
+    let failures = catalog.contents.values().filter_map(|content| {
+        let channel = content.variants.keys().next()?;
+        let error = content.render(channel, &scope(&traits, &values)).err()?;
+        Some(shape_of(&error.reason))
+    });
+    outcome_of(&failures.collect::<Vec<_>>().first())
 }
 
 fn traits() -> BTreeMap<String, Value> {

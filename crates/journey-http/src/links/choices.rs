@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use data_encoding::BASE64URL_NOPAD;
-use journey_customer::{ALL_JOURNEYS, ConsentScope, Contact, CustomerState};
-use journey_model::{Catalog, DocumentKind, SERVICE_PURPOSE, StepKind};
+use journey_customer::{ConsentReader, ConsentScope, Contact, CustomerState};
+use journey_model::Policies;
 use journey_node::outgoing::LinkScope;
-use journey_types::{AddressId, Channel, WorkspaceId};
+use journey_types::{AddressId, Channel};
 
 /// The form field of the button that unsubscribes from everything.
 pub(super) const UNSUBSCRIBE_ALL: &str = "unsubscribe_all";
@@ -47,13 +47,16 @@ pub(super) struct Change {
 #[derive(Debug)]
 pub(super) struct Topic<'c> {
     pub(super) purpose: &'c str,
-    pub(super) checkboxes: Vec<Checkbox<'c>>,
+    pub(super) checkboxes: Vec<Checkbox>,
 }
 
+/// The choice for all channels of one kind.
 #[derive(Debug)]
-pub(super) struct Checkbox<'c> {
-    /// `None` for a purpose that has no messages.
-    pub(super) channel: Option<&'c Channel>,
+pub(super) struct Checkbox {
+    /// The main channel of the kind; `None` for a purpose that has no messages.
+    pub(super) channel: Option<Channel>,
+    /// The kind's other channels that the purpose uses.
+    others: Vec<Channel>,
     /// The name in the form. It needs no URL encoding.
     pub(super) field: String,
     pub(super) is_checked: bool,
@@ -63,8 +66,9 @@ pub(super) struct Checkbox<'c> {
 
 /// The context of one link.
 pub(super) struct Choices<'c> {
-    /// The catalog of the customer's workspace.
-    pub(super) catalog: &'c Catalog,
+    pub(super) consent: ConsentReader<'c>,
+    /// The policies of the customer's workspace.
+    pub(super) policies: &'c Policies,
     pub(super) scope: &'c LinkScope,
     /// The address that the message was sent to.
     pub(super) address_id: Option<AddressId>,
@@ -75,22 +79,23 @@ impl<'c> Choices<'c> {
     /// one-click POST unsubscribes, however its body is encoded.
     pub(super) fn changes(&self, action: Action, form: &str, state: &CustomerState) -> Vec<Change> {
         let (contact, channel) = (&*state.contact, &self.scope.channel);
+        let main = &self.policies.resolve(channel).main();
         let purposes = self.scope.purposes.iter().map(String::as_str);
         match action {
             Action::Unsubscribe if self.scope.purposes.is_empty() => {
-                unsubscribe_all(contact, Some(channel))
+                unsubscribe_all(contact, Some(main))
             }
             Action::Unsubscribe => purposes
                 .filter(|it| {
-                    contact
-                        .answer(it, Some(channel))
-                        .is_none_or(|it| it.is_granted)
+                    let on_main = contact.answer(it, Some(main));
+                    on_main.is_none_or(|it| it.is_granted)
+                        || self.is_allowed(state, it, Some(channel))
                 })
-                .map(|it| change(Answer::Unsubscribe, Some(it), Some(channel)))
+                .map(|it| change(Answer::Unsubscribe, Some(it), Some(main)))
                 .collect(),
             Action::Confirm => purposes
                 .filter(|it| !self.has_confirmed(state, it))
-                .flat_map(|it| grant_purpose(contact, it, &[channel]))
+                .flat_map(|it| grant_purpose(contact, it, [main, channel].into()))
                 .collect(),
             Action::Preferences => {
                 let fields: BTreeSet<_> =
@@ -115,12 +120,26 @@ impl<'c> Choices<'c> {
     /// The content of the preference center.
     pub(super) fn topics(&self, state: &CustomerState) -> Vec<Topic<'c>> {
         let topic = |(purpose, channels): (&'c str, BTreeSet<&'c Channel>)| {
-            let whole = channels.is_empty().then_some(None);
-            let channels = channels.into_iter().map(Some).chain(whole);
-            let checkboxes = channels.map(|channel| {
-                let name = format!("{purpose}\n{}", channel.map_or("", Channel::as_str));
-                let is_checked = self.is_allowed(state, purpose, channel);
+            let main_of = |it: &Channel| self.policies.resolve(it).main();
+            let mains: BTreeSet<Channel> = channels.iter().copied().map(main_of).collect();
+            let whole = mains.is_empty().then_some(None);
+            let checkboxes = mains.into_iter().map(Some).chain(whole).map(|channel| {
+                let main = channel.as_ref();
+                let name = format!("{purpose}\n{}", main.map_or("", Channel::as_str));
+                let used = channels
+                    .iter()
+                    .copied()
+                    .filter(|it| main == Some(&main_of(it)));
+                let used: Vec<&Channel> = used.collect();
+                let is_checked = match main {
+                    Some(_) => used
+                        .iter()
+                        .any(|it| self.is_allowed(state, purpose, Some(it))),
+                    None => self.is_allowed(state, purpose, None),
+                };
+                let others = used.into_iter().filter(|it| main != Some(*it));
                 Checkbox {
+                    others: others.cloned().collect(),
                     channel,
                     field: BASE64URL_NOPAD.encode(name.as_bytes()),
                     is_checked,
@@ -132,48 +151,22 @@ impl<'c> Choices<'c> {
                 checkboxes: checkboxes.collect(),
             }
         };
-        let purposes = self.purposes(&state.key.workspace);
-        purposes.into_iter().map(topic).collect()
+        self.purposes().into_iter().map(topic).collect()
     }
 
-    /// The purposes that the workspace's policies declare or its journeys use, with their channels.
-    fn purposes(&self, workspace: &WorkspaceId) -> BTreeMap<&'c str, BTreeSet<&'c Channel>> {
-        let catalog = self.catalog;
-        let mut purposes: BTreeMap<&str, BTreeSet<&Channel>> = BTreeMap::new();
-        for (purpose, rule) in &catalog.policies.purposes {
-            purposes.entry(purpose).or_default().extend(&rule.channels);
-        }
-        let (owners, kind) = (&catalog.owners, DocumentKind::Journey);
-        let journeys = catalog.journeys.keys();
-        let journeys = journeys.filter(|id| owners.serves(kind, id.as_str(), Some(workspace)));
-        for plan in journeys.filter_map(|id| catalog.newest_plan(id)) {
-            for step in &plan.steps {
-                if let StepKind::Message(message) = &step.kind {
-                    let channels = purposes.entry(&plan.policy.purpose).or_default();
-                    channels.extend(&message.channels);
-                }
-            }
-        }
+    /// The purposes of the workspace with their channels, including the channel of the link.
+    fn purposes(&self) -> BTreeMap<&'c str, BTreeSet<&'c Channel>> {
+        let mut purposes = self.consent.purposes().clone();
         for purpose in &self.scope.purposes {
             if let Some(channels) = purposes.get_mut(purpose.as_str()) {
                 channels.insert(&self.scope.channel);
             }
         }
-        purposes.retain(|name, _| ![SERVICE_PURPOSE, ALL_JOURNEYS].contains(name));
         purposes
     }
 
     fn is_allowed(&self, state: &CustomerState, purpose: &str, channel: Option<&Channel>) -> bool {
-        let contact = &*state.contact;
-        let by_default = self.catalog.policies.grants_by_default(purpose);
-        let Some(channel) = channel else {
-            let answer = contact.answer(purpose, None);
-            return answer.map_or(by_default, |it| it.is_granted);
-        };
-        let address = self.address_id.filter(|_| *channel == self.scope.channel);
-        let lookup = address.and_then(|id| state.addresses.book.current.get(&id));
-        contact.allows(purpose, channel, by_default)
-            && !lookup.is_some_and(|it| it.restrictions.opts_out(contact, purpose, channel))
+        self.consent.status(state, purpose, channel).has_consent()
     }
 
     /// A default or a cookie banner is no confirmation.
@@ -192,7 +185,7 @@ impl Topic<'_> {
     /// If all checkboxes end up alike, the answer is for the whole purpose, which is the value that
     /// conditions read as `customer.consent`.
     fn changes(&self, form: &BTreeSet<(&str, &str)>, contact: &Contact) -> Vec<Change> {
-        let is_wanted = |it: &Checkbox<'_>| {
+        let is_wanted = |it: &Checkbox| {
             let field = it.field.as_str();
             let is_kept = form.contains(&(field, KEEP)) || !form.contains(&(SHOWN, field));
             (form.contains(&(field, OPT_IN)) && !it.is_locked) || (it.is_checked && is_kept)
@@ -202,23 +195,45 @@ impl Topic<'_> {
             .iter()
             .filter(|it| is_wanted(it) != it.is_checked)
             .collect();
-        let channels: Vec<_> = changed.iter().filter_map(|it| it.channel).collect();
+        let channels = changed
+            .iter()
+            .flat_map(|it| it.channel.iter().chain(&it.others));
+        let channels: BTreeSet<&Channel> = channels.collect();
         let purpose = Some(self.purpose);
         if changed.is_empty() {
             Vec::new()
         } else if boxes.iter().all(is_wanted) {
-            grant_purpose(contact, self.purpose, &channels)
+            grant_purpose(contact, self.purpose, channels)
         } else if channels.is_empty() {
             vec![change(Answer::Deny, purpose, None)]
         } else if !boxes.iter().any(is_wanted) {
             vec![change(Answer::Unsubscribe, purpose, None)]
         } else {
-            let toggled = changed.iter().map(|it| match it.is_checked {
-                true => change(Answer::Unsubscribe, purpose, it.channel),
-                false => change(Answer::Grant, purpose, it.channel),
-            });
+            let toggled = changed
+                .iter()
+                .flat_map(|it| it.toggle(self.purpose, contact));
             toggled.collect()
         }
+    }
+}
+
+impl Checkbox {
+    fn toggle(&self, purpose: &str, contact: &Contact) -> Vec<Change> {
+        if self.is_checked {
+            return vec![change(
+                Answer::Unsubscribe,
+                Some(purpose),
+                self.channel.as_ref(),
+            )];
+        }
+        // A grant for the main channel does not replace the answers for the others.
+        let answered = self
+            .others
+            .iter()
+            .filter(|it| contact.answer(purpose, Some(it)).is_some());
+        let channels = self.channel.iter().chain(answered);
+        let grants = channels.map(|it| change(Answer::Grant, Some(purpose), Some(it)));
+        grants.collect()
     }
 }
 
@@ -231,8 +246,8 @@ fn change(answer: Answer, purpose: Option<&str>, channel: Option<&Channel>) -> C
 }
 
 /// A grant of a whole purpose does not replace the answer for a channel, so those are renewed.
-fn grant_purpose(contact: &Contact, purpose: &str, channels: &[&Channel]) -> Vec<Change> {
-    let answered = channels.iter().copied().map(Some);
+fn grant_purpose(contact: &Contact, purpose: &str, channels: BTreeSet<&Channel>) -> Vec<Change> {
+    let answered = channels.into_iter().map(Some);
     let answered = answered.filter(|channel| contact.answer(purpose, *channel).is_some());
     let grants = answered.chain([None]);
     grants

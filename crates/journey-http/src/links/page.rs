@@ -61,11 +61,12 @@ impl Page<'_> {
             (self.scope(scope))
             p { (words.service_note) }
             @if !is_done { form method="post" { button.primary { (words.unsubscribe) } } }
-            p.more { a href=(more) { (words.preferences) } }
+            @if !more.is_empty() { p.more { a href=(more) { (words.preferences) } } }
         };
-        match is_done {
-            true => self.response(words.unsubscribed, &content),
-            false => self.response(words.unsubscribe_title, &content),
+        if is_done {
+            self.response(words.unsubscribed, &content)
+        } else {
+            self.response(words.unsubscribe_title, &content)
         }
     }
 
@@ -80,9 +81,10 @@ impl Page<'_> {
                 form method="post" { button.primary { (words.confirm) } }
             }
         };
-        match is_done {
-            true => self.response(words.confirmed, &content),
-            false => self.response(words.confirm_title, &content),
+        if is_done {
+            self.response(words.confirmed, &content)
+        } else {
+            self.response(words.confirm_title, &content)
         }
     }
 
@@ -110,7 +112,7 @@ impl Page<'_> {
                     label {
                         input type="checkbox" name=(checkbox.field) value=(value)
                             disabled[checkbox.is_locked] checked[checkbox.is_checked];
-                        @if let Some(channel) = checkbox.channel {
+                        @if let Some(channel) = &checkbox.channel {
                             (self.channel(channel))
                         } @else {
                             (self.words.allow)

@@ -67,12 +67,11 @@ async fn read_inbox(
     let (node, key) = (Arc::clone(&me.backend.node), me.customer.clone());
     let call = async move {
         let state = node.person(&key).await?.state;
-        Ok(
-            match state.key != key && key.customer.kind().changes_hands() {
-                true => wire::CustomerInbox::default(),
-                false => node.inbox(&state, reader),
-            },
-        )
+        Ok(if state.key != key && key.customer.kind().changes_hands() {
+            wire::CustomerInbox::default()
+        } else {
+            node.inbox(&state, reader)
+        })
     };
     let inbox = read(me.backend, Box::pin(call)).await;
     Ok(inbox.map_err(|_| super::unavailable())?.unwrap_or_default())

@@ -19,6 +19,8 @@ pub(crate) const PUBLIC_REASONS: [&str; 2] = ["schema_refused", "WORKSPACE_DELET
 pub(super) struct Outcome {
     n_calls: usize,
     is_browser: bool,
+    /// Whether the sender repeats the request after any error, and queues its later calls meanwhile.
+    pub(super) repeats_after_error: bool,
     n_accepted: u64,
     n_duplicates: u64,
     /// The rejections that the sender gets, by the index of the call.
@@ -55,7 +57,7 @@ impl Outcome {
     }
 
     /// Counts the results and builds the response. It is an error only if every call was rejected,
-    /// because SDKs treat an error as the failure of the whole batch.
+    /// because SDKs treat an error as the failure of the whole batch. A mobile SDK never gets one.
     pub(super) fn finish(mut self, metrics: &ApiMetrics) -> Response {
         self.rejected.sort_by_key(|(index, _)| *index);
         let reasons = self.rejected.iter().map(|(_, error)| &error.code);
@@ -65,7 +67,9 @@ impl Outcome {
         let (mut status, mut body) = (StatusCode::OK, json!({ "success": true }));
         if let Some((_, first)) = self.rejected.first() {
             if self.rejected.len() == self.n_calls {
-                status = first.status;
+                if !self.repeats_after_error {
+                    status = first.status;
+                }
                 body = json!({ "success": false, "code": first.code, "message": first.message });
             }
             let listed = self.rejected.iter().take(REJECTIONS_LISTED_MAX);

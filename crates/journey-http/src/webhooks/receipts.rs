@@ -8,6 +8,7 @@ use axum::http::request::Parts;
 use axum::response::Response;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use journey_delivery::{Provider, Receipt, SnsError, SnsMessage, SnsTopic, read_receipts};
+use journey_node::warning_gate::WarningGate;
 use journey_proto::v1 as wire;
 use journey_server::CallConnection;
 use journey_types::{Value, WorkspaceId};
@@ -22,7 +23,6 @@ use crate::body::{BodyBudget, Reservation};
 use crate::error::HttpError;
 use crate::limits::{RECEIPT_BODIES, RECEIPT_FIRST_LOOKUP_TIMEOUT, RECEIPT_LOOKUPS_MAX};
 use crate::message::message_of;
-use crate::receipt_warnings::WarningGate;
 use crate::submit::submit;
 use crate::tracking::payload::parse_json;
 

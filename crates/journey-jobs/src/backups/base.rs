@@ -31,6 +31,8 @@ pub(super) enum NoBase {
     Chain,
     #[error("a resize has moved slots since the previous backup")]
     Resized,
+    #[error("customers were lost to disk damage")]
+    Damaged,
 }
 
 impl Base {

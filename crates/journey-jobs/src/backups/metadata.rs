@@ -46,6 +46,7 @@ pub(super) fn of(metadata: &MetadataState) -> ClusterRecords {
         caller: entry.note.caller.clone(),
         call: entry.note.call.clone(),
         subject: entry.note.subject.clone(),
+        call_id: entry.note.call_id.try_into().ok(),
         before: HEXLOWER.encode(&entry.before),
     });
     ClusterRecords {

@@ -1,9 +1,10 @@
-//! Keeps a restore from undoing erasures, opt-outs and token revocations.
+//! Keeps a restore from undoing erasures, refusals, merges and token revocations.
 //!
-//! Each partition's leader applies the partition's erasures to the backups and writes its opt-outs
+//! Each partition's leader applies the partition's erasures to the backups and writes its changes
 //! to the [`RestoreLog`]. The metadata leader writes the valid tokens.
 
 mod opt_outs;
+pub(super) mod replay;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -12,7 +13,7 @@ use std::time::Duration;
 use futures::StreamExt as _;
 use futures::future::join;
 use futures::stream::FuturesUnordered;
-use journey_backup::{BackupError, PartitionLog, RestoreLog, TokenLog};
+use journey_backup::{BackupError, Change, ChangeKind, OptOut, PartitionLog, RestoreLog, TokenLog};
 use journey_consensus::{MetadataState, SettingKind};
 use journey_node::error::{ServerError, internal};
 use journey_node::identity::backup_erasure::erase_from_place;
@@ -21,7 +22,9 @@ use journey_node::node::Node;
 use journey_node::restore_hold::RestoreHold;
 use journey_node::work_budget::WorkKind;
 use journey_partition::{PartitionError, PartitionHandle};
-use journey_types::{Lsn, PartitionId, Slot, SlotMap, TimeSpan, Timestamp, with_sources};
+use journey_types::{
+    CustomerKey, Lsn, PartitionId, Slot, SlotMap, TimeSpan, Timestamp, with_sources,
+};
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
@@ -30,7 +33,11 @@ use super::Backups;
 use super::place::{BackupPlace, refused};
 use crate::limits::RESTORE_LOG_WRITES_MAX;
 
-/// Interval between polls for changes. It bounds both the loss in a disaster and the write rate.
+/// Shortest interval between polls for changes, which bounds the loss in a disaster.
+const POLL_INTERVAL_MIN: Duration = Duration::from_millis(50);
+/// The pause after a poll, in multiples of its duration. It limits the writes to a slow destination.
+const PAUSE_FACTOR: u32 = 10;
+/// Longest interval between polls for changes.
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// Interval at which unchanged files are rewritten, so that a restore can report a recent time.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(60);
@@ -54,7 +61,7 @@ pub(super) struct Logged {
     pub(super) slots: BTreeSet<Slot>,
 }
 
-/// The job that writes the restore log.
+/// Records refusals, merges, erasures and token revocations at the backup destination.
 #[derive(Clone)]
 pub(crate) struct RestoreLogWriter {
     node: Arc<Node>,
@@ -64,8 +71,8 @@ pub(crate) struct RestoreLogWriter {
     /// The time of the oldest backup. Without a backup, there is nothing to log.
     oldest: Option<Timestamp>,
     led: BTreeMap<PartitionId, LedPartition>,
-    /// The token IDs that this node wrote last.
-    tokens: Option<Vec<String>>,
+    /// The credentials that this node wrote last, without their time.
+    tokens: Option<TokenLog>,
     /// Whether the backups may lack an erasure.
     must_erase: bool,
     /// When this job last found new erasures in a led partition.
@@ -106,14 +113,23 @@ impl Job for RestoreLogWriter {
 
     async fn step(&mut self, _: &CancellationToken) -> Next {
         if RestoreHold::is_active(&self.node.metadata().current()) {
+            self.backups.note_logged();
             return Next::After(POLL_INTERVAL);
         }
+        let began_at = Instant::now();
         if let Err(error) = Box::pin(self.update()).await {
             return Next::After(self.note_failure(&error));
         }
         let is_scanning = self.led.values().any(|it| !it.opt_outs.is_complete());
+        // An empty mount point looks like a destination without backups.
+        let has_lost_backups = self.oldest.is_none() && self.backups.expects_backups();
+        if !is_scanning && !has_lost_backups {
+            self.backups.note_logged();
+        }
         Next::After(if is_scanning {
             Duration::ZERO
+        } else if self.oldest.is_some() {
+            (began_at.elapsed() * PAUSE_FACTOR).clamp(POLL_INTERVAL_MIN, POLL_INTERVAL)
         } else {
             POLL_INTERVAL
         })
@@ -207,10 +223,14 @@ impl RestoreLogWriter {
             writes.push(async move {
                 // A deposed leader must not overwrite the file of its successor.
                 if handle.prove_leadership().await.is_ok() {
+                    let (opt_outs, mut changes) = led.opt_outs.since(round.oldest);
+                    let catalog = node.catalog();
+                    changes.retain(|it| !is_of_deleted_workspace(it, &catalog));
                     let file = PartitionLog {
                         opt_outs_up_to_ms: round.now.unix_ms(),
                         erasures_up_to_ms,
-                        opt_outs: led.opt_outs.since(round.oldest),
+                        opt_outs,
+                        changes,
                         ..PartitionLog::default()
                     };
                     let logged = led.write(node, log, handle, (file, expired_before)).await?;
@@ -363,7 +383,10 @@ impl RestoreLogWriter {
             let mut delay = POLL_INTERVAL;
             while done.run_until_cancelled(sleep(delay)).await.is_some() {
                 delay = match self.advance(round).await {
-                    Ok(()) => POLL_INTERVAL,
+                    Ok(()) => {
+                        self.backups.note_logged();
+                        POLL_INTERVAL
+                    }
                     Err(error) => self.note_failure(&error),
                 };
             }
@@ -407,16 +430,19 @@ impl RestoreLogWriter {
             self.tokens = None;
             return Ok(());
         }
-        if !is_refresh && self.tokens == Some(token_ids(&metadata.current())) {
+        if !is_refresh && self.tokens == Some(credentials(&metadata.current())) {
             return Ok(());
         }
         let up_to_ms = self.node.now().unix_ms();
         let latest = metadata.latest().await?;
-        let valid = token_ids(&latest);
-        let file = TokenLog { up_to_ms, valid };
+        let known = credentials(&latest);
+        let file = TokenLog {
+            up_to_ms,
+            ..known.clone()
+        };
         let log = open(&self.node, &self.backups)?;
         log.write_tokens(&file).await.map_err(not_written)?;
-        self.tokens = Some(file.valid);
+        self.tokens = Some(known);
         Ok(())
     }
 }
@@ -449,11 +475,33 @@ impl LedPartition {
             .await
             .map_err(not_written)?;
         }
+        let moves = handle.moves();
+        if !moves.damaged.is_empty() {
+            let is_lost = |it: &OptOut| {
+                let key = it.workspace.parse().ok().zip(it.customer.parse().ok());
+                let key = key.map(|(workspace, customer)| CustomerKey {
+                    workspace,
+                    customer,
+                });
+                key.is_some_and(|key| handle.customer(&key).is_err())
+            };
+            let kept = log.keep_lost(partition, &mut file, |it| moves.is_damaged(it), is_lost);
+            kept.await.map_err(not_written)?;
+        }
         let written = log.write_partition(partition, &file).await;
         written.map_err(not_written)?;
         self.opt_outs.is_dirty = false;
         self.covered = Some(file.coverage().map(|(slot, _)| slot).collect());
-        let slots = file.opt_outs.iter().filter_map(|it| Slot::new(it.slot));
+        let named = file
+            .changes
+            .iter()
+            .filter(|it| it.kind != ChangeKind::Erasure);
+        let slots = file
+            .opt_outs
+            .iter()
+            .map(|it| it.slot)
+            .chain(named.map(|it| it.slot));
+        let slots = slots.filter_map(Slot::new);
         Ok(Logged {
             n_erasures: self.n_erasures,
             slots: slots.collect(),
@@ -461,16 +509,28 @@ impl LedPartition {
     }
 }
 
+/// The deletion of a workspace can erase millions of customers, and does not block their IDs.
+fn is_of_deleted_workspace(change: &Change, catalog: &journey_model::Catalog) -> bool {
+    let at = Timestamp::from_unix_ms(change.at_ms);
+    (change.workspace.parse()).is_ok_and(|it| catalog.is_deleted_since(&it, at))
+}
+
 fn open(node: &Node, backups: &Backups) -> Result<RestoreLog, ServerError> {
     let BackupPlace { store, key } = BackupPlace::of(&backups.config, None)?;
     Ok(RestoreLog::new(store, key, node.origin().cluster_id))
 }
 
-/// The IDs of the API tokens and write keys.
-fn token_ids(metadata: &MetadataState) -> Vec<String> {
+/// The current tokens, write keys and users, with the time 0.
+fn credentials(metadata: &MetadataState) -> TokenLog {
     let is_credential = |kind| SettingKind::CREDENTIALS.contains(&kind);
     let tokens = metadata.settings().filter(|it| is_credential(it.0));
-    tokens.map(|(_, id, _)| id.to_owned()).collect()
+    let users = metadata.settings().filter(|it| it.0 == SettingKind::User);
+    let users = users.map(|(_, email, it)| (email.to_owned(), it.value.clone()));
+    TokenLog {
+        up_to_ms: 0,
+        valid: tokens.map(|(_, id, _)| id.to_owned()).collect(),
+        users: users.collect(),
+    }
 }
 
 fn not_written(error: BackupError) -> ServerError {

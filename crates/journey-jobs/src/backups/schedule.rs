@@ -24,7 +24,8 @@ const HOLD_POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Pause after one that was not taken: what was in the way may be gone.
 const RETRY_PAUSE: Duration = Duration::from_secs(300);
 
-/// Takes scheduled backups. A backup that a shutdown interrupts has no manifest, and is ignored.
+/// Takes scheduled backups and deletes old ones. A backup that a shutdown interrupts has no
+/// manifest, and is ignored.
 #[derive(Clone)]
 pub(crate) struct BackupSchedule(Arc<Backups>);
 
@@ -98,6 +99,10 @@ impl Backups {
                 backups = n_future,
                 "backups have a future date, and a restore would select one; check the clock, then delete them"
             );
+        }
+        // Only the old backups have the lost customers.
+        if !self.damaged_slots().is_empty() {
+            return Ok(());
         }
         // Backups with a future date sort last. They stay, because this clock may be the wrong one.
         for old in too_old(&own, self.config.keep as usize + n_future) {

@@ -42,9 +42,10 @@ impl AlertFile {
     pub(super) fn write(&mut self, alerts: &BTreeMap<String, Alerts>) -> Result<(), StorageError> {
         let json = serde_json::to_vec(alerts).expect("numbers and texts are JSON");
         if json != self.written {
-            match alerts.is_empty() {
-                true => remove_secret(&self.path)?,
-                false => replace_secret(&self.path, &self.key.encrypt(FORMAT, &json))?,
+            if alerts.is_empty() {
+                remove_secret(&self.path)?
+            } else {
+                replace_secret(&self.path, &self.key.encrypt(FORMAT, &json))?
             }
             self.written = json;
         }

@@ -95,7 +95,7 @@ impl Following {
                 !must_relearn && Arc::ptr_eq(&it.archive, &archive)
             });
             let anew = || Followed {
-                since: (archive.newest_since(size_bytes)).max(node.now().minus(Watch::LOOKS_BACK)),
+                since: (archive.newest_since(size_bytes)).max(node.now().minus(Watch::LOOKBACK)),
                 archive,
                 n_erasure_passes,
                 started_at: Instant::now(),
@@ -149,7 +149,7 @@ impl Followed {
             if self.watches.len() < WATCHED_WORKSPACES_MAX || self.watches.contains_key(workspace) {
                 let watch = self.watches.entry(workspace.clone());
                 let watch = watch.or_insert_with(|| Watch::new(WATCHED_PEOPLE_MAX));
-                watch.take(&archived.event, archived.received_at);
+                watch.observe(&archived.event, archived.received_at);
             }
         }
         self.after = page.to.lsn;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use journey_customer::{Command, EffectStatus};
-use journey_delivery::{AttemptClass, ConnectorEndpoint, Health};
+use journey_delivery::{AttemptClass, ConnectorEndpoint, Delivery, Health};
 use journey_node::node::Node;
 use journey_node::outgoing::ComposeError;
 use journey_node::workers::settle::SettledOne;
@@ -33,10 +33,19 @@ pub(super) async fn carry_out(
     endpoint: Arc<ConnectorEndpoint>,
     dispatch: Dispatch,
 ) -> FinishedAttempt {
+    let claimed_at = dispatch.row.attempts.last().map(|it| it.at);
+    let _in_flight = node
+        .hosted()
+        .subscribers()
+        .begin_attempt(claimed_at.unwrap_or_default());
     let origin = node.origin_at(dispatch.row.created_at);
     let effect = effect_id_of(origin, &dispatch);
-    let delivery = match node.outgoing(&dispatch) {
-        Ok(outgoing) => delivery_of(&effect, outgoing, &dispatch, &node.catalog()),
+    let extras = node.email_extras(&dispatch.row).await;
+    let delivery = match extras.and_then(|extras| Ok((node.outgoing(&dispatch)?, extras))) {
+        Ok((outgoing, extras)) => Delivery {
+            extras,
+            ..delivery_of(&effect, outgoing, &dispatch, &node.catalog())
+        },
         Err(error) => return not_composed(&node, &dispatch, error),
     };
     let attempt = endpoint
@@ -77,7 +86,7 @@ pub(super) async fn carry_out(
             return unsettled;
         }
     }
-    let command = settle_command(&dispatch.row, attempt.verdict, node.now());
+    let command = settle_command(&dispatch.row, attempt, node.now());
     let is_settled = settle(&node, &dispatch.customer, command, until).await;
     FinishedAttempt {
         is_settled,

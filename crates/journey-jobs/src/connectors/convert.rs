@@ -3,11 +3,13 @@
 use std::collections::BTreeMap;
 
 use journey_customer::{Command, EffectBody, OutboxRow, Outcome};
-use journey_delivery::{Delivery, NO_ANSWER, Try, Verdict};
+use journey_delivery::{Attempt, Delivery, EmailExtras, Health, NO_ANSWER, Try, Verdict};
 use journey_model::Catalog;
 use journey_node::outgoing::OutgoingMessage;
 use journey_partition::Dispatch;
-use journey_types::{EffectId, EffectOrigin, TimeSpan, Timestamp, Value};
+use journey_types::{ChannelKind, EffectId, EffectOrigin, TimeSpan, Timestamp, Value};
+
+use crate::limits::THROTTLED_RETURNS_MAX;
 
 /// Which attempt it is, and whether an earlier one got no answer: also those whose node died or
 /// left its claim to run out.
@@ -33,13 +35,18 @@ pub(super) fn delivery_of(
     catalog: &Catalog,
 ) -> Delivery {
     let Dispatch { customer, row, .. } = dispatch;
+    let (policies, channel) = (
+        &catalog.within(&customer.workspace).policies,
+        row.destination.channel(),
+    );
     let delivery = Delivery {
         effect_id: effect_id.to_string(),
         message_token: outgoing.message_token,
         unsubscribe_url: outgoing.unsubscribe_url,
         attempt: 1,
         kind: row.kind(),
-        channel: row.destination.channel().map(ToString::to_string),
+        channel: channel.map(ToString::to_string),
+        channel_kind: channel.map_or(ChannelKind::Other, |it| policies.kind_of(it.as_str())),
         workspace: customer.workspace.to_string(),
         customer_id: customer.customer.to_string(),
         journey: row.journey.to_string(),
@@ -56,10 +63,12 @@ pub(super) fn delivery_of(
             .iter()
             .map(|it| it.as_ref().clone())
             .collect(),
+        extras: EmailExtras::default(),
         input: None,
         why: String::new(),
         purpose: row.purpose.clone(),
         created_at: row.created_at,
+        first_attempt_at: row.attempts.first().map(|it| it.at),
         send_by: row.send_by,
         quiet_hours_at: dispatch.quiet_hours_at,
         is_result_read: false,
@@ -84,8 +93,15 @@ pub(super) fn delivery_of(
 }
 
 /// The command that tells the customer what became of the effect.
-pub(super) fn settle_command(row: &OutboxRow, verdict: Verdict, now: Timestamp) -> Command {
-    let outcome = match verdict {
+pub(super) fn settle_command(row: &OutboxRow, attempt: Attempt, now: Timestamp) -> Command {
+    // The connector's lower rate is the backoff for throttling, so it costs no attempt. An effect
+    // that is throttled again and again still gets a reason, and ends as a dead letter.
+    let is_returned =
+        attempt.health == Health::Throttled && row.returned_in_a_row < THROTTLED_RETURNS_MAX;
+    let outcome = match attempt.verdict {
+        Verdict::FailedForNow {
+            retry_after: None, ..
+        } if is_returned => Outcome::Returned { retry_at: None },
         Verdict::Sent => Outcome::Sent,
         Verdict::Delivered { result: None } => Outcome::Delivered,
         Verdict::Delivered {

@@ -47,7 +47,7 @@ const FLOW: FlowOptions = FlowOptions {
 /// The channels that each workspace's worker takes, and the guard that stops it.
 type Running = BTreeMap<WorkspaceId, (Vec<Destination>, DropGuard)>;
 
-/// Delivers the messages of inbox channels.
+/// Delivers the messages of in-app inbox channels.
 #[derive(Clone)]
 pub(crate) struct InboxJob(pub(crate) Arc<Node>);
 
@@ -128,7 +128,7 @@ fn connector(workspace: &WorkspaceId, channels: &[Destination]) -> Connector {
     let endpoint = Arc::new(ConnectorEndpoint::inbox());
     Connector {
         name: NAME.to_owned(),
-        kind: endpoint.kind.name,
+        worker_name: Connector::worker_name(endpoint.kind.name, Some(NAME)),
         endpoint,
         workspace: workspace.clone(),
         destinations: channels.to_vec(),
@@ -145,7 +145,6 @@ mod tests {
     #[test]
     fn the_customer_actor_knows_the_worker_name() {
         let connector = connector(&WorkspaceId::default_workspace(), &[]);
-        let worker = format!("{}:{}", connector.endpoint.kind.name, connector.name);
-        assert_eq!(worker, journey_customer::inbox::WORKER);
+        assert_eq!(connector.worker_name, journey_customer::inbox::WORKER);
     }
 }

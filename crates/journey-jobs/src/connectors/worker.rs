@@ -58,12 +58,13 @@ impl ConnectorWorker {
             * 2;
         let (sender, dispatches) = mpsc::channel(n_room);
         let subscription = Subscription {
-            worker: match connector.name == DEV_INBOX {
-                true => node.next_worker_id().into_fallback(),
-                false => node.next_worker_id(),
+            worker: if connector.name == DEV_INBOX {
+                node.next_worker_id().into_fallback()
+            } else {
+                node.next_worker_id()
             },
             workspace: connector.workspace.clone(),
-            name: format!("{}:{}", connector.kind, connector.name),
+            name: connector.worker_name.clone(),
             destinations: Destinations::only(connector.destinations.clone()),
             credit: credit.clone(),
             claim_span: connector.claim_span,

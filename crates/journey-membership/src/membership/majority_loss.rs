@@ -7,7 +7,9 @@ use journey_consensus::{
     PlacementChange, ReplicaRole,
 };
 use journey_node::clock::SystemClock;
+use journey_node::layout::Layout;
 use journey_node::node_error::NodeError;
+use journey_node::restore_hold::RestoreHold;
 use journey_partition::Clock as _;
 use journey_storage::Engine;
 use journey_types::{NodeId, PartitionId, StoredFormat, TimeSpan};
@@ -38,6 +40,10 @@ pub(super) async fn tell(
         let reason = format!("reporting the recovery to the cluster: {error}");
         wait.goes_on(local_member, reason);
     };
+    while let Err(error) = hold(metadata, &loss).await {
+        said(error);
+        tokio::time::sleep(ASK_INTERVAL).await;
+    }
     while let Err(error) = begin_incarnation(metadata, &loss).await {
         said(error);
         tokio::time::sleep(ASK_INTERVAL).await;
@@ -48,10 +54,40 @@ pub(super) async fn tell(
     }
     tracing::warn!(
         recovered = loss.recovered,
-        "groups recovered without most of their voters; data that only those voters had is lost"
+        "continuing with recovered data; later changes are lost unless the restore log has them"
     );
     MajorityLoss::clear(state)?;
     Ok(())
+}
+
+/// Holds the cluster as after a restore, because the lost nodes may have sent more messages, and
+/// may have received refusals.
+async fn hold(metadata: &MetadataHandle, loss: &MajorityLoss) -> Result<(), MetadataError> {
+    let latest = metadata.latest().await?;
+    // Earlier releases do not know the hold.
+    let Some(identity) = latest
+        .identity()
+        .filter(|_| latest.stored_format() >= StoredFormat::MESSAGING)
+    else {
+        return Ok(());
+    };
+    // A move can carry outdated customers into any partition.
+    let is_resizing = Layout::of(&latest).is_ok_and(|it| it.resize.is_some());
+    let placements = (0..).zip(&latest.table().partitions);
+    let unapplied = placements.filter_map(|(id, placement)| {
+        let has_survivor = (placement.replicas.iter()).any(|it| !loss.lost.contains(&it.node));
+        let is_recovered = loss.partitions.contains(&PartitionId::new(id));
+        (is_recovered || (is_resizing && has_survivor)).then_some(id)
+    });
+    let backup_at_ms = loss.data_up_to_ms.max(identity.founded_at_ms);
+    let hold = RestoreHold {
+        backup_at_ms,
+        restored_at_ms: SystemClock.now().unix_ms().max(backup_at_ms + 1),
+        unapplied: unapplied.chain([RestoreHold::METADATA]).collect(),
+        ends_itself: loss.skips_review,
+        ..RestoreHold::default()
+    };
+    hold.begin(metadata, &loss.lost).await
 }
 
 /// Audits the recovery and begins the next incarnation. Workers may have seen the IDs of lost
@@ -70,6 +106,7 @@ async fn begin_incarnation(
         caller: "journeyd recover".to_owned(),
         call: "Recover".to_owned(),
         subject: loss.recovered.clone(),
+        call_id: 0,
     };
     metadata.audit(note).await?;
     metadata

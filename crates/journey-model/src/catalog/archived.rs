@@ -9,11 +9,11 @@ use std::sync::Arc;
 use journey_types::{DefinitionVersion, JourneyId};
 
 use super::{Catalog, PublishedDocument};
-use crate::deletion::{ARCHIVED_HASH_PREFIX, TOMBSTONE_HASH};
-use crate::document_kind::DocumentKind;
+use crate::catalog::deletion::{ARCHIVED_HASH_PREFIX, TOMBSTONE_HASH};
+use crate::document::kind::DocumentKind;
 use crate::plan::Plan;
 
-/// What a catalog remembers of the documents that are no longer in use.
+/// The catalog's record of the documents that are no longer in use.
 #[derive(Debug, Clone, Default)]
 pub struct RemovedDocuments {
     /// The ids of the archived documents.

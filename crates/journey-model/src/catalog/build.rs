@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use journey_content::{Brand, Content, TemplateLibrary};
+use journey_expression::with_parser_stack;
 use journey_types::{
     CatalogRevision, ContentId, ContentVersion, DefinitionVersion, IdentityId, InboundWebhookId,
     JourneyId, MapId, PolicyId, SchemaId, SegmentId, TemplateId, Timestamp, TouchpointMapId,
@@ -11,29 +13,25 @@ use journey_types::{
 use sha2::{Digest, Sha256};
 
 use super::{Catalog, EarlierContent, JourneyVersions, RemovedDocuments};
-use crate::brand::Brand;
-use crate::content::{Content, TemplateLibrary};
-use crate::context::{Context, ContextValue};
-use crate::control::JourneyControl;
-use crate::deletion::WorkspaceDeletion;
-use crate::diagnostic::Severity;
+use crate::catalog::control::JourneyControl;
+use crate::catalog::deletion::WorkspaceDeletion;
+use crate::catalog::operation::{Operation, Operations};
+use crate::diagnostic::problems::Problems;
+use crate::diagnostic::{Severity, Source};
+use crate::document::context::{Context, ContextValue};
+use crate::document::identity::IdentityRules;
+use crate::document::inbound_webhook::InboundWebhook;
+use crate::document::kind::DocumentKind;
+use crate::document::map::MapDocument;
+use crate::document::owners::{self, Owners};
+use crate::document::policy::PolicyDocument;
+use crate::document::schema::Schema;
+use crate::document::segment::Segment;
+use crate::document::templates::{Template, TemplateDocument};
+use crate::document::touchpoint_map::TouchpointMap;
 use crate::document::{Document, read_document};
-use crate::document_kind::DocumentKind;
-use crate::identity::IdentityRules;
-use crate::inbound_webhook::InboundWebhook;
-use crate::known::Known;
-use crate::map_document::MapDocument;
-use crate::operation::{Operation, Operations};
-use crate::owners::{self, Owners};
 use crate::plan::{Plan, StepKind};
-use crate::policy::PolicyDocument;
-use crate::problems::Problems;
-use crate::reading::Reader;
-use crate::schema::Schema;
-use crate::segment::Segment;
-use crate::source::Source;
-use crate::template_document::{Template, TemplateDocument};
-use crate::touchpoint_map::TouchpointMap;
+use crate::reader::{Known, Reader};
 use crate::yaml::documents;
 
 /// A published document as it is stored.
@@ -138,7 +136,7 @@ impl Catalog {
         // Contents and layouts are compiled with the newest partials.
         documents.sort_by_key(|document| document.kind != DocumentKind::Partial);
         for versions in documents.chunk_by(|a, b| (a.kind, &a.id) == (b.kind, &b.id)) {
-            found.add_versions(versions, published_at)?;
+            with_parser_stack(|| found.add_versions(versions, published_at))?;
         }
         let deleted = found.removed.deleted_journeys();
         let deleted = deleted.filter(|it| !found.journeys.contains_key(*it));
@@ -373,7 +371,9 @@ impl Documents {
     fn add_context_value(&mut self, document: &PublishedDocument) -> Result<(), CatalogError> {
         let value = ContextValue::read(&document.source);
         let value = value.map_err(|problem| unreadable(document, problem))?;
-        let said = self.context.say(&document.id, document.version, value);
+        let said = self
+            .context
+            .set_value(&document.id, document.version, value);
         said.map_err(|_| misfiled(document))
     }
 
@@ -400,7 +400,7 @@ impl Documents {
 /// The workspace of a document that is not compiled.
 fn workspace_in(published: &PublishedDocument) -> Option<WorkspaceId> {
     let source = Source::new(published.source_name.as_str(), published.source.as_str());
-    let found = documents(&source.text, &mut Problems::new(&source));
+    let found = documents(&source.text, &mut Problems::of_published(&source));
     owners::workspace_of(&found.first()?.root)
 }
 
@@ -427,7 +427,7 @@ fn compile(
     known: &Known,
 ) -> Result<(Document, Option<WorkspaceId>), CatalogError> {
     let source = Source::new(published.source_name.as_str(), published.source.as_str());
-    let mut problems = Problems::new(&source);
+    let mut problems = Problems::of_published(&source);
     let found = documents(&source.text, &mut problems);
     let [only] = found.as_slice() else {
         return Err(unreadable(published, first_of(problems)));

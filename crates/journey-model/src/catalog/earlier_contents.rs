@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
+use journey_content::{Content, Variant};
 use journey_types::{ContentId, Timestamp};
 
 use super::Catalog;
-use crate::content::{Content, Variant};
 use crate::limits::EARLIER_CONTENT_VERSIONS_MAX;
 
 /// A content version that a later one has replaced.
@@ -19,13 +19,15 @@ pub struct EarlierContent {
 
 impl EarlierContent {
     /// Adds this version to the earlier ones, which are ordered newest first. After a change of
-    /// wording only, the successor renders wherever this version does, so this one is not needed.
+    /// wording only, the successor renders wherever this version does, so this one is needed only
+    /// for its `browser_url`.
     pub(super) fn keep(self, successor: &Content, earlier: &mut Vec<Self>) {
         let [old, new] = [&*self.content, successor].map(|content| {
             let channels = content.variants.iter();
             channels.flat_map(|(channel, all)| all.iter().map(move |it| (channel, logic_of(it))))
         });
-        if !old.eq(new) || self.content.traits != successor.traits {
+        let is_linked = self.content.has_browser_link() && self.content.is_reproducible();
+        if is_linked || !old.eq(new) || self.content.traits != successor.traits {
             earlier.insert(0, self);
             earlier.truncate(EARLIER_CONTENT_VERSIONS_MAX);
         }

@@ -4,13 +4,14 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use journey_expression::AggregateNeed;
 use journey_types::{AggregateId, Channel, EventName, SchemaId, WorkspaceId};
 
 use super::{AggregateSpec, Catalog, ConditionOwner, JourneyVersions};
-use crate::document_kind::DocumentKind;
-use crate::expression::AggregateNeed;
+use crate::document::kind::DocumentKind;
+use crate::document::policy::Policies;
+use crate::document::schema::Schema;
 use crate::plan::{EntryTrigger, MessageAwait, MessageStep, Plan};
-use crate::schema::Schema;
 
 impl Catalog {
     /// Fills `scheduled` with the journeys whose runs are the same for all customers.
@@ -57,6 +58,9 @@ impl Catalog {
         {
             catalog.brand.clone_from(brand);
         }
+        catalog
+            .policies
+            .apply_safe_defaults(self.is_created_with_safe_defaults);
         catalog.apply_default_purpose(workspace);
         let journeys = self.journeys.iter();
         let journeys = journeys.filter(|(id, _)| serves(DocumentKind::Journey, id.as_str()));
@@ -69,6 +73,7 @@ impl Catalog {
         let goals = goals.flat_map(|it| &it.goals);
         let goal_events = goals.map(|it| it.reached_by.event.clone());
         catalog.listened_events.extend(goal_events);
+        catalog.apply_channel_kinds();
         catalog.prepare_digests();
         catalog.index_conditions(workspace);
         catalog.policies.care.complete();
@@ -94,6 +99,40 @@ impl Catalog {
                 if plan.lacks_purpose() && plan.policy.purpose != purpose {
                     Arc::make_mut(plan).policy.purpose.clone_from(&purpose);
                 }
+            }
+        }
+    }
+
+    /// Passes the kinds of the channels on to the frequency caps and the contents.
+    fn apply_channel_kinds(&mut self) {
+        let mut caps = std::mem::take(&mut self.policies.caps);
+        for coverage in caps.values_mut().map(|it| &mut it.coverage) {
+            let Some(named) = &coverage.channels else {
+                continue;
+            };
+            let channels = self.channels().map(|it| self.policies.resolve(it));
+            let covered = channels.filter(|it| named.iter().any(|named| it.is_covered_by(named)));
+            coverage.channels_by_kind = covered.map(|it| it.name.clone()).collect();
+        }
+        self.policies.caps = caps;
+
+        // A content is compiled with the kinds that the names of its channels state.
+        let (policies, by_name) = (&self.policies, Policies::default());
+        let channels = policies.channels.keys();
+        let changed: Vec<&Channel> = channels
+            .filter(|it| policies.is_email(it) != by_name.is_email(it))
+            .collect();
+        if changed.is_empty() {
+            return;
+        }
+        let earlier = Arc::make_mut(&mut self.earlier_contents).values_mut();
+        let earlier = earlier.flatten().map(|it| &mut it.content);
+        for content in Arc::make_mut(&mut self.contents)
+            .values_mut()
+            .chain(earlier)
+        {
+            if content.variants.keys().any(|it| changed.contains(&it)) {
+                *content = Arc::new(content.with_kinds(&|it| policies.is_email(it)));
             }
         }
     }
@@ -131,7 +170,7 @@ impl Catalog {
             .flat_map(|it| it.point.expressions())
         {
             specs.add_all(expression.aggregates());
-            self.policies.care.note_expression(expression);
+            self.policies.care.add_expression(expression);
             learning.uses_habits |= expression.dependencies().habits;
         }
         for segment in self.segments.values() {
@@ -140,7 +179,7 @@ impl Catalog {
                 continue;
             }
             specs.add_all(segment.condition.aggregates());
-            self.policies.care.note_expression(&segment.condition);
+            self.policies.care.add_expression(&segment.condition);
             let owner = ConditionOwner::Segment(segment.id.clone());
             self.conditions.add(owner, &segment.condition);
         }
@@ -151,7 +190,7 @@ impl Catalog {
             }
             for plan in versions.versions.values() {
                 specs.add_all(aggregates_of(plan));
-                self.policies.care.note_plan(plan);
+                self.policies.care.add_plan(plan);
                 self.policies.learning.uses_habits |= plan.uses_habits();
             }
             let Some(newest) = newest_of(versions) else {

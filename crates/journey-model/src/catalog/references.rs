@@ -2,15 +2,15 @@
 
 use std::fmt;
 
+use journey_content::Content;
+use journey_expression::Expression;
 use journey_types::DefinitionVersion;
 
 use super::Catalog;
-use crate::content::Content;
-use crate::document_kind::DocumentKind;
-use crate::expression::Expression;
+use crate::document::kind::DocumentKind;
+use crate::document::policy::PolicyDocument;
+use crate::document::touchpoint_map::TouchpointMap;
 use crate::plan::{EmitStep, EntryTrigger, Plan, Recipient, StepKind};
-use crate::policy::PolicyDocument;
-use crate::touchpoint_map::TouchpointMap;
 
 /// A document that refers to another one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -60,7 +60,7 @@ impl Catalog {
             let archived = self.removed.plans.get(journey);
             for (version, plan) in &versions.versions {
                 let earlier = (*version != versions.newest).then_some(*version);
-                // Nobody runs on the earlier versions of an archived journey.
+                // No instance runs on the earlier versions of an archived journey.
                 let plan = match archived {
                     Some(_) if earlier.is_some() => continue,
                     Some(archived) => archived,

@@ -1,4 +1,5 @@
-//! Keeps an edit of a schedule from adding runs in the past, which would be caught up at once.
+//! Keeps an edit of a schedule from losing a run that was already due, and from adding runs in the
+//! past, which would be caught up at once.
 
 use std::sync::Arc;
 
@@ -18,6 +19,32 @@ impl Catalog {
         }
     }
 
+    /// The first run after `cursor` that a replaced version had while it was in effect.
+    #[must_use]
+    pub fn missed_run(
+        &self,
+        journey: &JourneyId,
+        format: StoredFormat,
+        cursor: Timestamp,
+    ) -> Option<Timestamp> {
+        // A leader of an earlier release would not finish such a run.
+        let journey = self
+            .journeys
+            .get(journey)
+            .filter(|_| format >= StoredFormat::SAFEGUARDS)?;
+        let times = journey.published_at.iter();
+        let mut spans = times.clone().zip(times.skip(1));
+        spans.find_map(|((version, from), (successor, until))| {
+            let is_next = successor.get() == version.get() + 1;
+            (is_next && cursor < *until && *until < Timestamp::MAX).then_some(())?;
+            let run = journey
+                .versions
+                .get(version)?
+                .next_run_in(format, cursor.max(*from));
+            run.filter(|run| run <= until)
+        })
+    }
+
     /// Advances the instant up to which a journey's schedules have run, past the runs that were
     /// already over when an edit added them. Such a run stays only in place of an unfinished run
     /// of the replaced version, at the same or a later time. Customers who had that run skip it.
@@ -30,7 +57,8 @@ impl Catalog {
         format: StoredFormat,
         mut cursor: Timestamp,
     ) -> Timestamp {
-        let Some(journey) = self.journeys.get(journey) else {
+        let has_missed_run = self.missed_run(journey, format, cursor).is_some();
+        let Some(journey) = self.journeys.get(journey).filter(|_| !has_missed_run) else {
             return cursor;
         };
         for (version, &published_at) in &journey.published_at {
@@ -40,7 +68,7 @@ impl Catalog {
                 continue;
             };
             let past_run = |plan: &Plan, after| {
-                let run = plan.next_wave_in(format, after);
+                let run = plan.next_run_in(format, after);
                 run.filter(|run| *run <= published_at)
             };
             if published_at < Timestamp::MAX

@@ -5,11 +5,9 @@
 
 use std::collections::BTreeMap;
 
+use journey_expression::{Dependencies, Expression, ZONE_TRAITS};
 use journey_types::{AggregateId, ConditionId, JourneyId, SegmentId};
 use sha2::{Digest as _, Sha256};
-
-use crate::calendar::ZONE_TRAITS;
-use crate::expression::{Dependencies, Expression};
 
 /// All standing conditions, by id.
 #[derive(Debug, Clone, Default)]

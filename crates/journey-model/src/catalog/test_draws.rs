@@ -5,7 +5,7 @@ use std::sync::Arc;
 use journey_types::{JourneyId, Value};
 
 use super::Catalog;
-use crate::learning::Learn;
+use crate::document::learning::Learn;
 use crate::plan::{EmbeddedTest, HOLDOUT_WHOLE, Plan, StepKind, ValueSource};
 
 impl Catalog {

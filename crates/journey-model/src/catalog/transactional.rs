@@ -7,17 +7,17 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 
+use journey_content::Content;
 use journey_types::{Channel, ContentId, DefinitionVersion, JourneyId, StepId};
 
 use super::Catalog;
-use crate::content::Content;
+use crate::document::policy::SERVICE_PURPOSE;
 use crate::plan::{
     JourneyPolicy, Listeners, MessageAwait, MessageStep, Plan, Reentry, Step, StepIdx, StepKind,
     Target,
 };
-use crate::policy::SERVICE_PURPOSE;
 
-/// The plans by purpose and content. Those of a purpose are built at their first use.
+/// The plans by purpose and content. A purpose's plans are built on first use.
 pub(super) type TransactionalPlans = BTreeMap<String, OnceLock<BTreeMap<ContentId, Arc<Plan>>>>;
 
 impl Catalog {

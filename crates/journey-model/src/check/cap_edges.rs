@@ -5,15 +5,15 @@
 
 use std::collections::BTreeSet;
 
+use journey_expression::CalendarPeriod;
 use journey_types::{CapId, Channel, TimeSpan, Timestamp};
 
-use super::outlook::{Outlook, Warning};
-use crate::calendar::CalendarPeriod;
+use super::outlook::{MergedView, Warning};
+use crate::document::policy::{Cap, CapScope, HoldAction};
+use crate::document::step::{TransitionCause, transitions_of};
 use crate::plan::{
     Again, Delay, MessageAwait, Plan, Step, StepIdx, StepKind, Target, WaitBranch, WaitTrigger,
 };
-use crate::policy::{Cap, CapScope, HoldAction};
-use crate::step::{Way, ways_out_of};
 
 /// Bounds the search for one journey and cap: branches with different delays multiply the paths.
 const POSITIONS_MAX: usize = 20_000;
@@ -40,7 +40,7 @@ struct Position<'d> {
     channel: &'d Channel,
 }
 
-pub(super) fn warnings(outlook: &Outlook<'_>) -> Vec<Warning> {
+pub(super) fn warnings(outlook: &MergedView<'_>) -> Vec<Warning> {
     let mut warnings = Vec::new();
     for journey in outlook.journeys.values() {
         let (plan, purpose) = (journey.document, outlook.purpose_of(journey));
@@ -108,8 +108,8 @@ impl<'d> Series<'d> {
             return false;
         }
         let max = self.cap.max as usize;
-        let first = self.plan.next_wave_after(SCHEDULE_SAMPLE_START);
-        let runs = std::iter::successors(first, |run| self.plan.next_wave_after(*run));
+        let first = self.plan.next_run_after(SCHEDULE_SAMPLE_START);
+        let runs = std::iter::successors(first, |run| self.plan.next_run_after(*run));
         let runs: Vec<Timestamp> = runs.take(max + SCHEDULE_STARTS).collect();
         let mut windows = runs.windows(max + 1);
         windows.any(|window| window[max].since(window[0]) == self.cap.per)
@@ -136,7 +136,7 @@ impl<'d> Series<'d> {
                 }
                 position.n_messages += 1;
             }
-            for (target, elapsed_ms) in timed_ways(step, position.elapsed_ms) {
+            for (target, elapsed_ms) in timed_exits(step, position.elapsed_ms) {
                 if let Target::Step(step_idx) = target {
                     pending.push(Position {
                         step_idx,
@@ -167,7 +167,7 @@ impl<'d> Series<'d> {
 }
 
 /// The ways out of a step that take a known time, each with the elapsed time after the step.
-fn timed_ways(step: &Step, elapsed_ms: i64) -> Vec<(Target, i64)> {
+fn timed_exits(step: &Step, elapsed_ms: i64) -> Vec<(Target, i64)> {
     let after = |span: TimeSpan| elapsed_ms + span.ms();
     let mut ways = match &step.kind {
         StepKind::Delay(Delay::For { span, .. }) => vec![(step.next, after(*span))],
@@ -185,8 +185,8 @@ fn timed_ways(step: &Step, elapsed_ms: i64) -> Vec<(Target, i64)> {
         }
         StepKind::Delay(Delay::Until { .. }) | StepKind::Task(_) => Vec::new(),
         _ => {
-            let ways = ways_out_of(step).into_iter();
-            let done = ways.filter(|(_, way)| *way == Way::Done);
+            let ways = transitions_of(step).into_iter();
+            let done = ways.filter(|(_, way)| *way == TransitionCause::Done);
             done.map(|(target, _)| (target, elapsed_ms)).collect()
         }
     };

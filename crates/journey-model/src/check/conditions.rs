@@ -1,13 +1,14 @@
 //! Enforces the limit on the number of standing conditions.
 
+use journey_expression::Expression;
+
 use super::{File, Part};
 use crate::catalog::{Catalog, ConditionOwner};
 use crate::document::Document;
-use crate::expression::Expression;
 use crate::limits::CONDITIONS_MAX;
 
 /// The standing condition of a document, if it has one.
-pub(super) fn asked_by(document: &Document) -> Option<(ConditionOwner, &Expression)> {
+pub(super) fn condition_of(document: &Document) -> Option<(ConditionOwner, &Expression)> {
     match document {
         Document::Segment(segment) => {
             let owner = ConditionOwner::Segment(segment.id.clone());
@@ -30,10 +31,10 @@ pub(super) fn asked_by(document: &Document) -> Option<(ConditionOwner, &Expressi
 }
 
 /// Rejects segments and journeys with `qualify` that would exceed the limit.
-pub(super) fn refuse_too_many(files: &mut [File<'_>], published: &Catalog) {
+pub(super) fn reject_too_many(files: &mut [File<'_>], published: &Catalog) {
     let is_new = |part: &Part| {
         let published = published.around(part.workspace.as_ref());
-        let asked = part.document.as_ref().and_then(asked_by);
+        let asked = part.document.as_ref().and_then(condition_of);
         asked.is_some_and(|(owner, _)| {
             let mut known = published.conditions.iter();
             known.all(|(_, condition)| condition.owner != owner)

@@ -9,7 +9,7 @@ use crate::catalog::Catalog;
 use crate::document::Document;
 
 /// Reports removed variables that are still in use. One document declares all global variables.
-pub(super) fn refuse_lost_facts(files: &mut [File<'_>], published: &Catalog) {
+pub(super) fn reject_removed_variables(files: &mut [File<'_>], published: &Catalog) {
     let replaced: BTreeSet<JourneyId> = files.iter().flat_map(File::journey_ids).collect();
     let kept = published.journeys.keys();
     let kept = kept.filter(|journey| !replaced.contains(*journey));

@@ -1,16 +1,16 @@
 //! Detects loops in which journeys trigger each other or themselves through events without waiting.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use journey_types::{EventName, WorkspaceId};
 
 use super::File;
 use crate::catalog::Catalog;
-use crate::cycles::cycles;
+use crate::check::cycles::cycles;
 use crate::document::Document;
-use crate::document_kind::DocumentKind;
+use crate::document::kind::DocumentKind;
+use crate::document::step::{Rest, TransitionCause, rest_of, transitions_of};
 use crate::plan::{EntryTrigger, Plan, StepIdx, StepKind, Target, WaitTrigger};
-use crate::step::{Rest, Way, rest_of, ways_out_of};
 
 /// Warns if a checked journey forms an event loop with journeys for the same customers.
 /// Published journeys are included, unless a checked version replaces them.
@@ -92,35 +92,44 @@ impl<'p> Graph<'p> {
     fn loops(&self) -> Vec<Loop> {
         let mut edges = Vec::new();
         let mut raising = Vec::new();
+        // Each event is a vertex after the steps. Direct edges would multiply emitters by listeners.
+        let n_steps: usize = self.plans.iter().map(|it| it.steps.len()).sum();
+        let mut events = BTreeMap::new();
+        let mut listeners = Vec::new();
         for (plan_idx, plan) in self.plans.iter().enumerate() {
             for step in &plan.steps {
                 let mut leads = Vec::new();
                 if rest_of(step) < Rest::UntilAnswered {
-                    let ways = ways_out_of(step).into_iter();
-                    let ways = ways.filter(|(_, way)| *way != Way::TimedOut);
+                    let ways = transitions_of(step).into_iter();
+                    let ways = ways.filter(|(_, way)| *way != TransitionCause::TimedOut);
                     leads.extend(ways.filter_map(|(to, _)| self.vertex(plan_idx, to)));
                 }
                 let woken = if let StepKind::Emit(emit) = &step.kind {
-                    self.woken_by(&emit.event)
+                    Some(*events.entry(&emit.event).or_insert_with(|| {
+                        listeners.push(self.woken_by(&emit.event));
+                        n_steps + listeners.len() - 1
+                    }))
                 } else if let StepKind::StartJourney(start) = &step.kind {
                     let started = self.plans.iter().position(|it| it.journey == start.journey);
-                    Vec::from_iter(
-                        started.and_then(|at| self.vertex(at, Target::Step(self.plans[at].start))),
-                    )
+                    started.and_then(|at| self.vertex(at, Target::Step(self.plans[at].start)))
                 } else {
-                    Vec::new()
+                    None
                 };
-                leads.extend(&woken);
+                leads.extend(woken);
                 raising.push(woken);
                 edges.push(leads);
             }
         }
-        let closes = |members: &[usize], member: &usize| {
-            raising[*member].iter().any(|to| members.contains(to))
-        };
-        let found = cycles(&edges).into_iter();
-        let found = found.filter(|members| members.iter().any(|member| closes(members, member)));
-        found.map(|members| self.describe(&members)).collect()
+        edges.extend(listeners);
+        let mut found = cycles(&edges);
+        found.retain(|members| {
+            let mut raised = members.iter().filter_map(|it| *raising.get(*it)?);
+            raised.any(|to| members.binary_search(&to).is_ok())
+        });
+        for members in &mut found {
+            members.retain(|it| *it < n_steps);
+        }
+        found.iter().map(|members| self.describe(members)).collect()
     }
 
     /// The steps that run right after an event: the first steps of the journeys that it triggers,

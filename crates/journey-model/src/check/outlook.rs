@@ -8,9 +8,9 @@ use journey_types::{CapId, JourneyId, PolicyId, WorkspaceId};
 use super::File;
 use crate::catalog::Catalog;
 use crate::document::Document;
-use crate::document_kind::DocumentKind;
+use crate::document::kind::DocumentKind;
+use crate::document::policy::{Cap, PolicyDocument, SERVICE_PURPOSE};
 use crate::plan::Plan;
-use crate::policy::{Cap, PolicyDocument, SERVICE_PURPOSE};
 
 /// The position of a document's id in the checked files.
 #[derive(Clone)]
@@ -35,12 +35,12 @@ pub(super) struct Located<'d, T> {
 }
 
 /// The newest version of each journey and policy.
-pub(super) struct Outlook<'d> {
+pub(super) struct MergedView<'d> {
     pub(super) journeys: BTreeMap<&'d JourneyId, Located<'d, Plan>>,
     pub(super) policies: BTreeMap<&'d PolicyId, Located<'d, PolicyDocument>>,
 }
 
-impl<'d> Outlook<'d> {
+impl<'d> MergedView<'d> {
     pub(super) fn of(files: &'d [File<'_>], published: &'d Catalog) -> Self {
         let journeys = published.journeys.keys().filter_map(|id| {
             let journey = Located {

@@ -1,11 +1,11 @@
 //! Warns when customer journeys and employee journeys apply to the same people.
 
-use super::outlook::{Located, Outlook, Warning};
+use super::outlook::{Located, MergedView, Warning};
 use crate::plan::Plan;
 
 /// Returns one warning for each checked journey that shares a workspace with the other kind. A
 /// journey without a `workspace` applies to every workspace.
-pub(super) fn warnings(outlook: &Outlook<'_>) -> Vec<Warning> {
+pub(super) fn warnings(outlook: &MergedView<'_>) -> Vec<Warning> {
     let (for_employees, for_customers): (Vec<&Located<'_, Plan>>, Vec<_>) = outlook
         .journeys
         .values()
@@ -15,9 +15,10 @@ pub(super) fn warnings(outlook: &Outlook<'_>) -> Vec<Warning> {
         let Some(location) = &journey.location else {
             continue;
         };
-        let (others, kind) = match journey.document.is_for_employees {
-            true => (&for_customers, "customer"),
-            false => (&for_employees, "employee"),
+        let (others, kind) = if journey.document.is_for_employees {
+            (&for_customers, "customer")
+        } else {
+            (&for_employees, "employee")
         };
         let overlapping = others.iter().find(|other| {
             let both = journey.workspace.zip(other.workspace);

@@ -5,16 +5,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use journey_types::{CapId, JourneyId, PolicyId, WorkspaceId};
 
 use super::File;
-use super::outlook::{Outlook, Warning};
-use crate::care::{Contagion, Restraint};
+use super::outlook::{MergedView, Warning};
 use crate::catalog::Catalog;
-use crate::cycles::cycles;
+use crate::check::cycles::cycles;
 use crate::document::Document;
-use crate::document_kind::DocumentKind;
-use crate::policy::{Policies, PolicyDocument};
+use crate::document::care::{Contagion, Restraint};
+use crate::document::kind::DocumentKind;
+use crate::document::policy::{Policies, PolicyDocument};
 
 /// Rejects a name that two policies define. A workspace may override a shared policy.
-pub(super) fn refuse_same_names(files: &mut [File<'_>], published: &Catalog) {
+pub(super) fn reject_duplicate_names(files: &mut [File<'_>], published: &Catalog) {
     let new: BTreeSet<PolicyId> = policies(files).map(|policy| policy.id.clone()).collect();
     let kept = published.policy_documents.values();
     let kept = kept.filter(|policy| !new.contains(&policy.id));
@@ -54,7 +54,7 @@ pub(super) fn refuse_same_names(files: &mut [File<'_>], published: &Catalog) {
 }
 
 /// Reports caps that published journeys name and that a new version of their policy no longer has.
-pub(super) fn refuse_lost_caps(files: &mut [File<'_>], published: &Catalog) {
+pub(super) fn reject_removed_caps(files: &mut [File<'_>], published: &Catalog) {
     let replaced: BTreeSet<JourneyId> = files.iter().flat_map(File::journey_ids).collect();
     let named: BTreeSet<CapId> = policies(files)
         .flat_map(|policy| policy.rules.caps.keys().cloned())
@@ -94,7 +94,7 @@ pub(super) fn refuse_lost_caps(files: &mut [File<'_>], published: &Catalog) {
 }
 
 /// Warns of rules that a new version of a policy drops, unless another policy defines them.
-pub(super) fn removed_rules(outlook: &Outlook<'_>, published: &Catalog) -> Vec<Warning> {
+pub(super) fn removed_rules(outlook: &MergedView<'_>, published: &Catalog) -> Vec<Warning> {
     let warnings = outlook.policies.values().filter_map(|policy| {
         let (id, location) = (&policy.document.id, policy.location.clone()?);
         let before = &published.policy_documents.get(id)?.rules;
@@ -125,15 +125,22 @@ pub(super) fn removed_rules(outlook: &Outlook<'_>, published: &Catalog) -> Vec<W
 }
 
 /// Rejects the settings that one workspace cannot have alone: channel rates and `report_retention`.
-pub(super) fn refuse_own_rates(files: &mut [File<'_>]) {
+pub(super) fn reject_workspace_rates(files: &mut [File<'_>]) {
     for file in files {
         for part in file.parts.iter().filter(|part| part.workspace.is_some()) {
             let Some(Document::Policy(policy)) = &part.document else {
                 continue;
             };
-            let mut channels = policy.rules.channels.iter();
-            if let Some((channel, _)) = channels.find(|(_, rule)| rule.rate.is_some()) {
-                let message = format!("the `rate` of `{channel}` is shared by all workspaces");
+            let shared = policy.rules.channels.iter().find_map(|(channel, rule)| {
+                Some((
+                    channel,
+                    rule.rate
+                        .map(|_| "rate")
+                        .or(rule.warm_up.map(|_| "warm_up"))?,
+                ))
+            });
+            if let Some((channel, key)) = shared {
+                let message = format!("the `{key}` of `{channel}` is shared by all workspaces");
                 let advice = "set it in a policy without `workspace`";
                 file.problems.error(part.id_span.clone(), message, advice);
             }
@@ -165,7 +172,7 @@ pub(super) fn warn_of_new_holdout_groups(files: &mut [File<'_>], published: &Cat
 }
 
 /// Warns of a cap that another one makes redundant.
-pub(super) fn warn_of_idle_caps(files: &mut [File<'_>]) {
+pub(super) fn warn_of_redundant_caps(files: &mut [File<'_>]) {
     for file in files {
         for part in &file.parts {
             let Some(Document::Policy(policy)) = &part.document else {
@@ -223,7 +230,11 @@ fn names(rules: &Policies) -> impl Iterator<Item = (&'static str, String)> {
     let settings = [
         ("default_purpose", rules.default_purpose.is_some()),
         ("tracking", rules.tracking.is_some()),
-        ("safety_brake", rules.safety_brake.is_some()),
+        ("safe_defaults", rules.safe_defaults.is_some()),
+        (
+            "safety_brake",
+            rules.safety_brake.is_some() || rules.is_brake_off,
+        ),
         ("report_retention", rules.report_retention.is_some()),
         ("message_log", rules.message_log.is_some()),
         ("sentiment", rules.care.scorer.is_some()),
@@ -308,7 +319,7 @@ pub(super) fn check_contagion(files: &mut [File<'_>], published: &Catalog) {
                 );
             }
             for rule in &policy.rules.care.contagion {
-                for message in idle_parts(rule, &journeys) {
+                for message in unused_references(rule, &journeys) {
                     let advice = "fix the name, or publish the journey";
                     file.problems.warning(part.id_span.clone(), message, advice);
                 }
@@ -318,7 +329,7 @@ pub(super) fn check_contagion(files: &mut [File<'_>], published: &Catalog) {
 }
 
 /// Describes the references in a contagion rule that match no journey.
-fn idle_parts(rule: &Contagion, journeys: &BTreeSet<JourneyId>) -> Vec<String> {
+fn unused_references(rule: &Contagion, journeys: &BTreeSet<JourneyId>) -> Vec<String> {
     let source = &rule.struggle_in;
     let mut messages = Vec::new();
     if !journeys.contains(source) {

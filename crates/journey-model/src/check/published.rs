@@ -3,22 +3,22 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
+use journey_content::{Content, lacks};
 use journey_types::{Channel, JourneyId};
 
 use super::{File, Part};
 use crate::catalog::Catalog;
-use crate::content::{Content, lacks};
 use crate::document::Document;
 use crate::plan::{Plan, StepKind};
 
 /// Reports channels that published journeys send on and that a new version of their content no
 /// longer has. Running instances use the newest content that has one of their channels.
-pub(super) fn refuse_lost_channels(files: &mut [File<'_>], published: &Catalog) {
+pub(super) fn reject_removed_channels(files: &mut [File<'_>], published: &Catalog) {
     let replaced: BTreeSet<JourneyId> = files.iter().flat_map(File::journey_ids).collect();
     for file in files {
         for (span, content) in contents_of(&file.parts) {
             for (journey, plan, is_newest) in plans_of(published) {
-                let lost = lost_channels(plan, content);
+                let lost = removed_channels(plan, content);
                 if lost.is_empty() {
                     continue;
                 }
@@ -40,7 +40,7 @@ pub(super) fn refuse_lost_channels(files: &mut [File<'_>], published: &Catalog) 
 }
 
 /// Reports data that a new content version reads and instances of published journeys lack.
-pub(super) fn refuse_new_needs(files: &mut [File<'_>], published: &Catalog) {
+pub(super) fn reject_new_needs(files: &mut [File<'_>], published: &Catalog) {
     let replaced: BTreeSet<JourneyId> = files.iter().flat_map(File::journey_ids).collect();
     for file in files {
         let dependents = file.dependents.iter().map(|(span, it)| (span, it));
@@ -54,7 +54,7 @@ pub(super) fn refuse_new_needs(files: &mut [File<'_>], published: &Catalog) {
                 let sent: BTreeSet<&Channel> = channels_of(plan, content).collect();
                 let lacks = sent.into_iter().flat_map(|channel| {
                     let needs = needs.get(channel);
-                    let lacks = needs.map(|needs| lacks(needs, plan.entrances()));
+                    let lacks = needs.map(|needs| lacks(needs, plan.trigger_kinds()));
                     lacks.into_iter().flatten().map(move |lack| (channel, lack))
                 });
                 for (channel, lack) in lacks {
@@ -101,7 +101,7 @@ fn plans_of(published: &Catalog) -> impl Iterator<Item = (&JourneyId, &Plan, boo
     })
 }
 
-fn lost_channels<'p>(plan: &'p Plan, content: &Content) -> BTreeSet<&'p Channel> {
+fn removed_channels<'p>(plan: &'p Plan, content: &Content) -> BTreeSet<&'p Channel> {
     channels_of(plan, content)
         .filter(|channel| !content.variants.contains_key(*channel))
         .collect()

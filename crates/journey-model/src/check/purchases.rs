@@ -1,9 +1,10 @@
 //! Warns of documents that read a customer prediction while no policy defines `purchases`.
 
+use journey_expression::Expression;
+
 use super::File;
 use crate::catalog::Catalog;
 use crate::document::Document;
-use crate::expression::Expression;
 
 pub(super) fn warn_of_missing_policy(files: &mut [File<'_>], published: &Catalog) {
     let mut documents = files.iter().flat_map(|it| &it.parts);

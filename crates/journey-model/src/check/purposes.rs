@@ -2,12 +2,12 @@
 
 use journey_types::WorkspaceId;
 
-use super::outlook::{Located, Outlook, Warning};
+use super::outlook::{Located, MergedView, Warning};
 use crate::catalog::Catalog;
 use crate::document::Document;
-use crate::policy::{PolicyDocument, SERVICE_PURPOSE};
+use crate::document::policy::{PolicyDocument, SERVICE_PURPOSE};
 
-pub(super) fn warnings(outlook: &Outlook<'_>, published: &Catalog) -> Vec<Warning> {
+pub(super) fn warnings(outlook: &MergedView<'_>, published: &Catalog) -> Vec<Warning> {
     let mut warnings = missing_purposes(outlook);
     for policy in outlook.policies.values() {
         warnings.extend(undeclared_default(outlook, policy));
@@ -43,7 +43,7 @@ pub(super) fn canonical(
     }
 }
 
-fn missing_purposes(outlook: &Outlook<'_>) -> Vec<Warning> {
+fn missing_purposes(outlook: &MergedView<'_>) -> Vec<Warning> {
     let journeys = outlook.journeys.values();
     let journeys = journeys.filter(|it| it.document.lacks_purpose());
     let warnings = journeys.filter_map(|journey| {
@@ -62,7 +62,7 @@ fn missing_purposes(outlook: &Outlook<'_>) -> Vec<Warning> {
 }
 
 fn undeclared_default(
-    outlook: &Outlook<'_>,
+    outlook: &MergedView<'_>,
     policy: &Located<'_, PolicyDocument>,
 ) -> Option<Warning> {
     let location = policy.location.clone()?;
@@ -80,7 +80,7 @@ fn undeclared_default(
 
 /// Lists the published journeys whose purpose changes with the policy's `default_purpose`.
 fn changed_default(
-    outlook: &Outlook<'_>,
+    outlook: &MergedView<'_>,
     policy: &Located<'_, PolicyDocument>,
     published: &Catalog,
 ) -> Option<Warning> {

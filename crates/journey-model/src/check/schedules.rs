@@ -5,12 +5,11 @@
 use journey_types::{JourneyId, StoredFormat, Timestamp};
 
 use super::CheckReport;
-use crate::diagnostic::{Diagnostic, Severity};
+use crate::diagnostic::{Diagnostic, Severity, Source};
 use crate::document::Document;
 use crate::plan::Plan;
-use crate::schedule::Schedule;
-use crate::source::Source;
-use crate::yaml::{Node, NodeValue};
+use crate::plan::schedule::Schedule;
+use crate::yaml::{Node, NodeValue, field};
 
 /// The runs that a check shows. Three are enough to see the interval.
 const RUNS_SHOWN: usize = 3;
@@ -55,11 +54,6 @@ pub(super) fn required_format(document: &Document) -> Option<(&'static str, Stor
     Some((plan.newer_schedule()?, StoredFormat::SCHEDULES))
 }
 
-fn field<'n>(node: &'n Node, name: &str) -> Option<&'n Node> {
-    let entry = node.entries().iter().find(|it| it.key.text == name)?;
-    Some(&entry.value)
-}
-
 impl CheckedSchedule {
     /// The next runs in RFC 3339. A run in the customer's time zone has no offset.
     #[must_use]
@@ -83,9 +77,10 @@ impl CheckedSchedule {
     }
 
     fn format_runs(&self, now: Timestamp, local: &str, offset: &str) -> Vec<String> {
-        let (zone, offset) = match self.schedule.is_per_customer() {
-            true => (Some(LAST_ZONE), ""),
-            false => (self.journey_zone.as_deref(), offset),
+        let (zone, offset) = if self.schedule.is_per_customer() {
+            (Some(LAST_ZONE), "")
+        } else {
+            (self.journey_zone.as_deref(), offset)
         };
         let next = |after: &Timestamp| self.schedule.next_after(*after, zone);
         let (time_zone, pattern) = (self.schedule.time_zone(zone), format!("{local}{offset}"));

@@ -3,18 +3,19 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
+use journey_content::{Content, ContentSite, LAYOUT, Layout};
+use journey_expression::Budget;
 use journey_types::{ContentId, TemplateId};
 
 use super::{File, KnownByWorkspace, Part};
 use crate::catalog::Catalog;
-use crate::content::{Content, ContentSite, LAYOUT, Layout};
 use crate::document::Document;
-use crate::document_kind::DocumentKind;
-use crate::known::Known;
-use crate::template_document::{Template, unchecked_partial};
+use crate::document::kind::DocumentKind;
+use crate::document::templates::{Template, unchecked_partial};
+use crate::reader::Known;
 
 /// Makes the partials of the checked files known, before any template is read.
-pub(super) fn learn_partials(files: &[File<'_>], known: &mut KnownByWorkspace) {
+pub(super) fn register_partials(files: &[File<'_>], known: &mut KnownByWorkspace) {
     for (workspace, known) in known {
         let parts = files.iter().flat_map(|file| &file.parts);
         let parts = parts.filter(|it| it.kind == DocumentKind::Partial && it.serves(workspace));
@@ -57,7 +58,8 @@ pub(super) fn recompile_dependents(
                 let depends = kind == DocumentKind::Partial && layout.partials.contains(id);
                 if depends
                     && done.insert((DocumentKind::Layout, name.to_string()))
-                    && let Err(problems) = Layout::compile(layout.sources.clone(), &all.partials)
+                    && let Err(problems) =
+                        Layout::compile(layout.sources.clone(), &all.partials, &Budget::default())
                     && let Some((_, found)) = problems.into_iter().next()
                 {
                     report(format!("layout `{name}`"), found.message);
@@ -108,6 +110,7 @@ fn recompile(
         traits: schemas.trait_names(),
         partials: Some(&all.partials),
         layouts: Some(&all.layouts),
+        budget: None,
     };
     let compiled = Content::compile(id.clone(), content.version, content.variants.clone(), &site);
     let compiled = compiled.map_err(|problems| {
@@ -118,10 +121,10 @@ fn recompile(
     for needs in contents.filter_map(|it| it.get_mut(id)) {
         *needs = compiled.needs();
     }
-    Ok(compiled)
+    Ok(compiled.without_sources())
 }
 
-/// A workspace has one brand, and so do the shared documents.
+/// A workspace has one brand, and so do the shared documents. Only theirs can set `public_url`.
 pub(super) fn reject_second_brands(files: &mut [File<'_>], published: &Catalog) {
     let owner = |id: &TemplateId| {
         published
@@ -136,9 +139,14 @@ pub(super) fn reject_second_brands(files: &mut [File<'_>], published: &Catalog) 
             let Some(Document::Template(document)) = &part.document else {
                 continue;
             };
-            let Template::Brand(_) = document.template else {
+            let Template::Brand(brand) = &document.template else {
                 continue;
             };
+            if brand.public_url.is_some() && part.workspace.is_some() {
+                let message = "`public_url` is shared by all workspaces";
+                let advice = "set it in a brand without `workspace`";
+                file.problems.error(part.id_span.clone(), message, advice);
+            }
             brands.retain(|(id, _)| *id != document.id);
             match brands.iter().find(|(_, owner)| *owner == part.workspace) {
                 Some((other, _)) => {

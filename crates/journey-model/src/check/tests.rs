@@ -3,9 +3,10 @@
 
 use super::{CheckReport, CheckedDocument, Surroundings, check, check_within};
 use crate::catalog::{Catalog, PublishedDocument};
-use crate::document_kind::DocumentKind;
-use crate::source::Source;
+use crate::diagnostic::Source;
+use crate::document::kind::DocumentKind;
 
+mod budget;
 mod defaults;
 mod good;
 
@@ -80,7 +81,7 @@ fn bad_journeys_are_reported_with_every_problem() {
 }
 
 #[test]
-fn what_is_probably_not_meant_is_told_with_what_to_write() {
+fn probable_mistakes_are_reported_with_a_fix() {
     compare(include_str!("tests/doubts.golden"));
 }
 
@@ -168,7 +169,7 @@ fn a_content_cannot_lose_a_channel_that_a_published_journey_sends_on() {
 }
 
 #[test]
-fn a_content_cannot_begin_to_read_what_instances_of_a_published_journey_lack() {
+fn a_content_cannot_require_data_that_a_published_journey_lacks() {
     let catalog = publish(
         &check_text(
             "journey: by_call\nentry: [ { api: enroll } ]\nsteps: { s: { message: { content: c, channels: [sms] } } }\n---\n\
@@ -204,7 +205,7 @@ fn a_content_cannot_begin_to_read_what_instances_of_a_published_journey_lack() {
 }
 
 #[test]
-fn counts_that_are_new_are_said_and_known_ones_are_not() {
+fn only_new_aggregates_are_reported() {
     let report = check_text(good::METER);
     assert_eq!(report.new_aggregates, ["count(reading_failed)"]);
     let catalog = publish(&report, |_| true);
@@ -278,7 +279,7 @@ fn connectors_are_held_against_the_node_where_it_is_known() {
 }
 
 #[test]
-fn what_can_never_hold_of_care_is_told() {
+fn impossible_care_conditions_are_reported() {
     let sound = "policy: p
 signals: [ { event: rated, value: event.properties.stars / 5.0, weights: { valence: 1 } } ]
 detectors: { long_dwell: false }
@@ -334,7 +335,7 @@ steps: { s: { delay: 1d } }
 }
 
 #[test]
-fn a_placement_may_name_what_is_published_with_it_and_has_its_history_counted() {
+fn a_placement_may_reference_its_own_publish_and_gets_aggregates() {
     let report = check_text(
         r#"
 policy: pages

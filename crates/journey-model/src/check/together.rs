@@ -2,17 +2,17 @@
 
 use std::ops::Range;
 
+use journey_expression::one_of;
 use journey_types::{EventName, JourneyId};
 
 use super::{File, Part};
 use crate::catalog::aggregates_of;
 use crate::document::Document;
-use crate::suggest::one_of;
-use crate::yaml::{Node, NodeValue};
+use crate::yaml::{Node, NodeValue, field};
 use crate::{Catalog, Plan, Recipient, Step, StepKind};
 
 /// A problem with a step.
-struct Misfit {
+struct StepProblem {
     span: Range<usize>,
     message: String,
     advice: String,
@@ -43,9 +43,10 @@ pub(super) fn check(files: &mut [File<'_>], published: &Catalog) {
         }
     }
     for (at, it) in found {
-        match it.is_error {
-            true => files[at].problems.error(it.span, it.message, it.advice),
-            false => files[at].problems.warning(it.span, it.message, it.advice),
+        if it.is_error {
+            files[at].problems.error(it.span, it.message, it.advice)
+        } else {
+            files[at].problems.warning(it.span, it.message, it.advice)
         }
     }
 }
@@ -55,10 +56,10 @@ fn misfit<'p>(
     plan: &Plan,
     step: &Step,
     plan_of: &impl Fn(&JourneyId) -> Option<&'p Plan>,
-) -> Option<Misfit> {
+) -> Option<StepProblem> {
     let written = field(field(&part.root, "steps")?, step.id.as_str())?;
     if let StepKind::StartJourney(start) = &step.kind {
-        Some(Misfit {
+        Some(StepProblem {
             message: start.misfit(plan_of(&start.journey)?)?,
             span: field(written, "start_journey")?.span.clone(),
             advice: "add it to that journey".to_owned(),
@@ -67,8 +68,8 @@ fn misfit<'p>(
     } else if let StepKind::Emit(emit) = &step.kind
         && let Recipient::Journey(journey) = &emit.to
     {
-        let is_heard = hears(plan_of(journey)?, &emit.event);
-        (!is_heard).then_some(Misfit {
+        let is_heard = listens_to(plan_of(journey)?, &emit.event);
+        (!is_heard).then_some(StepProblem {
             span: field(written, "signal_journey")?.span.clone(),
             message: format!(
                 "no wait, exit or goal of journey `{journey}` listens for `{}`",
@@ -83,7 +84,7 @@ fn misfit<'p>(
         let written = field(written, "await_journey")?;
         let awaited = plan_of(&text(field(written, "journey")?)?.parse().ok()?)?;
         if awaited.journey == plan.journey {
-            return Some(Misfit {
+            return Some(StepProblem {
                 span: written.span.clone(),
                 message: "a journey that awaits itself waits forever".to_owned(),
                 advice: "await a different journey".to_owned(),
@@ -94,13 +95,13 @@ fn misfit<'p>(
     }
 }
 
-fn hears(plan: &Plan, event: &EventName) -> bool {
+fn listens_to(plan: &Plan, event: &EventName) -> bool {
     plan.event_matches().any(|it| it.event == *event)
         || aggregates_of(plan).any(|it| it.event == *event)
 }
 
 /// Operators can give custom exit reasons, so any `exited:…` is valid.
-fn unknown_outcome(listed: &Node, awaited: &Plan) -> Option<Misfit> {
+fn unknown_outcome(listed: &Node, awaited: &Plan) -> Option<StepProblem> {
     let NodeValue::List(listed) = &listed.value else {
         return None;
     };
@@ -109,18 +110,13 @@ fn unknown_outcome(listed: &Node, awaited: &Plan) -> Option<Misfit> {
     let known: Vec<&str> = known.chain(goals.map(|it| it.id.as_str())).collect();
     listed.iter().find_map(|node| {
         let outcome = text(node).filter(|it| !known.contains(it) && !it.starts_with("exited:"))?;
-        Some(Misfit {
+        Some(StepProblem {
             span: node.span.clone(),
             message: format!("journey `{}` never ends as `{outcome}`", awaited.journey),
             advice: format!("expected {}", one_of(known.iter().copied())),
             is_error: false,
         })
     })
-}
-
-fn field<'n>(node: &'n Node, name: &str) -> Option<&'n Node> {
-    let entry = node.entries().iter().find(|it| it.key.text == name)?;
-    Some(&entry.value)
 }
 
 fn text(node: &Node) -> Option<&str> {

@@ -5,15 +5,15 @@
 
 use std::ops::Range;
 
+use journey_expression::{nearest, one_of};
 use journey_types::JourneyId;
 
 use super::{File, Part};
 use crate::catalog::Catalog;
 use crate::document::Document;
-use crate::document_kind::DocumentKind;
+use crate::document::kind::DocumentKind;
+use crate::document::touchpoint_map::TouchpointMap;
 use crate::plan::Plan;
-use crate::suggest::{nearest, one_of};
-use crate::touchpoint_map::TouchpointMap;
 
 /// A position in a file, a message and advice.
 type Finding = (Range<usize>, String, String);

@@ -3,7 +3,7 @@
 use insta::assert_snapshot;
 
 use super::{Diagnostic, Severity};
-use crate::source::Source;
+use crate::diagnostic::Source;
 
 #[test]
 fn the_offending_text_is_underlined_with_its_place() {
@@ -27,7 +27,7 @@ fn the_offending_text_is_underlined_with_its_place() {
 }
 
 #[test]
-fn a_range_over_lines_or_past_the_end_marks_what_there_is() {
+fn a_multiline_or_overlong_range_is_clamped() {
     let source = Source::new("a.yaml", "ab: |\n  x\n");
     let mark = |range| {
         let found = Diagnostic::at(Severity::Warning, &source, range, String::new());

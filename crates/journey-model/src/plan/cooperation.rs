@@ -1,9 +1,9 @@
 //! Steps that coordinate journeys, run parallel branches or ask the customer a question.
 
+use journey_expression::Expression;
 use journey_types::{JourneyId, TimeSpan};
 
 use super::{StepIdx, ValueSource};
-use crate::expression::Expression;
 
 /// The recipient of an emitted event.
 #[derive(Debug, Clone)]

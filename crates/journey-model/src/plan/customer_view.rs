@@ -1,10 +1,11 @@
 //! The parts of a journey that customers see: milestones and public reasons.
 
+use journey_content::PUBLIC_REASON;
+use journey_expression::Expression;
 use journey_types::{EventName, StepId, TimeSpan};
 
 use super::{EventMatch, Plan};
-use crate::expression::Expression;
-use crate::public_reason::{DefaultReasons, PUBLIC_REASON, PublicReason};
+use crate::document::public_reason::{DefaultReasons, PublicReason};
 
 /// The document key, and the variable in which an instance keeps its reached milestones.
 pub const MILESTONES: &str = "milestones";

@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use journey_content::{CallRequest, Content};
 use journey_types::{ContentId, CustomerEvent, StepId, Value};
 
 use super::{Place, Plan, StepKind};
-use crate::content::{CallRequest, Content};
 
 /// The fields that are read from the event that ended one wait.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

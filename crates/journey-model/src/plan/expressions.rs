@@ -1,10 +1,11 @@
 //! Collects all expressions of a plan.
 
+use journey_expression::Expression;
+
 use super::{
     CallStep, Delay, EmitStep, EventMatch, ExitTrigger, MatchKey, Plan, Recipient, StartStep, Step,
     StepKind, TaskStep, ValueSource, WaitTrigger,
 };
-use crate::expression::Expression;
 
 impl Plan {
     /// Every expression of the plan, in unspecified order.

@@ -3,10 +3,10 @@
 
 use std::collections::BTreeMap;
 
+use journey_expression::Expression;
 use journey_types::{Amount, Value};
 
 use super::{Goal, Plan, ValueSource};
-use crate::expression::Expression;
 
 /// Maximum constant value of a goal in experiment results and reports, in millionths.
 const VALUE_MICROS_MAX: f64 = 1e15;

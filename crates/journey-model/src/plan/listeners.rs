@@ -91,7 +91,7 @@ impl Listeners {
 
     /// Whether any wait listens to the event.
     #[must_use]
-    pub fn some_wait_is_for(&self, event: &EventName) -> bool {
+    pub fn has_wait_for(&self, event: &EventName) -> bool {
         self.of_event(event).is_some_and(|it| it.waits)
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::{Plan, Step, StepIdx, StepKind, Target};
-use crate::step::{Way, ways_out_of};
+use crate::document::step::{TransitionCause, transitions_of};
 
 impl Plan {
     /// The waits that an instance can reach from a step without waiting in between.
@@ -41,7 +41,7 @@ impl StepIdx {
         let (mut seen, mut ahead) = (BTreeSet::new(), starts.to_vec());
         while let Some(idx) = ahead.pop() {
             if seen.insert(idx) {
-                let ways = ways_out_of(&steps[usize::from(idx.0)]).into_iter();
+                let ways = transitions_of(&steps[usize::from(idx.0)]).into_iter();
                 ahead.extend(ways.filter_map(|(to, _)| {
                     if let Target::Step(to) = to {
                         Some(to)
@@ -56,8 +56,8 @@ impl StepIdx {
 }
 
 fn next_of(step: &Step) -> Vec<StepIdx> {
-    let ways = ways_out_of(step).into_iter();
-    let done = ways.filter(|(_, way)| *way == Way::Done);
+    let ways = transitions_of(step).into_iter();
+    let done = ways.filter(|(_, way)| *way == TransitionCause::Done);
     done.filter_map(|(target, _)| match target {
         Target::Step(step_idx) => Some(step_idx),
         Target::End => None,

@@ -2,6 +2,8 @@
 
 use std::ops::Range;
 
+use journey_expression::shortened;
+
 /// A value with its source span.
 #[derive(Debug, Clone)]
 pub struct Node {
@@ -30,7 +32,7 @@ pub enum Notation {
     Block,
 }
 
-/// What a node holds.
+/// The content of a node.
 #[derive(Debug, Clone)]
 pub enum NodeValue {
     /// `null`, or an omitted value.
@@ -92,18 +94,13 @@ impl Node {
         }
     }
 
-    pub(crate) const fn is_refused(&self) -> bool {
+    pub(crate) const fn is_rejected(&self) -> bool {
         matches!(self.value, NodeValue::Refused)
     }
 }
 
-/// The first characters of a text for a message, on one line.
-pub(crate) fn shortened(text: &str) -> String {
-    const CHARS_MAX: usize = 60;
-    let line: String = text.lines().next().unwrap_or("").to_owned();
-    if line.chars().count() <= CHARS_MAX && line.len() == text.trim_end().len() {
-        return line;
-    }
-    let start: String = line.chars().take(CHARS_MAX).collect();
-    format!("{start}…")
+/// The value of a key in a map.
+pub(crate) fn field<'n>(node: &'n Node, name: &str) -> Option<&'n Node> {
+    let entry = node.entries().iter().find(|it| it.key.text == name)?;
+    Some(&entry.value)
 }

@@ -29,7 +29,7 @@ pub(crate) fn quoted(text: &str) -> String {
 }
 
 /// The intended value that begins at `start`: up to the end of the line or the flow entry.
-pub(crate) fn meant_value(text: &str, start: usize, is_in_flow: bool) -> &str {
+pub(crate) fn intended_value(text: &str, start: usize, is_in_flow: bool) -> &str {
     let rest = &text[start..];
     let line = &rest[..rest.find('\n').unwrap_or(rest.len())];
     let end = if is_in_flow {
@@ -80,7 +80,7 @@ pub(crate) fn quoted_field(text: &str, at: usize) -> Option<(String, Range<usize
     let (name, value_start) = last_expression_field(line)?;
     let start = line_start + value_start;
     let is_in_flow = line[..value_start].contains(['{', '[']);
-    let value = meant_value(text, start, is_in_flow);
+    let value = intended_value(text, start, is_in_flow);
     if value.is_empty() || is_quoted(value) {
         return None;
     }

@@ -3,8 +3,8 @@
 use serde_json::{Value as Json, json};
 
 use super::{Node, NodeValue, documents};
-use crate::problems::Problems;
-use crate::source::Source;
+use crate::diagnostic::Source;
+use crate::diagnostic::problems::Problems;
 
 pub(crate) fn json_of(node: &Node) -> Json {
     match &node.value {
@@ -34,7 +34,7 @@ fn read(text: &str) -> Vec<Json> {
 }
 
 #[test]
-fn scalars_mean_what_serde_saphyr_reads_with_its_switches() {
+fn scalars_resolve_as_in_serde_saphyr() {
     let options = serde_saphyr::options! {
         reject_unsupported_tags: true,
         reject_tagged_field_names: true,
@@ -112,8 +112,8 @@ fn every_document_has_its_own_text_that_reads_the_same() {
 }
 
 #[test]
-fn an_alias_bomb_is_refused() {
-    let mut text = "a0: &a0 [1, 1, 1, 1, 1, 1, 1, 1, 1, 1]\n".to_owned();
+fn an_alias_bomb_is_rejected() {
+    let mut text = "a0: &a0 [1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1]\n".to_owned();
     for n in 1..9 {
         let alias = format!("*a{}", n - 1);
         let aliases = vec![alias; 10].join(", ");
@@ -131,7 +131,7 @@ fn an_alias_bomb_is_refused() {
 }
 
 #[test]
-fn deep_nesting_is_refused() {
+fn deep_nesting_is_rejected() {
     let source = Source::new(
         "a.yaml",
         format!("a: {}1{}", "[".repeat(100), "]".repeat(100)),

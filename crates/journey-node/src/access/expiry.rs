@@ -43,10 +43,13 @@ fn has_expired(kind: SettingKind, name: &str, value: &str, now: Timestamp) -> bo
         SettingKind::Quota
         | SettingKind::FeatureGate
         | SettingKind::Backfill
+        | SettingKind::Connector
         | SettingKind::Draft
         | SettingKind::Layout
         | SettingKind::Secret
+        | SettingKind::User
         | SettingKind::StreamConsumer
+        | SettingKind::WarmUp
         | SettingKind::WriteKey => false,
     }
 }

@@ -26,9 +26,17 @@ pub struct Grant {
     pub roles: BTreeSet<Role>,
     /// The workspaces that the caller may access.
     pub workspaces: Workspaces,
+    /// The email address of the user who has signed in, or who has created the token.
+    pub user: Option<String>,
 }
 
 impl Grant {
+    /// Identifies the person behind a call. A user and the user's tokens are one person.
+    #[must_use]
+    pub fn person(&self) -> &str {
+        self.user.as_deref().unwrap_or(&self.id)
+    }
+
     /// The grant of anonymous callers when authentication is not required.
     pub fn of_anybody() -> Arc<Self> {
         static ANYBODY: LazyLock<Arc<Grant>> = LazyLock::new(|| Grant::of_all(""));
@@ -52,6 +60,7 @@ impl Grant {
             name: name.to_owned(),
             roles: BTreeSet::from([Role::Admin]),
             workspaces: Workspaces::All,
+            user: None,
         })
     }
 }

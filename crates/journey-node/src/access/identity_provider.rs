@@ -49,7 +49,8 @@ impl IdentityRules {
     fn role(&self, value: &str) -> Option<Role> {
         let is_lower_case = value.bytes().all(|byte| byte.is_ascii_lowercase());
         let mapped = self.roles.get(value).copied();
-        mapped.or_else(|| role_of(value).filter(|_| is_lower_case))
+        // A released configuration grants nothing to a group named `viewer`.
+        mapped.or_else(|| role_of(value).filter(|it| is_lower_case && *it != Role::Viewer))
     }
 }
 
@@ -129,12 +130,37 @@ impl IdentityProvider {
     /// # Errors
     /// When the token is invalid or expired, or a required claim names no workspace.
     pub fn grant(&self, token: &str, now: Timestamp) -> Result<Arc<Grant>, ServerError> {
-        let digest = Sha256::digest(token.as_bytes()).into();
+        self.grant_with(token, &[], now)
+    }
+
+    /// The claims of a `userinfo` response that grant permissions, without the values that are no
+    /// role. A user can be in more groups than fit in a cookie.
+    #[must_use]
+    pub fn claims_in(&self, user_info: &Map<String, Value>) -> Map<String, Value> {
+        let rules = &self.rules;
+        let mut roles = claim_values(user_info, &rules.roles_claim);
+        roles.retain(|value| rules.role(value).is_some());
+        let workspaces = rules.workspaces_claim.iter();
+        let workspaces = workspaces.map(|name| (name, claim_values(user_info, name)));
+        let claims = workspaces.chain([(&rules.roles_claim, roles)]);
+        let claims = claims.filter(|(_, values)| !values.is_empty());
+        Map::from_iter(claims.map(|(name, values)| (name.clone(), values.into())))
+    }
+
+    /// As [`Self::grant`], with trusted claims in JSON that the token may lack.
+    pub(super) fn grant_with(
+        &self,
+        token: &str,
+        user_info: &[u8],
+        now: Timestamp,
+    ) -> Result<Arc<Grant>, ServerError> {
+        let digest = Sha256::new_with_prefix(Sha256::digest(user_info));
+        let digest = digest.chain_update(token).finalize().into();
         let checked = self.checked.lock().get(&digest).cloned();
         let checked = match checked {
             Some(checked) => checked,
             None => {
-                let checked = self.check(token, now)?;
+                let checked = self.check(token, user_info, now)?;
                 let mut remembered = self.checked.lock();
                 if remembered.len() >= JWTS_REMEMBERED_MAX {
                     remembered.clear();
@@ -149,7 +175,12 @@ impl IdentityProvider {
         Ok(checked.grant)
     }
 
-    fn check(&self, token: &str, now: Timestamp) -> Result<CheckedToken, ServerError> {
+    fn check(
+        &self,
+        token: &str,
+        user_info: &[u8],
+        now: Timestamp,
+    ) -> Result<CheckedToken, ServerError> {
         let Ok(header) = decode_header(token) else {
             return refused("the credential is neither a token of this cluster nor a JWT");
         };
@@ -165,7 +196,7 @@ impl IdentityProvider {
                 "the token is signed by an unknown key: if the provider has just rotated its keys, try again in a minute",
             );
         };
-        let claims = match decode::<Map<String, Value>>(token, key, &self.validation) {
+        let mut claims = match decode::<Map<String, Value>>(token, key, &self.validation) {
             Ok(decoded) => decoded.claims,
             Err(error) => return refused(&format!("the token was rejected: {error}")),
         };
@@ -182,6 +213,7 @@ impl IdentityProvider {
         if begins_at > now.unix_ms() + JWT_CLOCK_DIFFERENCE_MS {
             return refused("the token is not valid yet");
         }
+        claims.extend(serde_json::from_slice::<Map<_, _>>(user_info).unwrap_or_default());
         let grant = Arc::new(self.grant_of(&claims)?);
         Ok(CheckedToken { grant, expires_at })
     }
@@ -216,6 +248,7 @@ impl IdentityProvider {
             name: name.to_owned(),
             roles,
             workspaces,
+            user: None,
         })
     }
 }

@@ -2,6 +2,7 @@
 //! its files.
 
 use data_encoding::HEXLOWER;
+use ring::hmac;
 use sha2::{Digest as _, Sha256};
 
 /// What a node keeps of a secret.
@@ -30,8 +31,8 @@ impl SecretDigest {
     }
 }
 
-/// The admin tokens that stand in a file of the node.
-#[derive(Debug, Default)]
+/// The admin tokens from a file on the node.
+#[derive(Debug, Clone, Default)]
 pub struct AdminTokens(Vec<SecretDigest>);
 
 impl AdminTokens {
@@ -39,6 +40,12 @@ impl AdminTokens {
     #[must_use]
     pub fn new<'t>(tokens: impl IntoIterator<Item = &'t str>) -> Self {
         Self(tokens.into_iter().map(SecretDigest::of).collect())
+    }
+
+    /// Signing keys that all nodes share. The first one signs.
+    pub(super) fn keys(&self) -> impl Iterator<Item = hmac::Key> {
+        let key_of = |digest: &SecretDigest| hmac::Key::new(hmac::HMAC_SHA256, &digest.0);
+        self.0.iter().map(key_of)
     }
 
     pub(super) fn knows(&self, shown: &str) -> bool {

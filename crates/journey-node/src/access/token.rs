@@ -31,8 +31,28 @@ pub struct Token {
     pub id: String,
     digest: SecretDigest,
     created_at: Timestamp,
-    expires_at: Option<Timestamp>,
+    pub(super) expires_at: Option<Timestamp>,
     grant: Arc<Grant>,
+    /// Set for a user's session or password link, which has no roles of its own.
+    pub(super) login: Option<Login>,
+}
+
+/// Ties a token to a user.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Login {
+    pub(super) email: String,
+    /// The token is valid while the user has this epoch.
+    pub(super) epoch: String,
+    pub(super) purpose: Purpose,
+}
+
+/// The use of a user's token.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Purpose {
+    /// Makes calls with the user's roles.
+    Session,
+    /// Sets the user's password.
+    PasswordLink,
 }
 
 /// Its durable form, in the value of a setting.
@@ -44,6 +64,10 @@ struct TokenRecord {
     workspaces: Vec<String>,
     created_at_ms: i64,
     expires_at_ms: Option<i64>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    created_by: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    login: Option<Login>,
 }
 
 /// Random text of so many bytes.
@@ -70,6 +94,7 @@ impl Token {
             created_at,
             expires_at,
             grant: Arc::new(grant),
+            login: None,
         };
         (token, text)
     }
@@ -107,6 +132,8 @@ impl Token {
             workspaces: self.grant.workspaces.list(),
             created_at_ms: self.created_at.unix_ms(),
             expires_at_ms: self.expires_at.map(Timestamp::unix_ms),
+            created_by: self.grant.user.clone(),
+            login: self.login.clone(),
         };
         serde_json::to_string(&record).expect("texts and numbers are JSON")
     }
@@ -127,6 +154,7 @@ impl Token {
                 .filter_map(|role| Role::try_from(role).ok())
                 .collect(),
             workspaces: workspaces.into(),
+            user: record.created_by,
         };
         Some(Self {
             id: id.to_owned(),
@@ -134,6 +162,7 @@ impl Token {
             created_at: Timestamp::from_unix_ms(record.created_at_ms),
             expires_at: record.expires_at_ms.map(Timestamp::from_unix_ms),
             grant: Arc::new(grant),
+            login: record.login,
         })
     }
 

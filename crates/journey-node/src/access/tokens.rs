@@ -1,6 +1,8 @@
-//! The tokens that the cluster knows: in its metadata, and read from there once for each change.
+//! The cluster's tokens and users. They are parsed from the metadata once for each change.
 
-use std::collections::{BTreeSet, HashMap};
+mod users;
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
 use arc_swap::ArcSwap;
@@ -9,10 +11,11 @@ use journey_types::WorkspaceId;
 
 use super::grant::Workspaces;
 use super::token::Token;
+use super::user::User;
 use crate::error::ServerError;
 use crate::settings::check_room;
 
-/// The tokens by id.
+/// The tokens and the users.
 #[derive(Debug)]
 pub struct Tokens {
     metadata: MetadataHandle,
@@ -24,6 +27,7 @@ struct ReadTokens {
     /// The map that they were read from.
     map_version: u64,
     by_id: HashMap<String, Token>,
+    users: BTreeMap<String, User>,
 }
 
 impl ReadTokens {
@@ -34,14 +38,18 @@ impl ReadTokens {
             let token = Token::of_record(id, &record.value)?;
             Some((id.to_owned(), token))
         });
+        let records = metadata.settings().filter(|it| it.0 == SettingKind::User);
+        let users = records.filter_map(|(_, email, setting)| User::of_setting(email, setting));
         Self {
             map_version: metadata.map_version(),
+            users: users.map(|user| (user.email.clone(), user)).collect(),
             by_id: tokens.collect(),
         }
     }
 }
 
 impl Tokens {
+    /// Follows the metadata.
     pub fn new(metadata: MetadataHandle) -> Self {
         Self {
             metadata,
@@ -49,13 +57,15 @@ impl Tokens {
         }
     }
 
+    /// The token with this ID.
     pub fn find(&self, id: &str) -> Option<Token> {
         self.now().by_id.get(id).cloned()
     }
 
-    /// All of them, by name.
+    /// The API tokens, ordered by name.
     pub fn all(&self) -> Vec<Token> {
         let mut all: Vec<Token> = self.now().by_id.values().cloned().collect();
+        all.retain(|token| token.login.is_none());
         all.sort_by(|a, b| (&a.grant().name, &a.id).cmp(&(&b.grant().name, &b.id)));
         all
     }
@@ -71,6 +81,10 @@ impl Tokens {
         read
     }
 
+    /// Stores a new token.
+    ///
+    /// # Errors
+    /// When there is no room, or the metadata cannot be written.
     pub async fn add(&self, token: &Token) -> Result<(), ServerError> {
         check_room(&self.metadata.current(), SettingKind::Token, &token.id)?;
         let record = Some(token.to_record());
@@ -81,7 +95,10 @@ impl Tokens {
         Ok(())
     }
 
-    /// Takes one out and answers it; `None` where there is none.
+    /// Removes a token, and returns it if it existed.
+    ///
+    /// # Errors
+    /// When the metadata cannot be written.
     pub async fn remove(&self, id: &str) -> Result<Option<Token>, ServerError> {
         let Some(token) = self.find(id) else {
             return Ok(None);
@@ -123,8 +140,8 @@ impl Tokens {
 }
 
 fn not_written(error: MetadataError) -> ServerError {
-    if let MetadataError::Setting { reason, .. } = error {
-        return ServerError::invalid("token", reason);
+    if let MetadataError::Setting { kind, reason, .. } = error {
+        return ServerError::invalid(kind, reason);
     }
     error.into()
 }

@@ -9,17 +9,17 @@ use journey_customer::{Command, EarlierEvents};
 use journey_partition::{Answer, PartitionHandle, Refusal, SubmitError};
 use journey_proto::internal as wire;
 use journey_proto::internal::BackfillOutcome;
+use journey_proto::internal::partition_history_client::BACKFILL_CUSTOMERS;
 use journey_types::{
     AggregateId, CatalogRevision, CustomerEvent, CustomerKey, PartitionId, Sequence,
 };
 use tonic::Status;
 
-use super::moved::service;
 use crate::convert::requested_customer;
 use crate::error::ServerError;
 use crate::node::Node;
-use crate::router::scope::{RequestScope, peer_request};
-use crate::routes::Target;
+use crate::router::route::Routed;
+use crate::router::scope::RequestScope;
 
 /// Archived events for the customers of one partition.
 #[derive(Debug)]
@@ -122,20 +122,16 @@ pub async fn backfill_customers(
 ) -> Result<wire::BackfillCustomersResponse, Status> {
     let partition = PartitionId::new(request.partition);
     let attempt = move || async move {
-        match node.reader_of(scope, partition).await? {
-            Target::Here(handle) => {
+        match node
+            .route(scope, partition, BACKFILL_CUSTOMERS, || request.clone())
+            .await?
+        {
+            Routed::Local(handle) => {
                 let outcomes = Delivery::from_wire(request)?.submit(&handle).await?;
                 let outcomes = outcomes.into_iter().map(i32::from).collect();
                 Ok(wire::BackfillCustomersResponse { outcomes })
             }
-            Target::There(leader) => {
-                let call = |channel| async move {
-                    let request = peer_request(request.clone(), &[]);
-                    service(channel).backfill_customers(request).await
-                };
-                node.forward(partition, leader, call).await
-            }
-            Target::Nowhere => Err(node.not_leader(partition).into()),
+            Routed::Forwarded(response) => Ok(response),
         }
     };
     Box::pin(node.read(scope, attempt)).await

@@ -7,20 +7,18 @@ use std::collections::BTreeSet;
 
 use journey_archive::MovedSlots;
 use journey_codec::Moves;
-use journey_customer::Stretch;
+use journey_customer::MergePeriod;
 use journey_partition::{ErasedEvents, ErasedFacts, PartitionHandle};
 use journey_proto::internal as wire;
-use journey_proto::internal::partition_history_client::PartitionHistoryClient;
-use journey_transport::CallChannel;
+use journey_proto::internal::partition_history_client::LIST_ERASURES;
 use journey_types::{Lsn, N_SLOTS, PartitionId, Sequence, Slot, SlotRange, Timestamp};
 use tonic::Status;
 
 use crate::erasure_counts;
 use crate::error::{ServerError, internal};
-use crate::limits::FORWARD_ANSWER_SIZE_BYTES_MAX;
 use crate::node::Node;
-use crate::router::scope::{RequestScope, peer_request};
-use crate::routes::Target;
+use crate::router::route::Routed;
+use crate::router::scope::RequestScope;
 
 /// Number of customers after which a response ends with the current slot. Each takes about 16 bytes.
 const ERASED_PER_CALL_MAX: usize = 100_000;
@@ -126,20 +124,16 @@ pub async fn list_erasures(
 ) -> Result<wire::ListErasuresResponse, Status> {
     let partition = PartitionId::new(request.partition);
     let attempt = move || async move {
-        match node.reader_of(scope, partition).await? {
-            Target::Here(handle) => {
+        match node
+            .route(scope, partition, LIST_ERASURES, || request.clone())
+            .await?
+        {
+            Routed::Local(handle) => {
                 let request = request.clone();
                 let listed = tokio::task::spawn_blocking(move || list_here(&handle, &request));
                 Ok(listed.await.map_err(internal)??)
             }
-            Target::There(leader) => {
-                let call = |channel| async move {
-                    let request = peer_request(request.clone(), &[]);
-                    service(channel).list_erasures(request).await
-                };
-                node.forward(partition, leader, call).await
-            }
-            Target::Nowhere => Err(node.not_leader(partition).into()),
+            Routed::Forwarded(response) => Ok(response),
         }
     };
     Box::pin(node.read(scope, attempt)).await
@@ -192,7 +186,7 @@ fn to_wire(hash: u64, facts: &ErasedFacts) -> wire::ErasedFacts {
 fn from_wire(facts: wire::ErasedFacts) -> Result<ErasedFacts, ServerError> {
     let mut disowned = Vec::new();
     for it in facts.disowned {
-        let stretch = Stretch {
+        let stretch = MergePeriod {
             since: Timestamp::from_unix_ms(it.since_ms),
             until: Timestamp::from_unix_ms(it.until_ms),
             through: Sequence::new(it.through),
@@ -201,10 +195,6 @@ fn from_wire(facts: wire::ErasedFacts) -> Result<ErasedFacts, ServerError> {
     }
     let through = facts.through.map(Sequence::new);
     Ok(ErasedFacts { through, disowned })
-}
-
-pub(super) fn service(channel: CallChannel) -> PartitionHistoryClient<CallChannel> {
-    PartitionHistoryClient::new(channel).max_decoding_message_size(FORWARD_ANSWER_SIZE_BYTES_MAX)
 }
 
 #[cfg(test)]
@@ -240,7 +230,7 @@ mod tests {
 
     #[test]
     fn erased_facts_round_trip() {
-        let stretch = Stretch {
+        let stretch = MergePeriod {
             since: Timestamp::from_unix_ms(1),
             until: Timestamp::from_unix_ms(2),
             through: Sequence::new(3),

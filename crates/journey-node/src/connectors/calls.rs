@@ -1,12 +1,14 @@
 //! Lists and tests the node's connectors.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
+use futures::future::OptionFuture;
 use journey_delivery::limits::TEST_TIMEOUT;
-use journey_delivery::{CheckStage, Delivery, StageResult, Try};
+use journey_delivery::{CheckStage, Delivery, StageResult, Try, check_sender_domain};
 use journey_types::{Channel, WorkspaceId};
 
-use super::{ConfiguredConnector, TestSendError, test_delivery};
+use super::{ConfiguredConnector, DEV_INBOX, TestSendError, test_delivery};
 use crate::error::{ServerError, internal};
 use crate::node::Node;
 
@@ -30,13 +32,58 @@ impl Node {
         &self,
         is_wanted: fn(&ConfiguredConnector) -> bool,
     ) -> BTreeSet<(WorkspaceId, Channel)> {
-        let connectors = self.connectors().values();
-        let wanted = connectors.filter(|it| it.endpoint.kind.is_mail && is_wanted(it));
+        let connectors = self.connectors();
+        let wanted = connectors
+            .values()
+            .filter(|it| it.endpoint.kind.is_mail && is_wanted(it));
         let pairs = wanted.flat_map(|it| {
             let channels = it.channels.iter().cloned();
             channels.map(|channel| (it.workspace.clone(), channel))
         });
         pairs.collect()
+    }
+
+    /// The channels that a connector serves. The development inbox also serves every email channel
+    /// that has no connector.
+    #[must_use]
+    pub fn channels_of(&self, name: &str) -> BTreeSet<Channel> {
+        let connectors = self.connectors();
+        let Some(connector) = connectors.get(name) else {
+            return BTreeSet::new();
+        };
+        let mut channels = connector.channels.clone();
+        if name == DEV_INBOX {
+            let catalog = self.catalog();
+            let catalog = catalog.within(&connector.workspace);
+            let has_connector = |channel: &Channel| {
+                let mut all = connectors.values();
+                all.any(|it| it.workspace == connector.workspace && it.channels.contains(channel))
+            };
+            let emails = catalog
+                .channels()
+                .filter(|it| catalog.policies.is_email(it));
+            channels.extend(emails.filter(|it| !has_connector(it)).cloned());
+        }
+        channels
+    }
+
+    /// The connector that sends a workspace's test messages on a channel, with its name.
+    ///
+    /// # Errors
+    /// [`TestSendError::NoConnector`].
+    pub fn test_connector_of(
+        &self,
+        workspace: &WorkspaceId,
+        channel: &Channel,
+    ) -> Result<(String, Arc<ConfiguredConnector>), TestSendError> {
+        let connectors = self.connectors();
+        let found = connectors.iter().find(|(name, it)| {
+            it.workspace == *workspace && self.channels_of(name).contains(channel)
+        });
+        let found = found.map(|(name, it)| (name.clone(), Arc::clone(it)));
+        found.ok_or_else(|| TestSendError::NoConnector {
+            channel: channel.clone(),
+        })
     }
 
     /// Makes one attempt through the connector of a channel, and returns the connector's name.
@@ -50,20 +97,27 @@ impl Node {
         channel: &Channel,
         delivery: &Delivery,
     ) -> Result<String, TestSendError> {
-        let found = (self.connectors().iter())
-            .find(|(_, it)| it.workspace == *workspace && it.channels.contains(channel));
-        let (name, connector) = found.ok_or_else(|| TestSendError::NoConnector {
-            channel: channel.clone(),
-        })?;
+        let connector = self.test_connector_of(workspace, channel)?.0;
+        match self.send_once(&connector, delivery).await {
+            Ok(()) => Ok(connector),
+            Err(reason) => Err(TestSendError::Failed { connector, reason }),
+        }
+    }
+
+    /// Makes one attempt through the connector with this name.
+    ///
+    /// # Errors
+    /// The failure reason.
+    pub async fn send_once(&self, name: &str, delivery: &Delivery) -> Result<(), String> {
+        let connector = self.connectors().get(name).cloned();
+        let connector = connector.ok_or("there is no such connector")?;
         let attempt = Box::pin(connector.endpoint.deliver(delivery, Try::FIRST, self.now()));
-        let failure = match tokio::time::timeout(TEST_TIMEOUT, attempt).await {
-            Ok(attempt) => attempt.verdict.failure().map(str::to_owned),
-            Err(_) => Some(format!("no response within {} s", TEST_TIMEOUT.as_secs())),
-        };
-        let connector = name.clone();
-        match failure {
-            None => Ok(connector),
-            Some(reason) => Err(TestSendError::Failed { connector, reason }),
+        match tokio::time::timeout(TEST_TIMEOUT, attempt).await {
+            Ok(attempt) => attempt
+                .verdict
+                .failure()
+                .map_or(Ok(()), |it| Err(it.to_owned())),
+            Err(_) => Err(format!("no response within {} s", TEST_TIMEOUT.as_secs())),
         }
     }
 
@@ -76,11 +130,11 @@ impl Node {
         name: &str,
         to: Option<&str>,
     ) -> Result<Vec<StageResult>, ServerError> {
-        let connector = self.connectors().get(name);
+        let connector = self.connectors().get(name).cloned();
         let connector = connector.ok_or_else(|| ServerError::NotFound {
             kind: "connector",
             name: name.to_owned(),
-            hint: "use a name under [connectors] in this node's configuration",
+            hint: "`journeyctl connector list` shows the connectors",
         })?;
         let channel = match (connector.channels.first(), to) {
             (Some(channel), _) => channel.clone(),
@@ -91,15 +145,26 @@ impl Node {
             }
         };
         let (address, now) = (to.unwrap_or(NO_RECIPIENT), self.now());
-        let mut delivery = test_delivery(&connector.workspace, &channel, address, now);
+        let resolved = self
+            .catalog()
+            .within(&connector.workspace)
+            .policies
+            .resolve(&channel);
+        let mut delivery = test_delivery(&connector.workspace, resolved, address, now);
         let body = format!("This message was sent by `journeyctl connector test {name}`.");
         delivery.rendered = BTreeMap::from([
             ("subject".to_owned(), "journeyd connector test".to_owned()),
             ("body".to_owned(), body),
         ]);
         let client = &connector.endpoint.client;
-        let mut results = client.check(&delivery, to.is_some(), now).await;
-        results.extend(self.check_receipts(connector));
+        let domain = connector.mail.as_ref();
+        let domain = domain.map(|it| Box::pin(check_sender_domain(it, connector.provider)));
+        let (mut results, domain) = tokio::join!(
+            client.check(&delivery, to.is_some(), now),
+            OptionFuture::from(domain)
+        );
+        results.extend(domain.into_iter().flatten());
+        results.extend(self.check_receipts(&connector));
         Ok(results)
     }
 
@@ -107,7 +172,11 @@ impl Node {
     fn check_receipts(&self, connector: &ConfiguredConnector) -> Option<StageResult> {
         let provider = connector.provider.filter(|it| it.has_receipts())?.name();
         let Some(webhook) = &connector.receipt_webhook else {
-            let fix = format!("add [inbound-webhooks.{provider}] with verify = \"{provider}\"");
+            let fix = if connector.is_stored {
+                "set up receipts in the console under Settings > Providers".to_owned()
+            } else {
+                format!("add [inbound-webhooks.{provider}] with verify = \"{provider}\"")
+            };
             return Some(CheckStage::Receipts.skipped("no webhook receives bounces", fix));
         };
         let url = self.public_url().unwrap_or_default();

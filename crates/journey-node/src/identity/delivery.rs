@@ -144,7 +144,6 @@ impl Node {
                     };
                     self.forward(partition, leader, call).await
                 }
-                Target::Nowhere => Err(self.not_leader(partition).into()),
             }
         }))
     }
@@ -256,8 +255,9 @@ fn response_to(answers: &[Answer], mark: BackupMark) -> Result<wire::RelayRespon
             });
         }
     };
-    Err(match is_temporary {
-        true => ServerError::Unavailable { reason },
-        false => ServerError::Precondition { reason },
+    Err(if is_temporary {
+        ServerError::Unavailable { reason }
+    } else {
+        ServerError::Precondition { reason }
     })
 }

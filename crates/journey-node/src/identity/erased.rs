@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use journey_customer::CustomerState;
 use journey_partition::{Erasures, PartitionHandle};
 use journey_proto::v1 as wire;
 
@@ -15,6 +16,17 @@ use crate::limits::PAGE_SIZE_MAX;
 pub async fn found_in(handle: PartitionHandle) -> Result<Arc<Erasures>, ServerError> {
     let found = tokio::task::spawn_blocking(move || handle.erasures()).await;
     found.map_err(internal)?.map_err(internal)
+}
+
+/// Whether this is the record of an address that is stored only as a hash, because its last holder
+/// was erased. The record of an address that no customer ever had is also without holders.
+pub(crate) fn is_erased_address(state: &CustomerState) -> bool {
+    let addresses = &state.addresses;
+    let has_no_text = addresses
+        .record
+        .as_ref()
+        .is_some_and(|it| it.address.is_none());
+    addresses.holders.is_empty() && has_no_text && !state.identity.disowned.is_empty()
 }
 
 /// Some of those who were erased from a partition that is led here.

@@ -17,8 +17,8 @@ use crate::error::{ServerError, internal};
 use crate::internal_client::InternalClient;
 use crate::limits::{IDENTITY_POLL_INTERVAL, IDENTITY_WAIT_MAX};
 use crate::node::Node;
+use crate::router::route::Routed;
 use crate::router::scope::{RequestScope, peer_request};
-use crate::routes::Target;
 
 /// Polls until `look` returns a value. `what` names the awaited operation in the error.
 ///
@@ -87,17 +87,19 @@ impl Node {
     /// As [`Self::end_of_links`], and `NOT_FOUND` when the customer was erased.
     pub async fn person(&self, key: &CustomerKey) -> Result<Remembered, Status> {
         let found = self.end_of_links(key).await?;
-        match found.state.is_person() {
-            true => Ok(found),
-            false => Err(ServerError::NotFound {
+        if found.state.is_person() {
+            Ok(found)
+        } else {
+            Err(ServerError::NotFound {
                 kind: "customer",
                 name: key.customer.to_string(),
-                hint: match found.state.has_expired() {
-                    true => "it has expired by a retention rule",
-                    false => "it was erased",
+                hint: if found.state.has_expired() {
+                    "it has expired by a retention rule"
+                } else {
+                    "it was erased"
                 },
             }
-            .into()),
+            .into())
         }
     }
 
@@ -136,23 +138,20 @@ impl Node {
                 Some(partition) => PartitionId::new(partition),
                 None => self.partition_of(&customer()?),
             };
-            match self.reader_of(scope, partition).await? {
-                Target::Here(handle) if request.erased_of.is_some() => {
+            let call = |channel| async {
+                InternalClient::new(self, channel)
+                    .relay(peer_request(request.clone(), &[]))
+                    .await
+            };
+            match self.route_with(scope, partition, call).await? {
+                Routed::Local(handle) if request.erased_of.is_some() => {
                     Ok(erased::page(handle, request).await?)
                 }
-                Target::Here(handle) if request.parcels.is_empty() => {
+                Routed::Local(handle) if request.parcels.is_empty() => {
                     Ok(self.read_here(&handle, &customer()?).await?)
                 }
-                Target::Here(handle) => Ok(self.deliver_here(&handle, request).await?),
-                Target::There(leader) => {
-                    let call = |channel| async {
-                        InternalClient::new(self, channel)
-                            .relay(peer_request(request.clone(), &[]))
-                            .await
-                    };
-                    self.forward(partition, leader, call).await
-                }
-                Target::Nowhere => Err(self.not_leader(partition).into()),
+                Routed::Local(handle) => Ok(self.deliver_here(&handle, request).await?),
+                Routed::Forwarded(response) => Ok(response),
             }
         }))
     }

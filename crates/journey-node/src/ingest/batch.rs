@@ -27,6 +27,7 @@ use crate::limits::EVENTS_PER_BATCH_MAX;
 use crate::node::{Commands, Node};
 use crate::router::scope::RequestScope;
 use crate::routes::Leader;
+use crate::sender_reports;
 use crate::shares::SharesUnderWay;
 
 /// How the shares of a batch are routed.
@@ -241,6 +242,9 @@ fn sort(
         }
         match checked(event, received_at, &catalog) {
             Ok(event) => {
+                if mode == IngestMode::Live {
+                    sender_reports::note(node, &event);
+                }
                 if is_left_apart(&event, &catalog) {
                     // Joined with the answer, if that is `accepted`.
                     results[position].reason = NOT_MERGED_YET.to_owned();

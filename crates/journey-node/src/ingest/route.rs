@@ -22,7 +22,6 @@ pub(super) fn current_route(node: &Node, scope: &RequestScope, partition: Partit
     match node.target_for(scope, partition) {
         Ok(Target::Here(_)) => Route::Here,
         Ok(Target::There(leader)) => Route::There(leader),
-        Ok(Target::Nowhere) => refused(&node.not_leader(partition)),
         Err(error) => refused(&error),
     }
 }

@@ -15,33 +15,12 @@ pub(super) fn add_pixel(html: &mut String, url: &str) {
 /// Replaces each URL in plain text.
 pub(super) fn rewrite_text(text: &str, rewrite: impl Fn(&str) -> Option<String>) -> String {
     let mut out = String::with_capacity(text.len());
-    let mut rest = text;
-    while let Some(start) = rest.find("http") {
-        let (before, from_start) = rest.split_at(start);
-        let has_scheme = from_start.starts_with("https://") || from_start.starts_with("http://");
-        let url = if has_scheme {
-            url_at(from_start)
-        } else {
-            "http"
-        };
-        out.extend([before, rewrite(url).as_deref().unwrap_or(url)]);
-        rest = &from_start[url.len()..];
-    }
-    out + rest
-}
-
-/// The URL at the start of the text, without the punctuation of the sentence around it.
-fn url_at(text: &str) -> &str {
-    let mut depth = 0_usize;
-    let end = text.find(|it: char| {
-        match it {
-            '(' | '[' => depth += 1,
-            ')' | ']' if depth == 0 => return true,
-            ')' | ']' => depth -= 1,
-            _ => {}
+    let mut copied = 0;
+    for url in journey_model::urls_in(text) {
+        if let Some(replacement) = rewrite(&text[url.clone()]) {
+            out.extend([&text[copied..url.start], &replacement]);
+            copied = url.end;
         }
-        // Chinese and Japanese sentences have no space after their punctuation.
-        it.is_whitespace() || "<>\"。、，）」".contains(it)
-    });
-    text[..end.unwrap_or(text.len())].trim_end_matches(['.', ',', ';', ':', '!', '?', '\''])
+    }
+    out + &text[copied..]
 }

@@ -71,6 +71,11 @@ fn links_are_found_in_every_spelling_of_html() {
             r#"<a href="https:&#x2f;&#47;shop.example/grün tee">"#,
             r#"<a href="{c https://shop.example/gr%C3%BCn%20tee}">"#,
         ),
+        // As in a browser, entities are decoded and line breaks are dropped.
+        (
+            r#"<a href="https://shop.example/&eacute;&#13;&#10;Set-Cookie:b">"#,
+            r#"<a href="{c https://shop.example/%C3%A9Set-Cookie:b}">"#,
+        ),
     ] {
         assert_eq!(html(source), expected);
     }
@@ -90,8 +95,6 @@ fn other_hosts_schemes_and_elements_are_kept() {
         "https://shop.example:80@other.example/",
         "https://other.example\\.shop.example/",
         "https://other.example#.shop.example/",
-        "https://shop.example/a&#13;&#10;Set-Cookie:b",
-        "https://shop.example/&eacute;",
         "https://links.shop.example/m/u/token",
     ] {
         let source = format!(r#"<a href="{url}">"#);

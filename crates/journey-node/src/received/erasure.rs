@@ -1,4 +1,4 @@
-//! Removes received events that have expired, or whose customer or workspace was erased.
+//! Removes received events that have expired, or whose customer, address or workspace was erased.
 //!
 //! A node stores events of any partition, so it asks each partition's leader about the customers. It
 //! asks about a record once, and again after each further erasure in that partition.
@@ -10,7 +10,7 @@ use journey_customer::Erasure;
 use journey_model::Catalog;
 use journey_partition::{PartitionError, PartitionHandle};
 use journey_proto::internal;
-use journey_proto::internal::node_service_client::NodeServiceClient;
+use journey_proto::internal::node_service_client::FIND_ERASED;
 use journey_types::{CustomerKey, PartitionId, StoredFormat, Timestamp, WorkspaceId, with_sources};
 use tonic::Status;
 
@@ -18,9 +18,10 @@ use super::limits::{ERASURE_CHECKS_PER_CALL_MAX, RETENTION};
 use super::record::Record;
 use crate::convert::requested_customer;
 use crate::error::{ServerError, internal};
+use crate::identity::erased::is_erased_address;
 use crate::node::Node;
-use crate::router::scope::{RequestScope, peer_request};
-use crate::routes::Target;
+use crate::router::route::Routed;
+use crate::router::scope::RequestScope;
 
 /// The customers of one partition that records name.
 #[derive(Default)]
@@ -59,7 +60,12 @@ pub fn named_partitions(node: &Node) -> BTreeSet<String> {
     let mut named = BTreeSet::new();
     if node.metadata().current().stored_format() >= StoredFormat::TRACKING {
         let mut note = |record: &Record| {
-            named.extend(record.customers().map(|key| node.partition_of(&key)));
+            named.extend(
+                record
+                    .customers(node.cluster_key())
+                    .iter()
+                    .map(|key| node.partition_of(key)),
+            );
             false
         };
         for record in node.rejected_events().all() {
@@ -88,13 +94,14 @@ pub async fn remove_erased_by(
     let mut named: BTreeMap<PartitionId, Named> = BTreeMap::new();
     let mut newest_id = String::new();
     for record in node.rejected_events().all() {
-        for key in record.customers() {
+        for key in record.customers(node.cluster_key()) {
             let partition = node.partition_of(&key);
             let known = progress.get(&partition);
             let named = named.entry(partition).or_default();
-            match known.is_some_and(|(_, through)| record.received.id <= *through) {
-                true => named.checked.insert(key),
-                false => named.unchecked.insert(key),
+            if known.is_some_and(|(_, through)| record.received.id <= *through) {
+                named.checked.insert(key)
+            } else {
+                named.unchecked.insert(key)
             };
         }
         if record.received.id > newest_id {
@@ -102,7 +109,7 @@ pub async fn remove_erased_by(
         }
     }
     node.live_events().remove(&mut |record| {
-        for key in record.customers() {
+        for key in record.customers(node.cluster_key()) {
             let named = named.entry(node.partition_of(&key)).or_default();
             named.unchecked.insert(key);
         }
@@ -170,7 +177,7 @@ async fn check(
     if !erased.is_empty() {
         remove(node, &|record| {
             let at_ms = record.received_at().unix_ms();
-            let mut customers = record.customers();
+            let mut customers = record.customers(node.cluster_key()).into_iter();
             customers.any(|key| {
                 erased
                     .get(&key)
@@ -206,22 +213,18 @@ pub async fn find_erased(
 ) -> Result<internal::FindErasedResponse, Status> {
     let partition = PartitionId::new(request.partition);
     let attempt = move || async move {
-        match node.reader_of(scope, partition).await? {
-            Target::Here(handle) => {
+        match node
+            .route(scope, partition, FIND_ERASED, || request.clone())
+            .await?
+        {
+            Routed::Local(handle) => {
                 let (request, catalog) = (request.clone(), node.catalog());
                 let read = move || read_erased(&handle, &request, &catalog);
                 Ok(tokio::task::spawn_blocking(read)
                     .await
                     .map_err(internal)??)
             }
-            Target::There(leader) => {
-                let call = |channel| async move {
-                    let request = peer_request(request.clone(), &[]);
-                    NodeServiceClient::new(channel).find_erased(request).await
-                };
-                node.forward(partition, leader, call).await
-            }
-            Target::Nowhere => Err(node.not_leader(partition).into()),
+            Routed::Forwarded(response) => Ok(response),
         }
     };
     Box::pin(node.read(scope, attempt)).await
@@ -240,8 +243,11 @@ fn read_erased(
             Err(PartitionError::SlotMoving { .. }) => None,
             read => read?,
         };
-        let erasure = state.map(|it| it.identity.erasure).unwrap_or_default();
-        erased_through_ms.push(through_ms(erasure, &key.workspace, catalog));
+        erased_through_ms.push(match state {
+            Some(record) if is_erased_address(&record) => record.stamp.unix_ms(),
+            Some(state) => through_ms(state.identity.erasure, &key.workspace, catalog),
+            None => 0,
+        });
     }
     Ok(internal::FindErasedResponse {
         erasures,

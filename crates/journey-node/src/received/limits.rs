@@ -60,3 +60,6 @@ pub(super) const ENTRIES_MAX: usize = 32_768;
 
 /// Maximum number of customers in one erasure check, so that the leader answers within a second.
 pub(super) const ERASURE_CHECKS_PER_CALL_MAX: usize = 1_000;
+
+/// Addresses of one record that are checked for erasures. Each takes a read, and a profile has few.
+pub(super) const ADDRESSES_PER_RECORD_MAX: usize = 8;

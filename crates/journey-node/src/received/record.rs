@@ -2,18 +2,20 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use journey_customer::Address;
 use journey_model::Catalog;
 use journey_proto::v1 as wire;
 use journey_proto::v1::event_result::Status;
 use journey_types::{
-    ANONYMOUS_ID, CustomerId, CustomerKey, DEFAULT_SOURCE, PREVIOUS_ID, Timestamp, Value,
-    WorkspaceId, json_of_map,
+    ANONYMOUS_ID, ClusterKey, CustomerId, CustomerKey, DEFAULT_SOURCE, PREVIOUS_ID, Timestamp,
+    Value, WorkspaceId, json_of_map,
 };
 use journey_wire::{read_map, timestamp_from_wire, timestamp_to_wire};
 use prost::Message;
 
 use super::limits::{
-    PAYLOAD_SIZE_BYTES_MAX, PROPERTIES_SIZE_BYTES_MAX, RECORD_OVERHEAD_BYTES, TEXT_SIZE_BYTES_MAX,
+    ADDRESSES_PER_RECORD_MAX, PAYLOAD_SIZE_BYTES_MAX, PROPERTIES_SIZE_BYTES_MAX,
+    RECORD_OVERHEAD_BYTES, TEXT_SIZE_BYTES_MAX,
 };
 
 /// The reason code of an event for an erased customer.
@@ -115,14 +117,39 @@ impl Record {
         timestamp_from_wire(&self.received.received_at.unwrap_or_default())
     }
 
-    pub(super) fn customers(&self) -> impl Iterator<Item = CustomerKey> {
-        let workspace = WorkspaceId::new(self.workspace()).ok();
-        self.customer_ids.iter().filter_map(move |id| {
-            Some(CustomerKey {
-                workspace: workspace.clone()?,
-                customer: CustomerId::new(id).ok()?,
-            })
-        })
+    /// The keys of the customers and of the address records that the event names.
+    pub(super) fn customers(&self, key: &ClusterKey) -> Vec<CustomerKey> {
+        let Ok(workspace) = WorkspaceId::new(self.workspace()) else {
+            return Vec::new();
+        };
+        let ids = self.customer_ids.iter().flat_map(CustomerId::new);
+        let customers = ids.map(|customer| CustomerKey {
+            workspace: workspace.clone(),
+            customer,
+        });
+        let addresses = self.addresses().take(ADDRESSES_PER_RECORD_MAX);
+        let addresses = addresses.map(|it| it.id(key, &workspace).record_key());
+        customers.chain(addresses).collect()
+    }
+
+    /// The email addresses and international phone numbers in the event. A rejected event links no
+    /// ids, so only its addresses connect a visitor to a customer.
+    fn addresses(&self) -> impl Iterator<Item = Address> {
+        let properties = self.received.event.iter().map(|it| &it.properties_json);
+        // A truncated payload is not valid JSON.
+        let texts = properties
+            .chain([&self.received.payload])
+            .flat_map(|it| it.split('"'));
+        // An email address can be part of a sentence or a URL, and a phone number can have spaces.
+        let candidates = texts.flat_map(|text| {
+            let is_phone = text.starts_with('+') || text.starts_with("00");
+            let words = text.split(|it: char| it.is_whitespace() || "?&=/<>(),;:".contains(it));
+            let emails = words.filter(|it| it.contains('@'));
+            let emails = emails.map(|it| it.trim_end_matches(['.', '!', '\\']));
+            is_phone.then_some(text).into_iter().chain(emails)
+        });
+        let addresses = candidates.filter_map(Address::new);
+        addresses.filter(|it| it.is_email() || it.is_phone())
     }
 
     pub(super) fn size_bytes(&self) -> usize {

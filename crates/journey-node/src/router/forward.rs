@@ -2,11 +2,13 @@
 
 use std::collections::BTreeSet;
 use std::future::Future;
+use std::pin::pin;
 use std::sync::Arc;
 
+use futures::future::{BoxFuture, Either, select};
 use journey_transport::{CLUSTER_HEADER, CallChannel};
 use journey_types::{NodeId, PartitionId};
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout_at};
 use tonic::codegen::http::HeaderMap;
 use tonic::{Response, Status};
 use tonic_types::StatusExt as _;
@@ -48,20 +50,14 @@ fn partition_named_by(status: &Status) -> Option<PartitionId> {
 }
 
 impl Node {
-    /// Where a partition's commands go now.
-    pub fn target(&self, partition: PartitionId) -> Target {
+    /// Where a partition's commands go now. `None` if there is no local replica and no known leader.
+    pub fn target(&self, partition: PartitionId) -> Option<Target> {
         let here = self.partition(partition);
-        if self.routes().is_alone() {
-            return here.map_or(Target::Nowhere, Target::Here);
+        if self.routes().is_alone() || here.as_ref().is_some_and(|handle| handle.leads()) {
+            return here.map(Target::Here);
         }
-        match here {
-            Some(handle) if handle.leads() => Target::Here(handle),
-            here => match (self.routes().leader_elsewhere(partition), here) {
-                (Some(leader), _) => Target::There(leader),
-                (None, Some(handle)) => Target::Here(handle),
-                (None, None) => Target::Nowhere,
-            },
-        }
+        let leader = self.routes().leader_elsewhere(partition);
+        leader.map(Target::There).or(here.map(Target::Here))
     }
 
     /// Like [`Self::target`], but never forwards a request that was already forwarded.
@@ -73,12 +69,9 @@ impl Node {
         scope: &RequestScope,
         partition: PartitionId,
     ) -> Result<Target, ServerError> {
-        let target = self.target(partition);
-        match &target {
-            Target::Here(_) => Ok(target),
-            Target::There(_) if !scope.is_forwarded => Ok(target),
-            Target::There(_) | Target::Nowhere => Err(self.not_leader(partition)),
-        }
+        self.target(partition)
+            .filter(|target| matches!(target, Target::Here(_)) || !scope.is_forwarded)
+            .ok_or_else(|| self.not_leader(partition))
     }
 
     /// Checks that this node leads all partitions of a forwarded request.
@@ -93,7 +86,7 @@ impl Node {
         for partition in partitions.into_iter().filter(|_| scope.is_forwarded) {
             match self.target_for(scope, partition)? {
                 Target::Here(handle) if handle.leads() || handle.stopped().is_some() => {}
-                Target::Here(_) | Target::There(_) | Target::Nowhere => {
+                Target::Here(_) | Target::There(_) => {
                     return Err(self.not_leader(partition));
                 }
             }
@@ -130,16 +123,32 @@ impl Node {
                 Err(status) => status,
                 answered => return answered,
             };
+            asked = self
+                .next_leader(partition, asked, &mut search, status)
+                .await?;
+        }
+    }
+
+    /// Returns the node to call after a failed attempt, or the error that ends the search. This step
+    /// is outside [`Self::forward`], which is compiled for each caller.
+    fn next_leader<'a>(
+        &'a self,
+        partition: PartitionId,
+        asked: Leader,
+        search: &'a mut LeaderSearch,
+        status: Status,
+    ) -> BoxFuture<'a, Result<Leader, Status>> {
+        Box::pin(async move {
             let is_of_other = partition_named_by(&status).is_some_and(|it| it != partition);
             if is_of_other && self.layout().n_moves > 0 {
                 return Err(ServerError::SlotMoving.into());
             }
             let reason = reason_of(&status).unwrap_or_default();
             match self.leader_instead(partition, &asked, &reason, hint_of(&status)) {
-                Some(next) if search.may_continue(reason == NOT_LEADER).await => asked = next,
-                Some(_) | None => return Err(status),
+                Some(next) if search.may_continue(reason == NOT_LEADER).await => Ok(next),
+                Some(_) | None => Err(status),
             }
-        }
+        })
     }
 
     /// Returns the node to try after a rejection, if the request had no effect and another node may
@@ -161,9 +170,9 @@ impl Node {
             _ => return None,
         }
         let next = match self.target(partition) {
-            Target::There(next) => Some(next),
-            Target::Here(handle) if handle.leads() => self.as_leader(),
-            Target::Here(_) | Target::Nowhere => None,
+            Some(Target::There(next)) => Some(next),
+            Some(Target::Here(handle)) if handle.leads() => self.as_leader(),
+            Some(Target::Here(_)) | None => None,
         };
         // Concurrent requests and changes of the table can reset the route to the failed node.
         next.filter(|next| next != asked)
@@ -246,12 +255,24 @@ impl Node {
         deadline: Instant,
         answer: impl Future<Output = A>,
     ) -> Result<A, Status> {
-        tokio::select! {
-            biased;
-            answered = answer => Ok(answered),
-            () = self.replaced(leader, partitions) => Err(no_answer(leader).into()),
-            () = tokio::time::sleep_until(deadline) => Err(no_answer(leader).into()),
+        match select(pin!(answer), self.abandoned(leader, partitions, deadline)).await {
+            Either::Left((answered, _)) => Ok(answered),
+            Either::Right((status, _)) => Err(status),
         }
+    }
+
+    /// Completes with an error when a response is no longer expected.
+    fn abandoned<'a>(
+        &'a self,
+        leader: &'a Leader,
+        partitions: &'a BTreeSet<PartitionId>,
+        deadline: Instant,
+    ) -> BoxFuture<'a, Status> {
+        Box::pin(async move {
+            let replaced = self.replaced(leader, partitions);
+            timeout_at(deadline, replaced).await.ok();
+            no_answer(leader).into()
+        })
     }
 
     /// Completes when another node leads one of these partitions, and the former leader is silent.

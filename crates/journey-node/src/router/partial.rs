@@ -128,7 +128,7 @@ impl Node {
         match self.reader_of(&RequestScope::default(), partition).await {
             Ok(Target::Here(_)) => true,
             Ok(Target::There(leader)) => self.forward(partition, leader, call).await.is_ok(),
-            Ok(Target::Nowhere) | Err(_) => false,
+            Err(_) => false,
         }
     }
 }

@@ -4,8 +4,11 @@
 //! time, it returns `UNAVAILABLE` with the reason.
 
 use std::future::Future;
+use std::sync::Arc;
 
+use futures::future::BoxFuture;
 use journey_types::PartitionId;
+use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout_at};
 use tonic::{Code, Status};
 use tonic_types::StatusExt as _;
@@ -13,9 +16,10 @@ use tonic_types::StatusExt as _;
 use super::forward::reason_of;
 use super::scope::RequestScope;
 use crate::error::ServerError;
+use crate::layout::Layout;
 use crate::limits::{READ_MAX, READ_PAUSE};
 use crate::node::Node;
-use crate::routes::Target;
+use crate::routes::{RouteTable, Target};
 use crate::status::WHY;
 
 impl Node {
@@ -32,28 +36,15 @@ impl Node {
     where
         F: Future<Output = Result<T, Status>>,
     {
-        let deadline = Instant::now() + READ_MAX;
-        let (mut table, mut layouts) = (self.routes().watch(), self.watch_layout());
+        let mut retry = ReadRetry::new(self, scope);
         loop {
-            table.mark_unchanged();
-            let was_resizing = layouts.borrow_and_update().resize.is_some();
-            let failed = match timeout_at(deadline, attempt()).await {
-                Ok(Err(status)) if may_pass(&status) => without_outcome(status),
-                Ok(answered) => return answered,
+            let deadline = retry.begin_attempt();
+            let status = match timeout_at(deadline, attempt()).await {
+                Ok(Ok(response)) => return Ok(response),
+                Ok(Err(status)) => status,
                 Err(_) => return Err(nobody_in_time().into()),
             };
-            let is_last = Instant::now() + READ_PAUSE >= deadline;
-            let is_resizing = was_resizing || self.layout().resize.is_some();
-            let has_other_route = is_resizing || !self.routes().is_alone();
-            if scope.is_forwarded || !has_other_route || is_last {
-                return Err(failed);
-            }
-            tracing::debug!(status = %failed, "retrying the read");
-            tokio::select! {
-                Ok(()) = table.changed() => {}
-                Ok(()) = layouts.changed() => {}
-                () = sleep(READ_PAUSE) => {}
-            }
+            retry.wait(status).await?;
         }
     }
 
@@ -62,25 +53,79 @@ impl Node {
     ///
     /// # Errors
     /// [`ServerError::NotLeader`] when the read can be neither served nor forwarded.
-    pub async fn reader_of(
-        &self,
-        scope: &RequestScope,
+    pub fn reader_of<'a>(
+        &'a self,
+        scope: &'a RequestScope,
         partition: PartitionId,
-    ) -> Result<Target, ServerError> {
-        match self.target_for(scope, partition)? {
+    ) -> BoxFuture<'a, Result<Target, ServerError>> {
+        Box::pin(async move {
+            let target = self.target_for(scope, partition)?;
+            let Target::Here(handle) = &target else {
+                return Ok(target);
+            };
             // A permanently stopped partition serves its last state, even if it is not the leader.
-            Target::Here(handle)
-                if !self.routes().is_alone() && !handle.leads() && handle.stopped().is_none() =>
-            {
-                Err(self.not_leader(partition))
+            if !self.routes().is_alone() && !handle.leads() && handle.stopped().is_none() {
+                return Err(self.not_leader(partition));
             }
-            Target::Here(handle) if handle.leads() && !handle.holds_lease() => {
+            if handle.leads() && !handle.holds_lease() {
                 let proven = handle.prove_leadership().await;
                 proven.map_err(|_| self.not_leader(partition))?;
-                Ok(Target::Here(handle))
             }
-            target @ (Target::Here(_) | Target::There(_) | Target::Nowhere) => Ok(target),
+            Ok(target)
+        })
+    }
+}
+
+/// The retry policy of one read. It is outside [`Node::read`], which is compiled for each caller.
+struct ReadRetry<'a> {
+    node: &'a Node,
+    is_forwarded: bool,
+    deadline: Instant,
+    table: watch::Receiver<Arc<RouteTable>>,
+    layouts: watch::Receiver<Arc<Layout>>,
+    was_resizing: bool,
+}
+
+impl<'a> ReadRetry<'a> {
+    fn new(node: &'a Node, scope: &RequestScope) -> Self {
+        Self {
+            node,
+            is_forwarded: scope.is_forwarded,
+            deadline: Instant::now() + READ_MAX,
+            table: node.routes().watch(),
+            layouts: node.watch_layout(),
+            was_resizing: false,
         }
+    }
+
+    /// Marks the current routes as tried, and returns the deadline of the attempt.
+    fn begin_attempt(&mut self) -> Instant {
+        self.table.mark_unchanged();
+        self.was_resizing = self.layouts.borrow_and_update().resize.is_some();
+        self.deadline
+    }
+
+    /// Waits until the next attempt is due, or returns the error that ends the read.
+    fn wait(&mut self, status: Status) -> BoxFuture<'_, Result<(), Status>> {
+        Box::pin(async move {
+            if !may_pass(&status) {
+                return Err(status);
+            }
+            let failed = without_outcome(status);
+            let is_last = Instant::now() + READ_PAUSE >= self.deadline;
+            let is_resizing = self.was_resizing || self.node.layout().resize.is_some();
+            let has_other_route = is_resizing || !self.node.routes().is_alone();
+            if self.is_forwarded || !has_other_route || is_last {
+                return Err(failed);
+            }
+            tracing::debug!(status = %failed, "retrying the read");
+            tokio::select! {
+                Ok(()) = self.table.changed() => {}
+                Ok(()) = self.layouts.changed() => {}
+                () = sleep(READ_PAUSE) => {}
+            }
+            Ok(())
+        })
     }
 }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::future::Future;
 
-use futures::future::{join_all, try_join_all};
+use futures::future::{BoxFuture, join_all, try_join_all};
 use journey_partition::PartitionHandle;
 use journey_transport::CallChannel;
 use journey_types::PartitionId;
@@ -32,11 +32,16 @@ impl Node {
     ///
     /// # Errors
     /// [`ServerError::NotLeader`] for a partition that cannot be asked now.
-    pub async fn scatter(&self, scope: &RequestScope) -> Result<Scatter, ServerError> {
-        if !scope.is_forwarded {
-            self.await_move_end().await;
-        }
-        self.scatter_now(scope).await
+    pub fn scatter<'a>(
+        &'a self,
+        scope: &'a RequestScope,
+    ) -> BoxFuture<'a, Result<Scatter, ServerError>> {
+        Box::pin(async move {
+            if !scope.is_forwarded {
+                self.await_move_end().await;
+            }
+            self.scatter_now(scope).await
+        })
     }
 
     /// Like [`Self::scatter`], but does not wait for a slot move.
@@ -52,7 +57,6 @@ impl Node {
             match reader? {
                 Target::Here(handle) => scatter.here.push(handle),
                 Target::There(leader) => scatter.there.entry(leader).or_default().push(partition),
-                Target::Nowhere => return Err(self.not_leader(partition)),
             }
         }
         Ok(scatter)

@@ -42,9 +42,10 @@ impl MoveWait {
     async fn wait(&mut self, current: &Layout, move_deadline: Instant) -> bool {
         let is_frozen = matches!(current.current_move(), Some((_, MovePhase::Started)));
         // Without a frozen move here, the node that has rejected the request is ahead or behind.
-        let until = match is_frozen {
-            true => move_deadline,
-            false => Instant::now() + READ_PAUSE,
+        let until = if is_frozen {
+            move_deadline
+        } else {
+            Instant::now() + READ_PAUSE
         };
         let routed = &self.routed;
         let is_newer = |it: &Arc<Layout>| it.n_moves >= routed.n_moves && it.slots != routed.slots;
@@ -123,9 +124,10 @@ impl Node {
     /// Keeps the items of a request before they are routed.
     pub fn resendable<T: Clone>(&self, scope: &RequestScope, items: &[T]) -> Resendable<T> {
         let layout = self.layout();
-        let items = match layout.resize.is_some() && !scope.is_forwarded {
-            true => items.to_vec(),
-            false => Vec::new(),
+        let items = if layout.resize.is_some() && !scope.is_forwarded {
+            items.to_vec()
+        } else {
+            Vec::new()
         };
         Resendable { items, layout }
     }

@@ -58,9 +58,10 @@ impl Sink for ClusterSink<'_> {
             track: it.source_partition,
             position: Some(position_to_wire(it.position)),
         });
-        let mode = match self.source.is_history {
-            true => wire::IngestMode::History,
-            false => wire::IngestMode::Live,
+        let mode = if self.source.is_history {
+            wire::IngestMode::History
+        } else {
+            wire::IngestMode::Live
         };
         let request = wire::ProduceRequest {
             producer: self.source.name.to_string(),
@@ -99,8 +100,8 @@ fn verdict(result: wire::EventResult) -> Verdict {
         EventStatus::Rejected if result.reason == "PRODUCER_REFUSED" => {
             Verdict::Fenced(result.message)
         }
-        EventStatus::Rejected if !result.retry => Verdict::Refused(result.reason),
-        EventStatus::Rejected | EventStatus::Unspecified => Verdict::Later {
+        EventStatus::Rejected if !result.retry => Verdict::Rejected(result.reason),
+        EventStatus::Rejected | EventStatus::Unspecified => Verdict::Retry {
             reason: result.message,
             after: Duration::from_millis(result.retry_after_ms.into()),
         },

@@ -93,10 +93,13 @@ async fn lag_of(
 
 /// A client may read in nightly batches, so it lags only when it is in danger of losing records.
 fn lag_max(node: &Node, key: &ConsumerKey) -> Option<TimeSpan> {
-    let of_webhook = node.connectors().iter().find_map(|(name, connector)| {
-        let is_own = ConsumerKey::of_webhook(&connector.workspace, name) == *key;
-        Some(connector.stream.as_ref().filter(|_| is_own)?.lag_max)
-    });
+    let of_webhook = node
+        .configured_connectors()
+        .iter()
+        .find_map(|(name, connector)| {
+            let is_own = ConsumerKey::of_webhook(&connector.workspace, name) == *key;
+            Some(connector.stream.as_ref().filter(|_| is_own)?.lag_max)
+        });
     let retention = node.archives().retention(ArchiveKind::Stream);
     of_webhook.or_else(|| Some(TimeSpan::from_ms(retention?.age_max.ms() / 2)))
 }

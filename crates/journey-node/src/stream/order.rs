@@ -91,9 +91,12 @@ pub(super) fn sources_of_missing(
         .map(|it| it.partition(n_founded).get())
         .collect();
     // The slot map does not record which added partitions a slot has passed through.
-    let may_be_source = |partition: u32| match partition < n_founded {
-        true => founders.contains(&partition),
-        false => missing.iter().any(|it| *it > partition),
+    let may_be_source = |partition: u32| {
+        if partition < n_founded {
+            founders.contains(&partition)
+        } else {
+            missing.iter().any(|it| *it > partition)
+        }
     };
     let behind = (0..).zip(&cursor.indexes).filter(|(partition, read)| {
         end.moves

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use futures::future::try_join_all;
 use journey_archive::{Archive, ArchiveKind, MovedErasures, StreamRecord};
 use journey_partition::{ErasableEvent, ErasedEvents, PartitionError, PartitionHandle};
-use journey_proto::internal::partition_streams_client::PartitionStreamsClient;
+use journey_proto::internal::partition_streams_client::{PartitionStreamsClient, READ_PARTITION};
 use journey_proto::internal::{
     PartitionMoves, PartitionRecords, ReadPartitionRequest, StreamIndexes,
 };
@@ -24,8 +24,8 @@ use crate::archive::moved::{erased_since, has_moved, slots_of};
 use crate::error::{ServerError, internal};
 use crate::limits::FORWARD_ANSWER_SIZE_BYTES_MAX;
 use crate::node::Node;
-use crate::router::scope::{RequestScope, peer_request};
-use crate::routes::Target;
+use crate::router::route::Routed;
+use crate::router::scope::RequestScope;
 
 /// Returns the journal index of a position in each partition of the scope.
 ///
@@ -92,20 +92,16 @@ pub async fn records(
     request: &ReadPartitionRequest,
 ) -> Result<PartitionRecords, Status> {
     let partition = PartitionId::new(request.partition);
-    match node.reader_of(scope, partition).await? {
-        Target::Here(handle) => {
+    match node
+        .route(scope, partition, READ_PARTITION, || request.clone())
+        .await?
+    {
+        Routed::Local(handle) => {
             let through = Some(Lsn::new(request.last_index));
             let archive = archive_of_kind(node, ArchiveKind::Stream, &handle, through).await?;
             records_here(node, &handle, archive, request).await
         }
-        Target::There(leader) => {
-            let call = |channel| async {
-                let request = peer_request(request.clone(), &[]);
-                service(channel).read_partition(request).await
-            };
-            node.forward(partition, leader, call).await
-        }
-        Target::Nowhere => Err(node.not_leader(partition).into()),
+        Routed::Forwarded(response) => Ok(response),
     }
 }
 
@@ -122,9 +118,10 @@ async fn records_here(
         // Checked before the scan, because the files can be rewritten during it.
         let may_have_erased = n_erasures > 0 && archive.n_erasures() < n_erasures;
         let mut scan = scan(&archive, &query)?;
-        Ok(match may_have_erased {
-            true => drop_erased(&reader, &mut scan.records).map(|()| scan),
-            false => Ok(scan),
+        Ok(if may_have_erased {
+            drop_erased(&reader, &mut scan.records).map(|()| scan)
+        } else {
+            Ok(scan)
         })
     });
     let mut scan = scanned.await?.map_err(internal)?;

@@ -150,9 +150,10 @@ pub(super) async fn check_partitions(node: &Node, cursor: &Cursor) -> Result<(),
     node.metadata().latest().await?;
     let rule =
         "names more partitions than the cluster has; pass the cursor of a response unchanged";
-    match fits() {
-        true => Ok(()),
-        false => Err(ServerError::invalid("cursor", rule)),
+    if fits() {
+        Ok(())
+    } else {
+        Err(ServerError::invalid("cursor", rule))
     }
 }
 

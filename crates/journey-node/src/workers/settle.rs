@@ -217,7 +217,7 @@ impl Node {
         let partition = self.partition_of(customer);
         let pass = self.pass(|| BTreeSet::from([partition])).await;
         let leader = match self.target(partition) {
-            Target::Here(_) | Target::Nowhere => {
+            Some(Target::Here(_)) | None => {
                 let submitted = self.submit(partition, vec![(customer.clone(), command)], None);
                 drop(pass);
                 let answer = submitted.answers(1, self.answer_max()).await.pop();
@@ -232,7 +232,7 @@ impl Node {
                     None => SettledOne::Refused { retry: true },
                 };
             }
-            Target::There(leader) => leader,
+            Some(Target::There(leader)) => leader,
         };
         drop(pass);
         let Some(outcome) = outcome_to_wire(self, customer, &command) else {

@@ -1,6 +1,7 @@
 //! A worker's subscription at every partition of this node, those opened later included.
 
 use std::collections::BTreeSet;
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 use journey_partition::{Dispatch, Subscription};
 use journey_types::PartitionId;
@@ -15,6 +16,9 @@ pub struct NodeSubscription {
     dispatches: mpsc::Sender<Dispatch>,
     handles: watch::Receiver<Handles>,
     subscribed: BTreeSet<PartitionId>,
+    hosted: HostedPartitions,
+    /// The round-robin cursor: the position of the partition to notify first.
+    next_first: AtomicUsize,
 }
 
 impl NodeSubscription {
@@ -26,11 +30,14 @@ impl NodeSubscription {
         subscription: Subscription,
         dispatches: mpsc::Sender<Dispatch>,
     ) -> Self {
+        hosted.subscribers().add(&subscription);
         let mut opened = Self {
             subscription,
             dispatches,
             handles: hosted.watch(),
             subscribed: BTreeSet::new(),
+            hosted: hosted.clone(),
+            next_first: AtomicUsize::new(0),
         };
         opened.catch_up();
         opened
@@ -50,9 +57,9 @@ impl NodeSubscription {
 
     /// Tells every partition that the shared credit has grown.
     pub fn credit_added(&self) {
-        for partition in self.handles.borrow().values() {
-            partition.credit_added(self.subscription.worker);
-        }
+        wake_round_robin(self.handles.borrow().values(), &self.next_first, |it| {
+            it.credit_added(self.subscription.worker)
+        });
     }
 
     fn catch_up(&mut self) {
@@ -66,10 +73,48 @@ impl NodeSubscription {
     }
 }
 
+/// Calls `wake` for all partitions, starting after the one that woke first the last time. The first
+/// to wake usually takes scarce credit, so a fixed order would starve the others.
+fn wake_round_robin<T>(
+    partitions: impl Iterator<Item = T> + Clone,
+    next_first: &AtomicUsize,
+    mut wake: impl FnMut(T) -> bool,
+) {
+    let first = next_first.load(Ordering::Relaxed);
+    let all = partitions.enumerate();
+    let mut has_woken = false;
+    for (position, partition) in all.clone().skip(first).chain(all.take(first)) {
+        if wake(partition) && !has_woken {
+            has_woken = true;
+            next_first.store(position + 1, Ordering::Relaxed);
+        }
+    }
+}
+
 impl Drop for NodeSubscription {
     fn drop(&mut self) {
+        self.hosted.subscribers().remove(self.subscription.worker);
         for partition in self.handles.borrow().values() {
             partition.unsubscribe(self.subscription.worker);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_partition_with_effects_wakes_first_in_turn() {
+        let next_first = AtomicUsize::new(0);
+        for expected in [[1, 2, 7], [2, 7, 1], [7, 1, 2], [1, 2, 7]] {
+            let mut woken = Vec::new();
+            wake_round_robin(0..8, &next_first, |partition| {
+                let has_effects = expected.contains(&partition);
+                woken.extend(has_effects.then_some(partition));
+                has_effects
+            });
+            assert_eq!(woken, expected);
         }
     }
 }

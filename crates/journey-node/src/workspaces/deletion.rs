@@ -80,6 +80,7 @@ pub async fn finish(
     let write_keys = node.access().write_keys();
     write_keys.remove_workspace(workspace).await?;
     crate::stream::consumers::remove_workspace(node, workspace).await?;
+    crate::connectors::stored::remove_workspace(node, workspace).await?;
     crate::drafts::remove_workspace(node, workspace).await?;
     node.quotas()
         .change(workspace, |_| Quota::default())
@@ -125,9 +126,9 @@ fn documents_of(
     let controls = controls
         .filter(|(journey, _)| is_own(DocumentKind::Journey, journey.as_str()))
         .map(|(journey, it)| (DocumentKind::Control, journey.to_string(), it.n_sweeps));
-    let values = catalog.context.said_for.get(workspace).into_iter();
+    let values = catalog.context.by_workspace.get(workspace).into_iter();
     let values = values.flatten().map(|(name, (version, _))| {
-        let id = Context::id_of_saying(name, Some(workspace));
+        let id = Context::value_id(name, Some(workspace));
         (DocumentKind::ContextValue, id, *version)
     });
     let authored = metadata.documents().filter_map(|document| {

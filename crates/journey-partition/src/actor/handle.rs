@@ -3,6 +3,7 @@
 
 mod copies;
 mod counts;
+mod delivery;
 mod identities;
 mod leadership;
 mod lookup_recovery;
@@ -70,6 +71,7 @@ pub(super) struct Shared {
     /// Customers that the running sweep has visited.
     pub(super) n_swept: AtomicU64,
     pub(super) is_sweeping: AtomicBool,
+    pub(super) has_inherited_claims: AtomicBool,
     n_partitions: AtomicU32,
     /// The latency of loading customers from storage.
     pub(super) activation_us: Histogram,
@@ -93,6 +95,7 @@ impl Shared {
             n_failures: AtomicU64::new(0),
             n_swept: AtomicU64::new(0),
             is_sweeping: AtomicBool::new(false),
+            has_inherited_claims: AtomicBool::new(false),
             n_partitions: AtomicU32::new(options.n_partitions),
             activation_us: Histogram::new(DURATION_BOUNDS_US),
             options,
@@ -411,10 +414,13 @@ impl PartitionHandle {
     }
 
     /// Reports that a worker's shared credit has grown. A partition without effects is not woken.
-    pub fn credit_added(&self, worker: WorkerId) {
-        if self.shared.may_need_credit.load(Ordering::SeqCst) {
+    /// Returns whether this one was.
+    pub fn credit_added(&self, worker: WorkerId) -> bool {
+        let may_need_credit = self.shared.may_need_credit.load(Ordering::SeqCst);
+        if may_need_credit {
             self.input(Input::CreditAdded(worker));
         }
+        may_need_credit
     }
 
     /// Reports an operator's confirmation that the clock is correct after a jump.

@@ -131,8 +131,9 @@ impl Driver {
     /// Passes the node's catalog, models, leadership and workers to a new core. This is how the
     /// partition recovers after an actor failure.
     fn take_up(&mut self) {
-        if (self.shared.options.is_restore_held)() {
-            self.step(Input::RestoreHeld(true));
+        let restore = (self.shared.options.restore)();
+        if restore != journey_customer::RestoreState::default() {
+            self.step(Input::Restore(restore));
         }
         if let Some(catalog) = self.shared.catalog.load_full() {
             self.give(Input::CatalogOffered(catalog));
@@ -271,12 +272,17 @@ impl Driver {
         {
             self.step(Input::AcceptClock);
         }
-        if is_restore_held && !(self.shared.options.is_restore_held)() {
-            self.step(Input::RestoreHeld(false));
+        if is_restore_held
+            && let restore = (self.shared.options.restore)()
+            && !restore.is_held
+        {
+            self.step(Input::Restore(restore));
         }
         self.step(input);
         let n_swept = self.core.n_swept();
         self.shared.n_swept.store(n_swept, Ordering::Relaxed);
+        let has_claims = self.core.has_inherited_claims();
+        (self.shared.has_inherited_claims).store(has_claims, Ordering::Relaxed);
         let is_sweeping = self.core.is_sweeping();
         (self.shared.is_sweeping).store(is_sweeping, Ordering::Relaxed);
         if self.core.is_at_rest()

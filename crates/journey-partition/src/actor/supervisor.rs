@@ -51,9 +51,8 @@ pub struct PartitionOptions {
     pub opener_seed: u64,
     /// A clock jump larger than this suspends the timers.
     pub clock_step_max: Option<TimeSpan>,
-    /// Whether the cluster is held after a restore. A hold never begins later, so the actor stops
-    /// calling this after the first `false`.
-    pub is_restore_held: Arc<dyn Fn() -> bool + Send + Sync>,
+    /// Returns the state of the last restore or recovery.
+    pub restore: Arc<dyn Fn() -> journey_customer::RestoreState + Send + Sync>,
     /// The incarnations of the cluster that a restore or a recovery has ended.
     pub former_incarnations: Arc<[FormerIncarnation]>,
     /// The retry budgets and backoff of effects, before they become dead letters.

@@ -184,7 +184,7 @@ async fn start_with(requests_max: usize, decide: Decide) -> (PartitionHandle, Ar
         requests_max,
         opener_seed: 1,
         clock_step_max: None,
-        is_restore_held: Arc::new(|| false),
+        restore: Arc::new(Default::default),
         former_incarnations: [].into(),
         delivery: DeliverySettings::default(),
         n_partitions: 1,

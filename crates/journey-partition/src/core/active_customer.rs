@@ -4,7 +4,6 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use journey_codec::PackedCustomer;
 use journey_customer::{Command, CustomerState};
 use journey_types::limits::CUSTOMER_MAILBOX_MAX;
 use journey_types::{BatchNumber, CustomerKey, EffectKey, Timestamp};
@@ -76,8 +75,6 @@ pub(crate) struct ActiveCustomer {
     /// The state for the next turn: the committed state plus the turns in flight. `None` until
     /// loaded. It is packed for a transient activation.
     pub(crate) head: Option<Body>,
-    /// The form from which `head` was unpacked, until its first turn.
-    pub(crate) packed_head: Option<PackedCustomer>,
     /// Turns in `head` that are not known to be applied.
     pub(crate) n_in_flight: usize,
     /// The batch of the latest turn in flight. Every decision on `head` depends on it.
@@ -106,7 +103,6 @@ impl ActiveCustomer {
             key,
             workspace,
             head: None,
-            packed_head: None,
             n_in_flight: 0,
             head_batch: None,
             next_due_at: None,
@@ -145,7 +141,6 @@ impl ActiveCustomer {
             self.strikes.clear();
             self.lifecycle = self.at_rest();
         }
-        self.packed_head = None;
         self.head.replace(head)
     }
 
@@ -177,7 +172,6 @@ impl ActiveCustomer {
     /// demand.
     pub(crate) fn forget_state(&mut self) {
         self.head = None;
-        self.packed_head = None;
         self.n_in_flight = 0;
         self.head_batch = None;
         self.next_due_at = None;

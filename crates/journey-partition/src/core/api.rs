@@ -64,6 +64,10 @@ pub enum Input {
     Learned(Arc<Learned>),
     /// The workspaces that accept no new customers, each with the reason.
     WorkspacesFull(FullWorkspaces),
+    /// The node's allowances for warm-ups, whenever one has grown.
+    Allowances(super::Allowances),
+    /// No connector of any node is working on a claim from before this time.
+    ReleaseClaims(Timestamp),
     /// Commands of one request, answered together.
     Submit {
         /// Identifies the response.
@@ -128,7 +132,7 @@ pub enum Input {
     /// An operator confirms that the clock is correct after a jump.
     AcceptClock,
     /// The restore hold begins or ends. While it lasts, no timer fires and no effect is claimed.
-    RestoreHeld(bool),
+    Restore(journey_customer::RestoreState),
     /// The wake-up requested by [`Output::WakeAt`].
     Wake,
 }

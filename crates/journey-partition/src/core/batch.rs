@@ -151,6 +151,6 @@ pub(crate) fn facts_size_bytes(customer: &CustomerKey, facts: &[Fact]) -> usize 
     16 + key
         + facts
             .iter()
-            .map(|fact| fact.body.traces().size_bytes())
+            .map(|fact| fact.body.meta().size_bytes())
             .sum::<usize>()
 }

@@ -1,7 +1,10 @@
 //! Dispatch rate limits per channel. A policy sets the cluster-wide rate, and each partition
-//! enforces its share without coordination.
+//! enforces its share without coordination. The daily limit of a warm-up arrives as an
+//! [`Allowance`] of the node.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicI64, Ordering};
 
 use journey_model::Policies;
 use journey_types::{Channel, Destination, Timestamp};
@@ -12,6 +15,38 @@ use crate::core::credit::Lane;
 #[derive(Debug, Default)]
 pub(crate) struct ChannelPaces {
     by_channel: BTreeMap<Channel, Pace>,
+    /// The channels with a warm-up. They are closed until their allowance arrives.
+    warming_up: BTreeSet<Channel>,
+    pub(crate) allowances: Allowances,
+}
+
+/// The allowance of each channel that has a warm-up.
+pub type Allowances = BTreeMap<Channel, Allowance>;
+
+/// How many more messages all partitions of a node may dispatch on a channel. Transactional messages
+/// never wait for it, and can take it below zero.
+#[derive(Debug, Clone, Default)]
+pub struct Allowance(Arc<AtomicI64>);
+
+impl Allowance {
+    /// The unused messages.
+    #[must_use]
+    pub fn left(&self) -> i64 {
+        self.0.load(Ordering::Acquire)
+    }
+
+    /// Adds messages. Notify the partitions with [`crate::Input::Allowances`].
+    pub fn add(&self, n_messages: u32) {
+        self.0.fetch_add(n_messages.into(), Ordering::AcqRel);
+    }
+
+    fn try_take(&self, lane: Lane) -> bool {
+        let take = |left: i64| (left > 0 || lane != Lane::Standard).then_some(left - 1);
+        let taken = self
+            .0
+            .fetch_update(Ordering::AcqRel, Ordering::Acquire, take);
+        taken.is_ok()
+    }
 }
 
 /// Spaces messages evenly. It uses microseconds, because the interval can be below a millisecond.
@@ -42,6 +77,8 @@ impl ChannelPaces {
     pub(crate) const fn new() -> Self {
         Self {
             by_channel: BTreeMap::new(),
+            warming_up: BTreeSet::new(),
+            allowances: BTreeMap::new(),
         }
     }
 
@@ -55,17 +92,40 @@ impl ChannelPaces {
             Some((channel.clone(), before.with_interval(interval_us)))
         });
         self.by_channel = paces.collect();
+        let warming_up = policies.channels.iter().filter(|it| it.1.warm_up.is_some());
+        self.warming_up = warming_up.map(|(channel, _)| channel.clone()).collect();
     }
 
     /// The earliest time of the next dispatch. A transactional message uses the next turn early,
     /// because a partition's share of a low rate can mean seconds between two turns.
     pub(crate) fn opens_at(&self, destination: &Destination, lane: Lane) -> Option<Timestamp> {
-        let pace = self.by_channel.get(destination.channel()?)?;
+        let channel = destination.channel()?;
+        let is_spent = || self.allowances.get(channel).is_none_or(|it| it.left() <= 0);
+        if lane == Lane::Standard && self.warming_up.contains(channel) && is_spent() {
+            return Some(Timestamp::MAX);
+        }
+        let pace = self.by_channel.get(channel)?;
         let at_us = match lane {
             Lane::Transactional => pace.next_us.saturating_sub(pace.interval_us).max(0),
-            Lane::Standard => pace.next_us,
+            Lane::Service | Lane::Standard => pace.next_us,
         };
         Some(Timestamp::from_unix_ms(at_us / 1_000))
+    }
+
+    /// Takes one message from the allowance of a warm-up. Fails if another partition was faster.
+    pub(crate) fn take_allowance(&self, destination: &Destination, lane: Lane) -> bool {
+        let channel = destination
+            .channel()
+            .filter(|it| self.warming_up.contains(*it));
+        let allowance = channel.and_then(|it| self.allowances.get(it));
+        allowance.is_none_or(|it| it.try_take(lane))
+    }
+
+    /// Reverts [`Self::take_allowance`] for a claim that dispatches no new message.
+    pub(crate) fn refund_allowance(&self, channel: &Channel) {
+        if let Some(allowance) = self.allowances.get(channel) {
+            allowance.add(1);
+        }
     }
 
     /// Reverts [`Self::went`] for a claim that dispatches nothing.

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use journey_customer::{
-    CanaryPlaces, Command, CustomerState, DecideContext, Decision, DwellNorms, ExpectedValues,
+    CanaryPlaces, Command, CustomerState, DecideContext, Decision, DwellTimes, ExpectedValues,
     Expiry, Learned, OperationCounts, Reach, Reply, RowsOfIds, preview_operation,
 };
 use journey_model::{Catalog, EvaluationError, Expression};
@@ -23,12 +23,11 @@ pub(crate) struct DecideInputs {
     pub(crate) expected_values: ExpectedValues,
     /// The places left in canaries, as of the turns that are decided.
     pub(crate) canary_places: CanaryPlaces,
-    pub(crate) dwell_norms: DwellNorms,
+    pub(crate) dwell_norms: DwellTimes,
     pub(crate) learned: Arc<Learned>,
     /// The adopted stored format.
     pub(crate) stored_format: StoredFormat,
-    /// Whether the cluster is held after a restore.
-    pub(crate) is_restore_held: bool,
+    pub(crate) restore: journey_customer::RestoreState,
 }
 
 impl DecideInputs {
@@ -58,7 +57,7 @@ impl DecideInputs {
             dwell_norms: &self.dwell_norms,
             learned: &self.learned,
             stored_format: self.stored_format,
-            is_restore_held: self.is_restore_held,
+            restore: self.restore,
             former_incarnations: &options.former_incarnations,
         }
     }
@@ -96,7 +95,7 @@ impl OperationPreview {
             ..self.options.clone()
         };
         let inputs = DecideInputs {
-            is_restore_held: false,
+            restore: Default::default(),
             ..self.inputs.clone()
         };
         PartitionCore {
@@ -148,7 +147,7 @@ impl OperationPreview {
     ///
     /// # Errors
     /// When the condition fails for this customer.
-    pub fn meets(
+    pub fn satisfies(
         &self,
         state: &CustomerState,
         condition: &Expression,
@@ -159,7 +158,7 @@ impl OperationPreview {
                 .inputs
                 .context(&self.options, &self.catalog, state, self.stamp)
         };
-        state.meets(condition, &context)
+        state.satisfies(condition, &context)
     }
 
     /// Whether a message with this purpose would reach the customer on one of the channels.

@@ -3,22 +3,34 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use journey_customer::OutboxRow;
+use journey_customer::{CustomerState, OutboxRow};
+use journey_model::SERVICE_PURPOSE;
 
 /// The priority of an effect at dispatch. The first variant goes first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Lane {
     /// Messages of the transactional API.
     Transactional,
-    /// The effects of journeys.
+    /// The messages of journeys with the purpose `service`, and the same customer's earlier messages
+    /// on that channel, which they cannot overtake.
+    Service,
+    /// The other effects of journeys.
     Standard,
 }
 
 impl Lane {
-    pub(crate) fn of(row: &OutboxRow) -> Self {
-        match row.is_transactional() {
-            true => Self::Transactional,
-            false => Self::Standard,
+    pub(crate) fn of(row: &OutboxRow, state: &CustomerState) -> Self {
+        let is_service = |it: &Arc<OutboxRow>| {
+            it.destination == row.destination
+                && it.purpose == SERVICE_PURPOSE
+                && !it.is_transactional()
+        };
+        if row.is_transactional() {
+            Self::Transactional
+        } else if row.message().is_some() && state.outbox.values().any(is_service) {
+            Self::Service
+        } else {
+            Self::Standard
         }
     }
 }
@@ -67,7 +79,7 @@ impl WorkerCredit {
     pub(crate) fn try_take(&self, lane: Lane) -> bool {
         let n_held = match lane {
             Lane::Transactional => 0,
-            Lane::Standard => self.0.n_held.load(Ordering::Acquire),
+            Lane::Service | Lane::Standard => self.0.n_held.load(Ordering::Acquire),
         };
         self.update(|n_left| (n_left > n_held).then(|| n_left - 1))
     }

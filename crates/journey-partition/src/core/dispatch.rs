@@ -111,7 +111,10 @@ impl PartitionCore {
             else {
                 continue;
             };
-            self.offers.take(&offer, stamp);
+            if !self.offers.take(&offer, stamp) {
+                self.give_credit_back(worker);
+                continue;
+            }
             return Some((idx, claim_mail(worker, offer.effect, stamp)));
         }
         None
@@ -134,7 +137,10 @@ impl PartitionCore {
         if !subscription.credit.try_take(offer.lane) {
             return false;
         }
-        self.offers.take(&offer, stamp);
+        if !self.offers.take(&offer, stamp) {
+            self.give_credit_back(worker);
+            return false;
+        }
         let idx = self.customers.host(&offer.customer);
         let active = self.customers.get_mut(idx);
         if active.lifecycle == Lifecycle::Quarantined {
@@ -164,12 +170,17 @@ impl PartitionCore {
         let state = self.customers.get(idx).live_head();
         let row = state.and_then(|state| state.outbox.get(&effect));
         let channel = row.and_then(|row| row.destination.channel()).cloned();
+        let is_retry = row.is_some_and(|row| row.attempt > 0);
         let decided = self.turn(idx, mail, batch, now)?;
         let reply = decided.as_ref().map(|(_, turn)| &turn.reply);
-        if let Some(channel) = channel
-            && !matches!(reply, Some(Reply::Claimed { .. }))
-        {
-            self.offers.refund(&channel);
+        if let Some(channel) = channel {
+            let is_claimed = matches!(reply, Some(Reply::Claimed { .. }));
+            if !is_claimed {
+                self.offers.paces.refund(&channel);
+            }
+            if !is_claimed || is_retry {
+                self.offers.paces.refund_allowance(&channel);
+            }
         }
         Ok(decided)
     }
@@ -214,27 +225,7 @@ impl PartitionCore {
         }
         let page = self.reader.open_effects(after, OFFERS_LOADED_AT_ONCE)?;
         for IndexPlace { customer, .. } in &page {
-            let idx = self.customers.find(customer);
-            let active = idx.map(|idx| self.customers.get(idx));
-            let (head, claims) = match active {
-                // A parked customer's offers are restored on release.
-                Some(active) if active.lifecycle == Lifecycle::Quarantined => continue,
-                Some(active) => (active.head.clone(), active.claims.clone()),
-                None => (None, Vec::new()),
-            };
-            let state = match head {
-                Some(head) => Some(head.state(customer)?),
-                None => {
-                    let loaded = self.reader.load(customer)?;
-                    if loaded.was_read {
-                        self.activations.loaded();
-                    }
-                    loaded.state
-                }
-            };
-            if let Some(state) = state {
-                self.offers.update(&state, Timestamp::EPOCH, &claims);
-            }
+            self.load_offers_of(customer)?;
         }
         let is_last = page.len() < OFFERS_LOADED_AT_ONCE;
         self.offers
@@ -249,6 +240,48 @@ impl PartitionCore {
         self.has_more |=
             self.offers.next_page().is_some() && self.offers.rest_left(self.monotonic).is_none();
         Ok(())
+    }
+
+    fn load_offers_of(&mut self, customer: &CustomerKey) -> Result<(), PartitionError> {
+        let idx = self.customers.find(customer);
+        let active = idx.map(|idx| self.customers.get(idx));
+        let (head, claims) = match active {
+            // A parked customer's offers are restored on release.
+            Some(active) if active.lifecycle == Lifecycle::Quarantined => return Ok(()),
+            Some(active) => (active.head.clone(), active.claims.clone()),
+            None => (None, Vec::new()),
+        };
+        let state = match head {
+            Some(head) => Some(head.state(customer)?),
+            None => {
+                let loaded = self.reader.load(customer)?;
+                if loaded.was_read {
+                    self.activations.loaded();
+                }
+                loaded.state
+            }
+        };
+        if let Some(state) = state {
+            self.offers.update(&state, Timestamp::EPOCH, &claims);
+        }
+        Ok(())
+    }
+
+    /// Offers the effects again that connectors claimed in earlier sessions, before this time.
+    pub(crate) fn release_claims(&mut self, before: Timestamp) {
+        let before = before.min(self.offers.session_began_at);
+        self.options.delivery.connectors_idle_before = before;
+        self.offers.delivery.connectors_idle_before = before;
+        for customer in std::mem::take(&mut self.offers.inherited) {
+            // The claim of an unreadable customer runs out, and the next one reports the error.
+            drop(self.load_offers_of(&customer));
+        }
+    }
+
+    /// Whether a connector may have died with a claim.
+    #[must_use]
+    pub fn has_inherited_claims(&self) -> bool {
+        !self.offers.inherited.is_empty()
     }
 
     /// When the scan for offers resumes after its pause.

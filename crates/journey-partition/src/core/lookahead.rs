@@ -41,7 +41,10 @@ impl PartitionCore {
         }
         for &idx in next.iter().flatten() {
             // The rows of other slots can be incomplete, because a move writes or removes them.
-            if self.customers.get(idx).head.is_none() && self.serves_customer(idx) {
+            if self.customers.get(idx).head.is_none()
+                && self.serves_customer(idx)
+                && !self.is_lost(idx)
+            {
                 self.activate(idx)?;
             }
         }

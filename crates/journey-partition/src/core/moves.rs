@@ -15,6 +15,7 @@ use super::api::{Output, Refusal, TicketId};
 use super::customers::ActiveIdx;
 use super::limits::ENTRY_SIZE_BYTES_MAX;
 use super::session::Leadership;
+use crate::error::PartitionError;
 
 /// Upper bound of a batch's size beyond its single record.
 const BATCH_OVERHEAD_BYTES: usize = 64;
@@ -81,6 +82,8 @@ impl PartitionCore {
         }
         let reason = if self.inputs.stored_format < StoredFormat::SLOT_MOVES {
             "it has not adopted the stored format that supports slot moves"
+        } else if record.step == MoveStep::Freeze && !self.moves.known.damaged.is_empty() {
+            "it has lost customers to disk damage, and needs `journeyd repair`"
         } else if let MoveStep::Activate(handover) = &record.step
             && self.catalog.revision < handover.catalog_revision
         {
@@ -127,11 +130,17 @@ impl PartitionCore {
         }
     }
 
-    /// Rejects the commands of a customer whose slot is not served here. Returns whether it did.
-    pub(super) fn reject_if_moved(&mut self, idx: ActiveIdx) -> bool {
-        if self.serves_customer(idx) {
+    /// Rejects the commands of a customer who was lost, or whose slot is not served here. Returns
+    /// whether it did.
+    pub(super) fn reject_if_unavailable(&mut self, idx: ActiveIdx) -> bool {
+        let refusal = if !self.serves_customer(idx) {
+            Refusal::SlotMoving
+        } else if self.is_lost(idx) {
+            let reason = PartitionError::CustomerLost.to_string();
+            Refusal::CustomerParked { reason }
+        } else {
             return false;
-        }
+        };
         let active = self.customers.get_mut(idx);
         active.claims.clear();
         active.lifecycle = active.at_rest();
@@ -140,9 +149,21 @@ impl PartitionCore {
             if mail.origin == Origin::Sweep {
                 self.sweep.visited();
             }
-            self.answer_now(mail.origin, Refusal::SlotMoving);
+            self.answer_now(mail.origin, refusal.clone());
         }
         true
+    }
+
+    /// Whether damage may have destroyed the customer.
+    pub(super) fn is_lost(&self, idx: ActiveIdx) -> bool {
+        let (active, moves) = (self.customers.get(idx), &self.moves.known);
+        !moves.damaged.is_empty()
+            && active.head.is_none()
+            && moves.is_damaged(self.customers.slot(idx))
+            && matches!(
+                self.reader.customer(&active.key),
+                Err(PartitionError::CustomerLost)
+            )
     }
 
     /// Whether this partition serves the customer's slot.

@@ -6,12 +6,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-use journey_customer::CustomerState;
+use journey_customer::{CustomerState, DeliverySettings};
 use journey_model::Policies;
 use journey_storage::IndexPlace;
-use journey_types::{
-    Channel, CustomerKey, Destination, EffectKey, JourneyId, Timestamp, WorkspaceId,
-};
+use journey_types::{CustomerKey, Destination, EffectKey, JourneyId, Timestamp, WorkspaceId};
 
 use crate::core::api::Destinations;
 use crate::core::channel_paces::ChannelPaces;
@@ -59,15 +57,21 @@ pub(crate) struct Offers {
     /// The earliest start of the next page while the index has ample offers.
     rests_until: Option<Instant>,
     customers_max: usize,
-    paces: ChannelPaces,
+    pub(crate) paces: ChannelPaces,
+    /// The settings of the core's turns.
+    pub(crate) delivery: DeliverySettings,
+    /// The start of this leader's session.
+    pub(crate) session_began_at: Timestamp,
+    /// The customers with a connector's claim from an earlier session, which may be abandoned.
+    pub(crate) inherited: BTreeSet<CustomerKey>,
 }
 
 impl Offers {
-    pub(crate) const fn new() -> Self {
+    pub(crate) fn new() -> Self {
         Self::with_cap(OFFERING_CUSTOMERS_MAX)
     }
 
-    pub(crate) const fn with_cap(customers_max: usize) -> Self {
+    pub(crate) fn with_cap(customers_max: usize) -> Self {
         Self {
             by_queue: BTreeMap::new(),
             by_customer: BTreeMap::new(),
@@ -78,6 +82,9 @@ impl Offers {
             rests_until: None,
             customers_max,
             paces: ChannelPaces::new(),
+            delivery: DeliverySettings::default(),
+            session_began_at: Timestamp::EPOCH,
+            inherited: BTreeSet::new(),
         }
     }
 
@@ -112,6 +119,7 @@ impl Offers {
     pub(crate) fn restart(&mut self, wanted: BTreeMap<WorkspaceId, Destinations>) {
         self.by_queue.clear();
         self.by_customer.clear();
+        self.inherited.clear();
         self.paging = if wanted.is_empty() {
             Paging::Complete
         } else {
@@ -156,9 +164,15 @@ impl Offers {
             .offerable_effects(|journey| self.paused.contains(journey))
             .filter(|(_, row)| wanted.contains(&row.destination) && !claimed.contains(&row.effect));
         let offers: Vec<(Destination, Offer)> = rows
-            .map(|(from, row)| {
+            .map(|(mut from, row)| {
+                let claimed_at = self.delivery.connector_claim_at(row);
+                if self.delivery.is_abandoned(row) {
+                    from = row.created_at;
+                } else if claimed_at.is_some_and(|at| at < self.session_began_at) {
+                    self.inherited.insert(state.key.clone());
+                }
                 let offer = Offer {
-                    lane: Lane::of(row),
+                    lane: Lane::of(row, state),
                     from: from.max(not_before),
                     customer: state.key.clone(),
                     effect: row.effect,
@@ -169,9 +183,12 @@ impl Offers {
         if offers.is_empty() {
             return;
         }
-        // Transactional messages get twice the limit, so that a backlog cannot crowd them out.
-        let has_transactional = offers.iter().any(|(_, it)| it.lane == Lane::Transactional);
-        let customers_max = self.customers_max * if has_transactional { 2 } else { 1 };
+        // Each lane has room beyond the lanes after it, so that a backlog cannot crowd it out.
+        let customers_max = match offers.iter().map(|(_, it)| it.lane).min() {
+            Some(Lane::Transactional) => self.customers_max * 17 / 8,
+            Some(Lane::Service) => self.customers_max * 9 / 8,
+            Some(Lane::Standard) | None => self.customers_max,
+        };
         if self.by_customer.len() >= customers_max {
             self.note_skipped();
             return;
@@ -196,6 +213,7 @@ impl Offers {
 
     /// Removes a customer's offers.
     pub(crate) fn remove(&mut self, customer: &CustomerKey) {
+        self.inherited.remove(customer);
         // Fast path for an empty index.
         if self.by_customer.is_empty() {
             return;
@@ -244,25 +262,24 @@ impl Offers {
         first
     }
 
-    /// Removes an offer when its claim starts.
-    pub(crate) fn take(&mut self, offer: &Offer, stamp: Timestamp) {
+    /// Removes an offer when its claim starts. Returns `false` if a warm-up forbids the claim.
+    pub(crate) fn take(&mut self, offer: &Offer, stamp: Timestamp) -> bool {
         let Some(offers) = self.by_customer.get_mut(&offer.customer) else {
-            return;
+            return true;
         };
         let Some(position) = offers.iter().position(|(_, held)| held == offer) else {
-            return;
+            return true;
         };
+        if !self.paces.take_allowance(&offers[position].0, offer.lane) {
+            return false;
+        }
         let (destination, taken) = offers.swap_remove(position);
         if offers.is_empty() {
             self.by_customer.remove(&offer.customer);
         }
         self.remove_from_queue(&destination, &taken);
         self.paces.went(&destination, stamp);
-    }
-
-    /// Returns the part of the channel's rate that [`Self::take`] has used.
-    pub(crate) fn refund(&mut self, channel: &Channel) {
-        self.paces.refund(channel);
+        true
     }
 
     /// The earliest time at which the head of any queue may be claimed.

@@ -228,7 +228,7 @@ impl PartitionCore {
             }
             self.timers.take(&customer);
             let idx = active.unwrap_or_else(|| self.customers.host(&customer));
-            if self.reject_if_moved(idx) {
+            if self.reject_if_unavailable(idx) {
                 continue;
             }
             match self.customers.get(idx).lifecycle {
@@ -255,7 +255,7 @@ impl PartitionCore {
         stamp: Timestamp,
     ) -> Result<Option<(ActiveIdx, Mail)>, PartitionError> {
         while let Some(idx) = self.next_ready()? {
-            if self.reject_if_moved(idx) {
+            if self.reject_if_unavailable(idx) {
                 continue;
             }
             if !self.may_activate(idx) {
@@ -305,9 +305,10 @@ impl PartitionCore {
             }
             Origin::Caller { ticket, position } => {
                 let is_out_of_order = self.replies.is_out_of_order(ticket, position);
-                let refusal = match is_out_of_order {
-                    true => Some(Refusal::RetryInOrder),
-                    false => self.refusal_of_new(idx, &mail.command),
+                let refusal = if is_out_of_order {
+                    Some(Refusal::RetryInOrder)
+                } else {
+                    self.refusal_of_new(idx, &mail.command)
                 };
                 let is_refused = refusal.is_some();
                 if let Some(refusal) = refusal {

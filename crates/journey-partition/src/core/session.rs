@@ -272,6 +272,8 @@ impl PartitionCore {
         });
         self.timers.clear();
         self.offers.restart(self.workers.wanted());
+        self.offers.delivery.clone_from(&self.options.delivery);
+        self.offers.session_began_at = self.clock.peek(now);
         self.offers.pause(self.catalog.paused());
         self.offers
             .keep_to(&self.catalog.policies, self.options.n_partitions);

@@ -187,7 +187,7 @@ impl PartitionCore {
             | Command::Enroll(_)
             | Command::FireTimers
             | Command::ContinueTurn
-            | Command::FollowControls
+            | Command::ApplyControls
             | Command::Claim { .. }
             | Command::Settle { .. } => false,
         };

@@ -100,11 +100,14 @@ impl Sweep {
         journey: &JourneyId,
         cursor: Timestamp,
     ) -> Option<Timestamp> {
+        if let Some(run) = catalog.missed_run(journey, self.format, cursor) {
+            return Some(run);
+        }
         // An activation can bring a cursor from before an edit.
         let cursor = catalog.cursor_after_edits(journey, self.format, cursor);
         catalog
             .newest_plan(journey)?
-            .next_wave_in(self.format, cursor)
+            .next_run_in(self.format, cursor)
     }
 
     /// The latest run from `first` to `now`. A binary search keeps this fast after a long outage.
@@ -315,12 +318,15 @@ impl PartitionCore {
         }
         // A schedule starts at its publish, so a partition that had no leader since then catches
         // up. A partition that journals for the first time has missed nothing.
-        let has_history = self.reader.control().stamp > Timestamp::EPOCH;
+        let stamp = self.reader.control().stamp;
+        let has_history = stamp > Timestamp::EPOCH;
         waves.extend(new.map(|journey| {
             let since = catalog
                 .journeys
                 .get(journey)
                 .and_then(|it| it.scheduled_since);
+            let missed = catalog.missed_run(journey, self.sweep.format, stamp);
+            let since = missed.map(|_| stamp).or(since);
             let start = since.filter(|at| has_history && *at < now);
             (journey.clone(), start.unwrap_or(now))
         }));
@@ -440,7 +446,7 @@ impl PartitionCore {
             return Ok(false);
         }
         let idx = self.customers.host(customer);
-        let (command, origin) = (Command::FollowControls, Origin::Sweep);
+        let (command, origin) = (Command::ApplyControls, Origin::Sweep);
         let mailbox = &mut self.customers.get_mut(idx).mailbox;
         mailbox.push_back(Mail { command, origin });
         self.customers.queue(idx);

@@ -4,10 +4,12 @@
 //! A page lasts from its first visit until its turns are applied. A pause proportional to that time
 //! limits how many partitions sweep concurrently, on any machine.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 
+use journey_types::{Channel, Timestamp, WorkspaceId};
 use parking_lot::Mutex;
 
 use crate::core::limits::{PARTITIONS_SWEEPING_AT_ONCE, SWEEP_REST_MAX, SWEEP_YIELDS_FOR};
@@ -20,6 +22,8 @@ pub struct NodeTraffic {
     last_at: Arc<Mutex<Option<Instant>>>,
     /// The number of replicas on the node, or 0 if it is unknown.
     n_replicas: Arc<AtomicU32>,
+    /// When each channel of each workspace last sent a message.
+    sent_at: Arc<Mutex<BTreeMap<(WorkspaceId, Channel), Timestamp>>>,
 }
 
 impl NodeTraffic {
@@ -38,6 +42,17 @@ impl NodeTraffic {
 
     pub(crate) fn record(&self, now: Instant) {
         *self.last_at.lock() = Some(now);
+    }
+
+    pub(crate) fn note_sent(&self, workspace: &WorkspaceId, channel: &Channel, at: Timestamp) {
+        (self.sent_at.lock()).insert((workspace.clone(), channel.clone()), at);
+    }
+
+    pub(crate) fn sent_at(&self, workspace: &WorkspaceId, channel: &Channel) -> Option<Timestamp> {
+        self.sent_at
+            .lock()
+            .get(&(workspace.clone(), channel.clone()))
+            .copied()
     }
 
     fn is_recent(&self, now: Instant) -> bool {

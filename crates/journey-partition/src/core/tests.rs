@@ -21,7 +21,6 @@ mod mailboxes;
 mod moves;
 mod orders;
 mod paces;
-mod packed_heads;
 mod pipelining;
 mod producers;
 mod schedules;

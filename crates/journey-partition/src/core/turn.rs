@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use journey_codec::{BatchWriter, Record, Turn};
 use journey_customer::{
-    Command, CustomerState, DecideContext, Decision, Fact, Lookup, Rejection, Reply, RowsOfIds,
-    look_up_id,
+    Command, CustomerState, DecideContext, Decision, Fact, Lookup, Outcome, Rejection, Reply,
+    RowsOfIds, look_up_id,
 };
 use journey_types::{BatchNumber, CustomerKey, SessionId, Timestamp, with_sources};
 use tracing::Span;
@@ -84,11 +84,9 @@ impl PartitionCore {
         };
         self.counters.n_turns += 1;
         tracing::debug!(stamp_ms = turn_stamp.unix_ms(), "turn begun");
-        // Another reference would force the turn to copy the state.
-        drop(state);
         let active = self.customers.get_mut(idx);
         let decided = catch_unwind(AssertUnwindSafe(|| {
-            let decided = (self.options.decide)(&active.lend_head(), &command, &context);
+            let decided = (self.options.decide)(&state, &command, &context);
             assert_goes_on(&command, &decided);
             decided
         }));
@@ -98,7 +96,6 @@ impl PartitionCore {
             Ok(Err(_)) => None,
         };
         if let Some(reason) = failed {
-            let state = active.restore_head(None);
             let failed = FailedCommand::new(&command, active.strike(stamp));
             let kept = self.decide_quarantine(&state, failed, &reason, context);
             let panicked = Panicked {
@@ -172,7 +169,6 @@ impl PartitionCore {
         self.customers.measure(idx, &state);
         let active = self.customers.get_mut(idx);
         drop(active.set_head(Body::of(state)));
-        active.packed_head = loaded.packed;
         self.counters.n_activations += 1;
         Ok(())
     }
@@ -204,6 +200,13 @@ impl PartitionCore {
                 },
                 _,
             ) => {
+                let channel = state
+                    .outbox
+                    .get(&effect)
+                    .and_then(|it| it.destination.channel());
+                if let (Outcome::Sent | Outcome::Delivered, Some(channel)) = (&outcome, channel) {
+                    self.traffic.note_sent(&state.key.workspace, channel, stamp);
+                }
                 let failed = FailedAttempt {
                     customer: &state.key,
                     generation,
@@ -220,7 +223,7 @@ impl PartitionCore {
                 }
             }
             // After a clock jump or a restore, active customers can appear inactive.
-            (Command::Expire, _) if !self.fires_timers() => Command::FollowControls,
+            (Command::Expire, _) if !self.fires_timers() => Command::ApplyControls,
             (command, _) => command,
         }
     }
@@ -298,8 +301,6 @@ impl PartitionCore {
             | Reply::Parked
             | Reply::Released { .. } => {}
         }
-        let active = self.customers.get_mut(idx);
-        active.restore_head(Some(decision.state));
         self.rest(idx, origin, stamp);
         let answer = Answer::Done {
             reply: decision.reply,
@@ -316,7 +317,6 @@ impl PartitionCore {
         stamp: Timestamp,
     ) {
         self.counters.n_rejected += 1;
-        self.customers.get_mut(idx).restore_head(None);
         // Break the order now, because the next event may run before the held answer is released.
         if let (Rejection::NotNow { .. }, Origin::Caller { ticket, position }) =
             (&rejection, origin)

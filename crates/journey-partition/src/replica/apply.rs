@@ -9,8 +9,8 @@ use std::sync::Arc;
 use bytes::Bytes;
 use journey_codec::{BackupMarked, Batch, JournalEntry, Outline, Record, Turn};
 use journey_customer::{
-    CustomerState, Fact, FactBody, HistoryFact, IdentityFact, IncidentFact, IncidentRef,
-    StandingFact,
+    ConditionFact, CustomerState, Fact, FactBody, HistoryFact, IdentityFact, IncidentFact,
+    IncidentRef,
 };
 use journey_types::{
     BatchNumber, CustomerKey, Lsn, Sequence, SessionId, Timestamp, customer_hash, panic_words,
@@ -159,6 +159,7 @@ impl Replica {
                     self.control.adopt_format(adopted);
                     self.control.note_waves(&adopted.waves);
                     self.counts.retire(lsn, &adopted.retired);
+                    self.remove_error_texts(lsn);
                     self.control.report_retention = adopted.report_retention;
                     for (journey, _) in adopted.retired.iter().filter(|it| it.1 == RETIRED) {
                         self.delete_series(lsn, journey)?;
@@ -227,7 +228,9 @@ impl Replica {
         let place = Place::of(&self.cluster_key, &turn.customer);
         self.usage.note_turn();
         self.n_turns_to_replay += 1;
-        if self.passed.is_some_and(|it| it.covers(lsn, place.slot)) {
+        if self.passed.is_some_and(|it| it.covers(lsn, place.slot))
+            || lsn <= self.control.moves.damaged_through && self.continues_lost(&place, turn)?
+        {
             return Ok(());
         }
         let may_have_rows = self.reach.covers(lsn, place.slot) || !begins_generation(turn);
@@ -319,7 +322,7 @@ impl Replica {
             self.control.n_customers += 1;
             self.note_creation(customer);
         }
-        if let FactBody::Standing(StandingFact::Reviewed { begun, ended, .. }) = &event.body {
+        if let FactBody::Conditions(ConditionFact::Reviewed { begun, ended, .. }) = &event.body {
             self.control.count_met(begun, ended);
         }
         if let FactBody::Identity(IdentityFact::HoldingsSet { holdings, .. }) = &event.body {

@@ -1,8 +1,8 @@
-//! Collects the customers whose opt-outs may have changed, for the restore log.
+//! Collects the customers whose refusals, merges or erasures may have changed, for the restore log.
 
 use std::collections::BTreeSet;
 
-use journey_customer::{ContactFact, FactBody, IdentityFact};
+use journey_customer::{AddressFact, ContactFact, FactBody, IdentityFact};
 use journey_types::CustomerKey;
 
 use super::Replica;
@@ -11,8 +11,11 @@ use crate::limits::CONSENT_CHANGES_MAX;
 /// The changes that a replica has applied since they were last taken.
 #[derive(Debug, Default)]
 pub struct ConsentChanges {
-    /// The customers who gave an explicit answer, or whose answers a merge or split has replaced.
+    /// The customers and address records that may have an entry in the restore log.
     pub customers: BTreeSet<CustomerKey>,
+    /// Address records without restrictions, of which few have had any. Beyond the limit, a lifted
+    /// suppression stays in the log.
+    pub unrestricted: BTreeSet<CustomerKey>,
     /// Whether there were too many, so that `customers` is incomplete.
     pub has_overflowed: bool,
 }
@@ -22,8 +25,19 @@ impl ConsentChanges {
         let is_change = if let FactBody::Contact(ContactFact::ConsentAnswered { scope, .. }) = fact
         {
             !scope.is_implicit
+        } else if let FactBody::Address(AddressFact::RecordSet(record)) = fact {
+            let restrictions = &record.restrictions;
+            let is_free = restrictions.suppressions.is_empty() && restrictions.opt_outs.is_empty();
+            if is_free && self.unrestricted.len() < CONSENT_CHANGES_MAX {
+                self.unrestricted.insert(customer.clone());
+            }
+            !is_free
         } else {
-            matches!(fact, FactBody::Identity(IdentityFact::HoldingsSet { .. }))
+            use IdentityFact::{ErasureSet, HoldingsSet, LinkSet};
+            matches!(
+                fact,
+                FactBody::Identity(HoldingsSet { .. } | LinkSet { .. } | ErasureSet(_))
+            )
         };
         if !is_change {
             return;

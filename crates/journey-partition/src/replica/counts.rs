@@ -46,7 +46,7 @@ impl Counts {
         fact: &Fact,
         format: StoredFormat,
     ) {
-        for (journey, version, count) in fact.body.traces().counts() {
+        for (journey, version, count) in fact.body.meta().counts() {
             let key = (journey.clone(), version);
             if self.marks.get(&key).is_some_and(|mark| lsn <= *mark) {
                 continue;
@@ -193,6 +193,14 @@ impl Counts {
 }
 
 impl super::Replica {
+    /// See [`JourneyCounts::remove_error_texts`].
+    pub(super) fn remove_error_texts(&mut self, lsn: Lsn) {
+        if self.control.stored_format >= StoredFormat::SAFEGUARDS {
+            self.counts
+                .change_all(lsn, JourneyCounts::remove_error_texts);
+        }
+    }
+
     /// The model statistics learned from this partition's customers, by placement or journey.
     pub(crate) fn learned_sums(&self) -> Vec<(JourneyId, ModelKey, Sums)> {
         let all = self.counts().iter().flat_map(|((subject, _), counts)| {

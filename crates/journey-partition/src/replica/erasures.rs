@@ -7,7 +7,7 @@ mod search;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use journey_customer::{CustomerState, Erasure, RelayBody, Stretch};
+use journey_customer::{CustomerState, Erasure, MergePeriod, RelayBody};
 use journey_model::limits::INACTIVE_FOR_MIN;
 use journey_types::{
     ClusterKey, CustomerId, CustomerKey, Lsn, PartitionId, Sequence, Timestamp, slot_of,
@@ -81,7 +81,7 @@ pub struct Erasures {
     /// of the pseudonym, because there can be millions.
     expired: BTreeMap<u64, Sequence>,
     /// The erased IDs that each customer was once merged with, by the customer's pseudonym.
-    disowning: BTreeMap<CustomerKey, BTreeMap<CustomerId, (Timestamp, Option<Stretch>)>>,
+    disowning: BTreeMap<CustomerKey, BTreeMap<CustomerId, (Timestamp, Option<MergePeriod>)>>,
 }
 
 impl Erasures {
@@ -125,9 +125,10 @@ impl Erasures {
         let (identity, erasure) = (&state.identity, state.identity.erasure);
         if let Some((through, at)) = erasure.forgotten {
             // A backup from before the last pseudonymization may contain the customer's ID.
-            let (pseudonym, at) = match is_pseudonymous(state) {
-                true => (state.key.clone(), at.max(state.stamp)),
-                false => (state.key.pseudonym(&self.cluster_key), at),
+            let (pseudonym, at) = if is_pseudonymous(state) {
+                (state.key.clone(), at.max(state.stamp))
+            } else {
+                (state.key.pseudonym(&self.cluster_key), at)
             };
             if let Some(at) = erased_from_backups_before(state, at) {
                 let known = self.forgotten.entry(pseudonym).or_default();
@@ -207,7 +208,7 @@ fn is_under_way(state: &CustomerState) -> bool {
     let erasure = state.identity.erasure;
     let mut outgoing = state.identity.outgoing.iter();
     erasure.forgets_after.is_some()
-        || outgoing.any(|it| erasure.is_tombstone || matches!(it.body, RelayBody::Disown { .. }))
+        || outgoing.any(|it| erasure.is_tombstone || matches!(it.body, RelayBody::Redact { .. }))
 }
 
 /// The time up to which backups must lose a customer who was forgotten at `at`.

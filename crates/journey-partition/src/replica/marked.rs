@@ -86,6 +86,18 @@ pub(super) fn write(
         list.push(Put::remove(body));
     }
     removals.reverse();
+    puts.extend(encode(key, marked, row_size_bytes_max)?);
+    puts.extend(removals);
+    Ok(puts)
+}
+
+/// Returns the changes that write the row, whatever exists under its key.
+pub(super) fn encode(
+    key: &[u8],
+    marked: &Marked,
+    row_size_bytes_max: usize,
+) -> Result<Vec<Put>, StorageError> {
+    let mut puts = Vec::new();
     let is_chunked = HEADER_SIZE_BYTES + marked.value.len() > row_size_bytes_max;
     let mut row = vec![FORMAT_VERSION];
     row.extend(marked.mark.get().to_be_bytes());
@@ -98,7 +110,6 @@ pub(super) fn write(
         row.extend_from_slice(&marked.value);
     }
     puts.push(Put::set(key, row));
-    puts.extend(removals);
     Ok(puts)
 }
 

@@ -176,12 +176,13 @@ impl Replica {
         control.moves.release(record.slots);
         change_totals(control, census, u64::saturating_sub);
         self.counts
-            .count_move(lsn, &census.counts, JourneyCounts::give_up);
+            .count_move(lsn, &census.counts, JourneyCounts::count_departure);
         // A later erasure runs in the target, and would not reach these examples. They cannot move,
         // because other customers change the same entries between the activation and the release.
         let has_left = |it: &CustomerKey| record.slots.contains(slot_of(&self.cluster_key, it));
         self.counts
             .change_all(lsn, |counts| counts.forget_moved(has_left));
+        self.remove_error_texts(lsn);
         self.usage.note_release(record.slots);
     }
 }

@@ -200,6 +200,22 @@ impl Rows {
         self.write_marked(&checkpoint_key(), checkpoint.lsn, &value)
     }
 
+    /// Changes the control state without moving the checkpoint index. Atomic only with blocks.
+    pub(super) fn replace_control(
+        &self,
+        checkpoint: &CheckpointPosition,
+        control: &Control,
+    ) -> Result<(), PartitionError> {
+        let (key, failed) = (checkpoint_key(), self.failed("replacing the control state"));
+        let marked = Marked {
+            mark: checkpoint.lsn,
+            value: journey_codec::encode_checkpoint(control, checkpoint.consensus.as_ref()).into(),
+        };
+        let mut puts = marked::remove(self.tree(), &key).map_err(&failed)?;
+        puts.extend(marked::encode(&key, &marked, self.row_size_bytes_max).map_err(&failed)?);
+        self.put(puts)
+    }
+
     /// The last entry that any row may reflect.
     pub(super) fn read_rows_through(&self) -> Result<Lsn, PartitionError> {
         let row = self.tree.get(&rows_through_key());

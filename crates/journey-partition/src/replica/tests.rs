@@ -87,7 +87,7 @@ fn act_crash_and_check(acts: Vec<Act>, mut world: World<MemoryEngine>) {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(96))]
+    #![proptest_config(ProptestConfig::with_cases(journey_test_env::case_count(96)))]
 
     #[test]
     fn crashed_and_replayed_replica_equals_one_that_never_crashed(

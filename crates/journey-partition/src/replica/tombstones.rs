@@ -11,7 +11,7 @@
 use std::sync::Arc;
 
 use journey_codec::Turn;
-use journey_customer::{CustomerState, Fact, FactBody, IdentityFact, Remains};
+use journey_customer::{CustomerState, Fact, FactBody, IdentityFact, TombstoneData};
 use journey_types::{CustomerKey, Lsn, Sequence};
 
 use super::Replica;
@@ -30,7 +30,8 @@ impl Replica {
         let tombstone = self.state_as_it_lies(&place)?.filter(|it| was_created(it));
         Ok(tombstone.map(|tombstone| {
             let (sequence, stamp) = (tombstone.last_sequence, tombstone.stamp);
-            let mut state = Remains::of(&tombstone).tombstone(customer.clone(), sequence, stamp);
+            let mut state =
+                TombstoneData::of(&tombstone).tombstone(customer.clone(), sequence, stamp);
             state.identity.is_pseudonymized = true;
             Arc::new(state)
         }))
@@ -51,7 +52,13 @@ impl Replica {
                 lsn,
                 remains.tombstone(pseudonym, event.sequence, event.stamp),
             )?;
-        } else if let IdentityFact::Exhumed(remains) = fact
+        } else if let IdentityFact::ErasureSet(erasure) = fact
+            && erasure.forgets_after.is_none()
+            && customer.customer.is_pseudonym()
+        {
+            // A restore has created this tombstone directly.
+            self.control.n_erased += u64::from(erasure.is_tombstone && !erasure.is_expiry);
+        } else if let IdentityFact::TombstoneSet(remains) = fact
             && !remains.erasure.is_expiry
         {
             // A restore by an earlier release did not count the tombstones of later erasures.
@@ -62,10 +69,11 @@ impl Replica {
             IdentityFact::ErasureSet(_)
                 | IdentityFact::Forgotten
                 | IdentityFact::Pseudonymized(_)
-                | IdentityFact::Disowned { .. }
+                | IdentityFact::Redacted { .. }
         ) {
             self.index_erasure_step(customer)?;
             self.counts.forget(lsn, customer);
+            self.remove_error_texts(lsn);
         }
         Ok(())
     }
@@ -84,7 +92,7 @@ impl Replica {
 /// rows are gone and the turn begins by restoring it from its tombstone.
 pub(super) fn last_before(turn: &Turn, last: Sequence) -> Sequence {
     let is_exhumed =
-        |fact: &&Fact| matches!(fact.body, FactBody::Identity(IdentityFact::Exhumed(_)));
+        |fact: &&Fact| matches!(fact.body, FactBody::Identity(IdentityFact::TombstoneSet(_)));
     match turn.events.first().filter(is_exhumed) {
         Some(first) if last.get() == 0 => Sequence::new(first.sequence.get().saturating_sub(1)),
         Some(_) | None => last,

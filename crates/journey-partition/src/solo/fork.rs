@@ -68,12 +68,13 @@ impl PartitionFork {
             .leader
             .core(Box::new(Arc::clone(&replica)), customers.n_shares);
         // A draft on a cluster without documents has revision 0, which is never adopted.
-        let catalog = match catalog.revision == CatalogRevision::default() {
-            true => Arc::new(Catalog {
+        let catalog = if catalog.revision == CatalogRevision::default() {
+            Arc::new(Catalog {
                 revision: CatalogRevision::new(1),
                 ..Catalog::clone(catalog)
-            }),
-            false => Arc::clone(catalog),
+            })
+        } else {
+            Arc::clone(catalog)
         };
         let options = SoloOptions {
             decide: journey_customer::decide,

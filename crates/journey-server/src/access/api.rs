@@ -39,11 +39,14 @@ impl AccessService for AccessApi {
         request: Request<wire::CreateTokenRequest>,
     ) -> Result<Response<wire::CreateTokenResponse>, Status> {
         self.node.must_store(StoredFormat::CALLERS)?;
-        audit(&self.node, "CreateToken", &request).await?;
-        let request = request.into_inner();
+        if request.get_ref().roles().any(|role| role == Role::Viewer) {
+            self.node.must_store(StoredFormat::SAFEGUARDS)?;
+        }
+        audit(&self.node, &request).await?;
+        let (creator, request) = (caller_of(&request), request.into_inner());
         let now = self.node.now();
         let expires_at = expiry_of(&request, now)?;
-        let (token, text) = Token::new(grant_of(request)?, now, expires_at);
+        let (token, text) = Token::new(grant_of(request, &creator)?, now, expires_at);
         self.node.access().tokens().add(&token).await?;
         tracing::info!(token_id = token.id, "token created");
         Ok(Response::new(wire::CreateTokenResponse {
@@ -65,7 +68,6 @@ impl AccessService for AccessApi {
         &self,
         request: Request<wire::RevokeTokenRequest>,
     ) -> Result<Response<wire::RevokeTokenResponse>, Status> {
-        audit(&self.node, "RevokeToken", &request).await?;
         let named = request.into_inner().id;
         let id = split(&named).map_or(named.as_str(), |(id, _)| id);
         let revoked = self.node.access().tokens().remove(id).await?;
@@ -85,7 +87,9 @@ impl AccessService for AccessApi {
         request: Request<wire::GetCallerRequest>,
     ) -> Result<Response<wire::Caller>, Status> {
         let grant = caller_of(&request);
+        let user = self.node.access().tokens().user(&grant.id);
         Ok(Response::new(wire::Caller {
+            user: user.map(|user| user.to_wire()),
             name: grant.name.clone(),
             roles: grant.roles.iter().map(|role| *role as i32).collect(),
             workspaces: grant.workspaces.list(),
@@ -98,7 +102,7 @@ impl AccessService for AccessApi {
     ) -> Result<Response<wire::CreateWriteKeyResponse>, Status> {
         self.node.must_store(StoredFormat::TRACKING)?;
         let (key, text) = WriteKey::new(request.get_ref(), self.node.now())?;
-        audit(&self.node, "CreateWriteKey", &request).await?;
+        audit(&self.node, &request).await?;
         self.node.access().write_keys().add(&key).await?;
         tracing::info!(key_id = key.id, "write key created");
         Ok(Response::new(wire::CreateWriteKeyResponse {
@@ -126,7 +130,7 @@ impl AccessService for AccessApi {
         let id = id_in(named).unwrap_or(named).split('_').next();
         let id = id.unwrap_or_default().to_owned();
         request.get_mut().id.clone_from(&id);
-        audit(&self.node, "RevokeWriteKey", &request).await?;
+        audit(&self.node, &request).await?;
         let revoked = self.node.access().write_keys().remove(&id).await?;
         let revoked = revoked.ok_or(ServerError::NotFound {
             kind: "write key",
@@ -154,27 +158,33 @@ fn expiry_of(
     Ok(Some(expires_at))
 }
 
-fn grant_of(request: wire::CreateTokenRequest) -> Result<Grant, ServerError> {
-    let name = request.name.trim().to_owned();
+/// Checks the name of a token or a user.
+pub(super) fn checked_name(name: &str, meaning: &str) -> Result<String, ServerError> {
+    let name = name.trim();
     let n_chars = name.chars().count();
     if n_chars == 0 || n_chars > TOKEN_NAME_CHARS_MAX || name.chars().any(char::is_control) {
-        let text = format!(
-            "must have 1 to {TOKEN_NAME_CHARS_MAX} characters that describe the token's purpose"
-        );
+        let text = format!("must have 1 to {TOKEN_NAME_CHARS_MAX} characters that {meaning}");
         return Err(ServerError::invalid("name", text));
     }
-    let roles: Option<BTreeSet<Role>> = request
-        .roles
-        .iter()
-        .map(|role| {
-            let role = Role::try_from(*role).ok();
-            role.filter(|role| *role != Role::Unspecified)
-        })
-        .collect();
-    let roles = roles.filter(|roles| !roles.is_empty()).ok_or_else(|| {
-        let text = "must include at least one of: ingest, worker, author, operator, care, admin";
+    Ok(name.to_owned())
+}
+
+pub(super) fn checked_roles(numbers: &[i32]) -> Result<BTreeSet<Role>, ServerError> {
+    let role_of = |number: &i32| {
+        let role = Role::try_from(*number).ok();
+        role.filter(|role| *role != Role::Unspecified)
+    };
+    let roles: Option<BTreeSet<Role>> = numbers.iter().map(role_of).collect();
+    roles.filter(|roles| !roles.is_empty()).ok_or_else(|| {
+        let text =
+            "must include at least one of: ingest, worker, author, operator, care, admin, viewer";
         ServerError::invalid("roles", text)
-    })?;
+    })
+}
+
+fn grant_of(request: wire::CreateTokenRequest, creator: &Grant) -> Result<Grant, ServerError> {
+    let name = checked_name(&request.name, "describe the token's purpose")?;
+    let roles = checked_roles(&request.roles)?;
     let workspaces: Result<BTreeSet<WorkspaceId>, _> =
         request.workspaces.iter().map(WorkspaceId::new).collect();
     let workspaces =
@@ -190,5 +200,6 @@ fn grant_of(request: wire::CreateTokenRequest) -> Result<Grant, ServerError> {
         name,
         roles,
         workspaces: workspaces.into(),
+        user: creator.user.clone(),
     })
 }

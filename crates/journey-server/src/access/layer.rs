@@ -105,7 +105,7 @@ fn admit(call: &Call, grant: &Grant) -> Result<(), ServerError> {
 }
 
 /// The user-facing name of a role.
-fn word(role: Role) -> String {
+pub(super) fn word(role: Role) -> String {
     let name = role.as_str_name().trim_start_matches("ROLE_");
     name.to_lowercase()
 }
@@ -130,7 +130,8 @@ where
         if let Some(rejection) = self.node.reject_other_cluster(request.headers()) {
             return Box::pin(std::future::ready(Ok(rejection.into_http())));
         }
-        let asks = !self.node.access().is_open();
+        let has_token = request.headers().contains_key(AUTHORIZATION);
+        let asks = !self.node.access().is_open(has_token);
         // Health and reflection expose no customer data, and a privacy page requires its link.
         let Some(call) = asks.then(|| call_of(request.uri().path())).flatten() else {
             return Box::pin(self.inner.call(request));
@@ -155,8 +156,7 @@ where
         let node = Arc::clone(&self.node);
         Box::pin(async move {
             let answer = answering.await?;
-            let is_stream = call.name.ends_with("Stream") || call.name.ends_with("Work");
-            Ok(match shown.filter(|_| is_stream) {
+            Ok(match shown.filter(|_| call.is_revocable) {
                 Some(shown) => answer.map(|body| Body::new(RevocableBody::new(node, shown, body))),
                 None => answer,
             })

@@ -1,6 +1,5 @@
 //! Requests backfills for the new aggregates of a publish, and reports their progress.
 
-use std::collections::BTreeSet;
 use std::time::Duration;
 
 use journey_consensus::limits::SETTING_NAME_SIZE_BYTES_MAX;
@@ -12,7 +11,7 @@ use journey_node::node::{Node, within};
 use journey_node::router::scope::RequestScope;
 use journey_node::settings::check_room;
 use journey_proto::v1 as wire;
-use journey_types::{StoredFormat, WorkspaceId};
+use journey_types::StoredFormat;
 use journey_wire::timestamp_from_wire;
 use tokio::time::timeout;
 
@@ -67,13 +66,17 @@ pub(crate) async fn backfill_notes(
     let windows =
         (report.extended_windows.values()).map(|label| (label, can_backfill_windows(node)));
     let labels: Vec<_> = new.chain(windows).collect();
-    let outcome = match labels.iter().any(|(_, is_backfilled)| *is_backfilled) {
-        true => outcome(node, revision).await,
-        false => String::new(),
+    let outcome = if labels.iter().any(|(_, is_backfilled)| *is_backfilled) {
+        outcome(node, revision).await
+    } else {
+        String::new()
     };
-    let note = |(label, is_backfilled)| match is_backfilled {
-        true => format!("{label} {outcome}"),
-        false => format!("{label} starts counting now; earlier events are not included"),
+    let note = |(label, is_backfilled)| {
+        if is_backfilled {
+            format!("{label} {outcome}")
+        } else {
+            format!("{label} starts counting now; earlier events are not included")
+        }
     };
     labels.into_iter().map(note).collect()
 }
@@ -95,23 +98,13 @@ async fn outcome(node: &Node, revision: u64) -> String {
         Some(since) => format!("events received since {since}"),
         None => "all events".to_owned(),
     };
-    match is_backfilled {
-        true => format!("was backfilled from the event archive and is exact for {events}"),
-        false => format!(
+    if is_backfilled {
+        format!("was backfilled from the event archive and is exact for {events}")
+    } else {
+        format!(
             "is being backfilled from the event archive and will be exact for {events}; `journeyctl event status` lists it until then"
-        ),
+        )
     }
-}
-
-/// The labels of a workspace's aggregates that are being backfilled.
-pub(super) fn labels(node: &Node, workspace: &WorkspaceId) -> Vec<String> {
-    let (metadata, catalog) = (node.metadata().current(), node.catalog());
-    let ids: BTreeSet<_> = BackfillRequest::all(&metadata)
-        .flat_map(|it| it.aggregates)
-        .collect();
-    let specs = catalog.within(workspace).aggregates.values().flatten();
-    let pending = specs.filter(|spec| ids.contains(&spec.id));
-    pending.map(|spec| spec.label.clone()).collect()
 }
 
 fn can_backfill(node: &Node) -> bool {

@@ -1,5 +1,6 @@
 //! The internal service through which a partition reaches customers that have moved away from it.
 
+use journey_analysis::archive::analysis;
 use journey_node::archive::backfill_delivery::backfill_customers;
 use journey_node::archive::moved::list_erasures;
 use journey_node::router::scope::RequestScope;
@@ -7,7 +8,7 @@ use journey_proto::internal as wire;
 use journey_proto::internal::partition_history_server::PartitionHistory;
 use tonic::{Request, Response, Status};
 
-use super::{ArchiveApi, analysis};
+use super::ArchiveApi;
 
 #[tonic::async_trait]
 #[journey_macros::without_lifetime_bounds]

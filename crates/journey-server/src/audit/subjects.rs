@@ -1,12 +1,29 @@
 //! The subjects of audit log entries. They never name customers, because entries cannot be erased.
 
+use journey_proto::rpc::Decode as _;
 use journey_proto::v1 as wire;
+use tonic::Status;
+use tonic::codegen::Bytes;
 
-/// A request for a change.
+/// A request for a change, or for access to personal data.
 pub(crate) trait Audited {
     /// The subject, or `None` if the request changes nothing or continues a recorded change.
     fn subject(&self) -> Option<String>;
 }
+
+macro_rules! define_subject_of {
+    ($($path:literal => $request:ident,)*) => {
+        /// Decodes the request of an RPC that is audited before its handler, and returns the subject.
+        pub(super) fn subject_of(path: &str, request: Bytes) -> Result<Option<String>, Status> {
+            match path {
+                $($path => Ok(wire::$request::decode_from(request)?.subject()),)*
+                _ => Err(Status::internal(format!("{path} is not audited before its handler"))),
+            }
+        }
+    };
+}
+
+journey_proto::with_audited_rpcs!(define_subject_of);
 
 macro_rules! audited {
     ($($request:ident: $this:ident => $subject:expr;)*) => {
@@ -64,7 +81,6 @@ audited! {
         (it.skip_duplicates && it.page_token.is_empty()).then(|| "skip duplicates".to_owned())
     };
     ReleaseRestoreRequest: it => Some(if it.sources_only { "sources" } else { "" }.to_owned());
-    TestConnectorRequest: it => Some(it.name.clone());
     SetLogLevelRequest: it => Some(it.level.clone());
     CreateTokenRequest: it => Some(it.name.clone());
     RevokeTokenRequest: it => {
@@ -75,6 +91,14 @@ audited! {
     RevokeWriteKeyRequest: it => Some(it.id.clone());
     ReleaseCustomerRequest: it => Some(format!("a customer of workspace {}", named(&it.workspace)));
     IdentifierRequest: it => Some(format!("a customer of workspace {}", named(&it.workspace)));
+    CreateLinkRequest: it => Some(format!("a customer of workspace {}", named(&it.workspace)));
+    ListCustomersRequest: it => (it.is_export && it.page_token.is_empty()).then(|| {
+        let is_of_all = it.segment.is_empty() && it.journey.is_empty();
+        let selection = if is_of_all { "all" } else { "some" };
+        format!("export of {selection} customers of workspace {}", named(&it.workspace))
+    });
+    ReadArchiveRequest: it => (it.is_export && it.partition == 0 && it.after_index == 0)
+        .then(|| format!("export of events of workspace {}", named(&it.workspace)));
     ImportRequest: it => Some(format!("a customer of workspace {}", named(&it.workspace)));
     MergeRequest: it => Some(format!("two customers of workspace {}", named(&it.workspace)));
     ChangeRejectedEventsRequest: it => {
@@ -150,7 +174,7 @@ fn rejected_subject(request: &wire::ChangeRejectedEventsRequest) -> String {
     format!("{selection} of workspace {}", named(&filter.workspace))
 }
 
-fn named(workspace: &str) -> &str {
+pub(super) fn named(workspace: &str) -> &str {
     if workspace.is_empty() {
         "default"
     } else {

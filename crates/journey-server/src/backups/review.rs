@@ -4,24 +4,24 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use journey_analysis::scan::next_batch;
 use journey_customer::{Command, CustomerState, OutboxRow, Reply};
 use journey_model::Catalog;
 use journey_node::error::{ServerError, internal};
 use journey_node::node::Node;
 use journey_node::paging::{customer_of_token, token_of_customer, token_parts, token_text};
 use journey_node::restore_hold::RestoreHold;
-use journey_node::router::scope::{RequestScope, peer_request};
-use journey_node::routes::Target;
+use journey_node::router::route::Routed;
+use journey_node::router::scope::RequestScope;
 use journey_partition::{Answer, OperationPreview, PartitionHandle};
 use journey_proto::v1 as wire;
-use journey_proto::v1::backup_service_client::BackupServiceClient;
+use journey_proto::v1::backup_service_client::REVIEW_RESTORE;
 use journey_types::{CustomerKey, JourneyId, PartitionId, StepId, Timestamp};
 use journey_wire::{timestamp_from_wire, timestamp_to_wire};
 use tokio::time::Instant;
 use tonic::Status;
 
 use crate::limits::RETRY_PAGE_MAX;
-use crate::scan::next_batch;
 
 /// How long a page waits for a sweep before the caller asks again. It keeps the caller from spinning.
 const SWEEP_WAIT: Duration = Duration::from_millis(200);
@@ -37,22 +37,22 @@ pub(super) async fn page(
         return Ok(wire::ReviewRestoreResponse::default());
     };
     let stopped_at = stopped_at(&hold, request)?;
+    if request.skip_duplicates && request.page_token.is_empty() {
+        check_log_applied(&hold)?;
+        let noted = hold.skip_before(node.metadata(), stopped_at).await;
+        noted.map_err(ServerError::from)?;
+    }
     let (number, after) = token_parts(&request.page_token)?.unwrap_or_default();
     if number >= node.n_partitions() {
         return Err(journey_node::paging::not_of_this_list().into());
     }
     let partition = PartitionId::new(number);
-    let handle = match node.reader_of(scope, partition).await? {
-        Target::Here(handle) => handle,
-        Target::There(leader) => {
-            let call = |channel| {
-                let request = peer_request(request.clone(), &[partition]);
-                let mut service = BackupServiceClient::new(channel);
-                async move { service.review_restore(request).await }
-            };
-            return node.forward(partition, leader, call).await;
-        }
-        Target::Nowhere => return Err(node.not_leader(partition).into()),
+    let handle = match node
+        .route(scope, partition, REVIEW_RESTORE, || request.clone())
+        .await?
+    {
+        Routed::Local(handle) => handle,
+        Routed::Forwarded(response) => return Ok(response),
     };
     let catalog = node.catalog();
     let preview = handle.preview(node.catalog()).await;
@@ -79,6 +79,18 @@ pub(super) async fn page(
         due: review.due.into_values().collect(),
         skipped: review.n_skipped,
         next_page_token,
+    })
+}
+
+/// A recovered cluster must not send before it knows the refusals that only the lost nodes had.
+pub(super) fn check_log_applied(hold: &RestoreHold) -> Result<(), ServerError> {
+    if hold.unapplied.is_empty() {
+        return Ok(());
+    }
+    let reason = "the cluster is still applying the restore log; if this persists, check that every \
+                  survivor runs and can read `backup.to`, or remove that key to continue without the log";
+    Err(ServerError::Unavailable {
+        reason: reason.to_owned(),
     })
 }
 

@@ -6,10 +6,10 @@ use journey_customer::{Command, TaskAssignment};
 use journey_node::access::grant::Grant;
 use journey_node::error::ServerError;
 use journey_node::node::Node;
-use journey_node::router::scope::{RequestScope, peer_request};
-use journey_node::routes::Target;
+use journey_node::router::route::Routed;
+use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
-use journey_proto::v1::care_service_client::CareServiceClient;
+use journey_proto::v1::care_service_client::{CLAIM_TASK, RELEASE_TASK};
 use journey_types::{EffectId, StoredFormat};
 use sha2::{Digest as _, Sha256};
 use tonic::{Request, Response, Status};
@@ -70,8 +70,12 @@ async fn assign_once(
     is_release: bool,
 ) -> Result<wire::TaskClaimResponse, Status> {
     let partition = node.partition_of(&id.customer);
-    match node.reader_of(scope, partition).await? {
-        Target::Here(handle) => {
+    let rpc = if is_release { RELEASE_TASK } else { CLAIM_TASK };
+    match node
+        .route(scope, partition, rpc, || request.clone())
+        .await?
+    {
+        Routed::Local(handle) => {
             holder_of(node, &handle, id)?;
             let agent = request.agent.clone().unwrap_or_default();
             let command = Command::AssignTask(Arc::new(TaskAssignment {
@@ -84,17 +88,6 @@ async fn assign_once(
             submit(node, &handle, id, command).await?;
             Ok(wire::TaskClaimResponse {})
         }
-        Target::There(leader) => {
-            let call = |channel| async {
-                let mut leader = CareServiceClient::new(channel);
-                let request = peer_request(request.clone(), &[]);
-                match is_release {
-                    true => leader.release_task(request).await,
-                    false => leader.claim_task(request).await,
-                }
-            };
-            node.forward(partition, leader, call).await
-        }
-        Target::Nowhere => Err(node.not_leader(partition).into()),
+        Routed::Forwarded(response) => Ok(response),
     }
 }

@@ -1,9 +1,11 @@
 //! Lists open tasks by queue. Tasks are stored per customer, so this scans customers with open
 //! effects.
 
+use journey_analysis::customer::waits::held_by_operation;
+use journey_analysis::requests::admitted_workspace;
 use journey_customer::{CustomerState, EffectStatus, OutboxRow, WorkBody, WorkKind};
 use journey_model::{Normaliser, StepKind};
-use journey_node::convert::{id_text, workspace_id};
+use journey_node::convert::id_text;
 use journey_node::error::{ServerError, internal};
 use journey_node::limits::CUSTOMERS_READ_AT_ONCE;
 use journey_node::node::Node;
@@ -19,16 +21,13 @@ use super::result_fields::result_fields;
 use crate::limits::{
     TASK_HOLDERS_LOOKED_AT_MAX, TASK_LINE_SIZE_BYTES_MAX, TASK_LINES_MAX, TASKS_LISTED_MAX,
 };
-use crate::waits_for::held_by_operation;
 
 pub(super) async fn list(
     node: &Node,
     scope: &RequestScope,
     request: &wire::ListQueuesRequest,
 ) -> Result<wire::ListQueuesResponse, Status> {
-    let workspace = workspace_id(&request.workspace)
-        .map_err(|error| ServerError::invalid("workspace", error.to_string()))?;
-    scope.workspaces.admit(&workspace)?;
+    let workspace = admitted_workspace(scope, &request.workspace)?;
     let mut all = wire::ListQueuesResponse::default();
     let catalog = node.catalog().serving(&workspace);
     for step in catalog
@@ -109,9 +108,10 @@ async fn look_through(
                     mine: is_mine.into(),
                 };
                 count(all, task.queue.clone(), one);
-                let is_wanted = match request.only_mine {
-                    true => is_mine && (request.queue.is_empty() || task.queue == request.queue),
-                    false => task.queue == request.queue,
+                let is_wanted = if request.only_mine {
+                    is_mine && (request.queue.is_empty() || task.queue == request.queue)
+                } else {
+                    task.queue == request.queue
                 };
                 if is_wanted {
                     all.tasks.push(with_details(node, task, &state, row));

@@ -6,12 +6,12 @@ use journey_customer::{Command, CustomerState, Outcome, Reply};
 use journey_node::error::ServerError;
 use journey_node::former_incarnation::check_origin;
 use journey_node::node::Node;
-use journey_node::router::scope::{RequestScope, peer_request};
-use journey_node::routes::Target;
+use journey_node::router::route::Routed;
+use journey_node::router::scope::RequestScope;
 use journey_node::workers::settle::SettledOne;
 use journey_partition::{Answer, PartitionHandle};
 use journey_proto::v1 as wire;
-use journey_proto::v1::care_service_client::CareServiceClient;
+use journey_proto::v1::care_service_client::COMPLETE_TASK;
 use journey_types::limits::VARS_SIZE_BYTES_MAX;
 use journey_types::{EffectId, Value};
 use journey_wire::read_value;
@@ -106,17 +106,12 @@ async fn complete_once(
     result: Value,
 ) -> Result<wire::CompleteTaskResponse, Status> {
     let partition = node.partition_of(&id.customer);
-    match node.reader_of(scope, partition).await? {
-        Target::Here(handle) => Ok(complete_here(node, &handle, id, result).await?),
-        Target::There(leader) => {
-            let call = |channel| async {
-                CareServiceClient::new(channel)
-                    .complete_task(peer_request(request.clone(), &[]))
-                    .await
-            };
-            node.forward(partition, leader, call).await
-        }
-        Target::Nowhere => Err(node.not_leader(partition).into()),
+    match node
+        .route(scope, partition, COMPLETE_TASK, || request.clone())
+        .await?
+    {
+        Routed::Local(handle) => Ok(complete_here(node, &handle, id, result).await?),
+        Routed::Forwarded(response) => Ok(response),
     }
 }
 

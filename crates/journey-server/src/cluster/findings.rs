@@ -98,13 +98,19 @@ pub(super) fn findings(
     findings.extend(without_leader(verdicts));
     findings.extend(restore_finding(poll));
     for node in poll.nodes.values() {
-        findings.extend(node_finding(node, verdicts));
+        findings.extend(node_finding(
+            node,
+            poll.lost.contains(&node.record.id.get()),
+            verdicts,
+        ));
         findings.extend(disk_finding(node, verdicts));
         findings.extend(damage_finding(node));
         findings.extend(clock_finding(node));
         findings.extend(job_finding(node));
     }
     findings.extend(metadata_findings(poll));
+    findings.extend(delivery_findings(poll));
+    findings.extend(reported_findings(poll));
     findings.extend(under_replicated(poll, verdicts));
     findings.sort_by_key(|finding| std::cmp::Reverse(finding.severity));
     findings
@@ -133,8 +139,8 @@ fn restore_finding(poll: &StatusPoll) -> Option<wire::Finding> {
         ("held", advice)
     };
     let text = format!(
-        "the cluster was restored from backup {} and is {state}: it dispatches nothing",
-        hold.backup
+        "the cluster was restored from {} and is {state}: it dispatches nothing",
+        journey_wire::restore_source(&hold.backup)
     );
     let label = "restore".to_owned();
     Some(FindingSubject::Restore.finding(ClusterHealth::Degraded, label, text, advice))
@@ -160,6 +166,7 @@ fn without_leader(verdicts: &BTreeMap<PartitionId, PartitionVerdict>) -> Option<
 
 fn node_finding(
     node: &PolledNode,
+    is_lost: bool,
     verdicts: &BTreeMap<PartitionId, PartitionVerdict>,
 ) -> Option<wire::Finding> {
     let record = &node.record;
@@ -169,6 +176,10 @@ fn node_finding(
         Err(silence) => {
             let text = format!("does not answer ({}): {silence}", record.place.api_address);
             let advice = match record.state {
+                _ if is_lost => {
+                    "a recovery has declared it lost, so never start it again; start a new node, \
+                     and then `journeyctl node remove` this one"
+                }
                 NodeState::Down => {
                     "its replicas are rebuilt on other nodes, if there are any; start it again \
                      with its --data-dir and it catches up, or start a new node and then \
@@ -284,6 +295,25 @@ fn job_finding(node: &PolledNode) -> Option<wire::Finding> {
     ))
 }
 
+/// One finding for each unserved destination, however many nodes report it.
+fn delivery_findings(poll: &StatusPoll) -> Vec<wire::Finding> {
+    let reports = poll.nodes.values().filter_map(|it| it.report.as_ref().ok());
+    let unserved: BTreeSet<&String> = reports.flat_map(|it| &it.unserved).collect();
+    let findings = unserved.into_iter().map(|text| {
+        let (label, advice) = ("delivery".to_owned(), journey_node::unserved::ADVICE);
+        FindingSubject::Delivery.finding(ClusterHealth::Degraded, label, text.clone(), advice)
+    });
+    findings.collect()
+}
+
+/// The findings of the nodes' jobs, with one for each subject.
+fn reported_findings(poll: &StatusPoll) -> impl Iterator<Item = wire::Finding> {
+    let reports = poll.nodes.values().filter_map(|it| it.report.as_ref().ok());
+    let findings = reports.flat_map(|it| &it.findings);
+    let by_subject: BTreeMap<_, _> = findings.map(|it| (&it.subject, it)).collect();
+    by_subject.into_values().cloned()
+}
+
 fn metadata_findings(poll: &StatusPoll) -> Vec<wire::Finding> {
     let group = poll.metadata_group();
     if group.leader().is_some() {
@@ -323,7 +353,11 @@ fn under_replicated(
         }
     }
     let is_moving = verdicts.values().any(|verdict| verdict.is_moving);
-    let silent = poll.nodes.values().any(|node| node.report.is_err());
+    let is_lost = |node: &PolledNode| poll.lost.contains(&node.record.id.get());
+    let silent = poll
+        .nodes
+        .values()
+        .any(|it| it.report.is_err() && !is_lost(it));
     let n_taking = poll.nodes.values().filter(|node| !node.record.drains);
     let advice = if is_moving {
         "replicas are being moved or rebuilt; watch `journeyctl partition list --watch`"

@@ -23,17 +23,6 @@ pub(super) enum NodeChange {
     Remove,
 }
 
-impl NodeChange {
-    /// The name of the RPC for this change.
-    pub(crate) const fn call(self) -> &'static str {
-        match self {
-            Self::Drain => "DrainNode",
-            Self::Undrain => "UndrainNode",
-            Self::Remove => "RemoveNode",
-        }
-    }
-}
-
 /// The metadata write that a change requires, if any.
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Judgement {

@@ -89,6 +89,9 @@ pub(super) fn plan(
     let n_active = nodes.filter(|it| it.record.state == NodeState::Active);
     let n_replicas = n_target as usize * poll.replicas_wanted();
     let replicas_per_node = n_replicas.div_ceil(n_active.count().max(1));
+    if changed {
+        check_capacity(poll, replicas_per_node.min(n_target as usize))?;
+    }
     Ok(wire::ResizeClusterResponse {
         changed,
         from_partitions: layout.slots.n_partitions(),
@@ -97,6 +100,18 @@ pub(super) fn plan(
         slots: N_SLOTS.into(),
         replicas_per_node: u32::try_from(replicas_per_node).map_or(n_target, |n| n.min(n_target)),
     })
+}
+
+/// A resize cannot be reversed, and an overloaded cluster loses its leaders. A single node sends no
+/// heartbeats.
+fn check_capacity(poll: &StatusPoll, n_replicas: usize) -> Result<(), ServerError> {
+    let reports = poll.nodes.values().filter_map(|it| it.report.as_ref().ok());
+    let n_max = reports.map(|it| it.replicas_max).filter(|it| *it > 0).min();
+    let n_max = n_max.filter(|_| poll.nodes.len() > 1);
+    match journey_node::cores::too_many_replicas(n_replicas, n_max.unwrap_or(0)) {
+        Some(reason) => Err(ServerError::Precondition { reason }),
+        None => Ok(()),
+    }
 }
 
 fn check(poll: &StatusPoll, layout: &Layout, n_target: u32) -> Result<(), ServerError> {

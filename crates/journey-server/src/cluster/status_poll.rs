@@ -47,6 +47,8 @@ pub(super) struct StatusPoll {
     pub(super) table: Arc<PartitionTable>,
     pub(super) layout: Arc<Layout>,
     pub(super) restore_hold: Option<RestoreHold>,
+    /// The nodes that a recovery has declared lost.
+    pub(super) lost: Vec<u64>,
 }
 
 /// The desired and actual state of one replica.
@@ -97,6 +99,7 @@ impl StatusPoll {
             table: Arc::clone(metadata.table()),
             layout,
             restore_hold: RestoreHold::of(&metadata),
+            lost: RestoreHold::lost_nodes(&metadata),
         }
     }
 

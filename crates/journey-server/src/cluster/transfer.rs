@@ -68,7 +68,6 @@ pub(super) async fn transfer(
                 to_node: to.get(),
             })
         }
-        Target::Nowhere => Err(node.not_leader(partition).into()),
     }
 }
 

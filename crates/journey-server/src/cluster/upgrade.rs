@@ -1,7 +1,7 @@
 //! Rolling upgrades: reports the active and supported stored formats, and finalizes an upgrade.
 
 use journey_consensus::MetadataError;
-use journey_model::Catalog;
+use journey_model::{Catalog, SAFE_DEFAULTS_ADVICE, SAFE_DEFAULTS_WARNING};
 use journey_node::error::ServerError;
 use journey_node::node::Node;
 use journey_proto::v1 as wire;
@@ -49,6 +49,11 @@ pub(super) fn status(node: &Node, poll: &StatusPoll) -> wire::Upgrade {
     let behind = replicas
         .flatten()
         .filter(|leader| leader.group > 0 && is_behind(leader.stored_format));
+    let mut note = note(&next, active_format);
+    if active_format >= StoredFormat::SAFEGUARDS && node.catalog().policies.safe_defaults.is_none()
+    {
+        note = format!("{note}\nwarning: {SAFE_DEFAULTS_WARNING}; {SAFE_DEFAULTS_ADVICE}");
+    }
     wire::Upgrade {
         format: active_format.get(),
         newest_format: match &next {
@@ -56,11 +61,12 @@ pub(super) fn status(node: &Node, poll: &StatusPoll) -> wire::Upgrade {
             Next::Ready(newest) | Next::Waits(newest, _) => newest.get(),
         },
         partitions_behind: u32::try_from(behind.count()).unwrap_or(u32::MAX),
-        note: note(&next, active_format),
+        note,
         nodes,
-        schedule_changes: match active_format < StoredFormat::SCHEDULES {
-            true => schedule_changes(&node.catalog(), node.now()),
-            false => Vec::new(),
+        schedule_changes: if active_format < StoredFormat::SCHEDULES {
+            schedule_changes(&node.catalog(), node.now())
+        } else {
+            Vec::new()
         },
     }
 }

@@ -1,7 +1,7 @@
 //! Converts the reply of a contact turn to API messages.
 
 use journey_customer::{
-    ContactReply, Denial, DenialReason, Reservation, ReservationStatus, words_of_refusal,
+    ContactReply, Denial, DenialReason, Reservation, ReservationStatus, describe_reason,
 };
 use journey_proto::internal::ContactTurnResponse;
 use journey_proto::v1 as wire;
@@ -37,7 +37,7 @@ fn decision_to_wire(decision: &Result<Channel, Denial>) -> wire::ContactDecision
         Ok(channel) => (written.allowed, written.channel) = (true, channel.to_string()),
         Err(Denial { reason, retry_at }) => {
             written.set_reason(reason_to_wire(reason));
-            written.message = words_of_refusal(&reason.code());
+            written.message = describe_reason(&reason.code());
             written.retry_at = retry_at.map(timestamp_to_wire);
             if let DenialReason::CapReached(cap) = reason {
                 written.cap = cap.to_string();

@@ -7,6 +7,7 @@ use journey_customer::{
     ContactAction, ContactCall, EXTERNAL_SENDER_PREFIX, PlannedContact, ReservationId,
 };
 use journey_model::{Catalog, DocumentKind, Policies, SERVICE_PURPOSE};
+use journey_node::connectors::Connectors;
 use journey_node::convert::requested_customer;
 use journey_node::error::ServerError;
 use journey_node::node::Node;
@@ -59,7 +60,11 @@ pub(super) fn parse(
     let catalog = node.catalog();
     let catalog = catalog.within(&key.workspace);
     let planned = |channels: &[String], purpose: &str, sender: &str| {
-        let channels = read_channels(channels, &known_channels(node, catalog, &key.workspace))?;
+        let connectors = node.connectors();
+        let channels = read_channels(
+            channels,
+            &known_channels(&connectors, catalog, &key.workspace),
+        )?;
         contact(channels, purpose, sender, &catalog.policies)
     };
     let id = || {
@@ -90,7 +95,7 @@ pub(super) fn parse(
 
 /// The channels that the workspace's policies, contents and connectors name.
 fn known_channels<'k>(
-    node: &'k Node,
+    connectors: &'k Connectors,
     catalog: &'k Catalog,
     workspace: &WorkspaceId,
 ) -> BTreeSet<&'k str> {
@@ -103,8 +108,7 @@ fn known_channels<'k>(
         (catalog.owners).serves(DocumentKind::Content, it.id.as_str(), Some(workspace))
     });
     channels.extend(contents.flat_map(|it| it.variants.keys()));
-    let connectors = node.connectors().values();
-    let connectors = connectors.filter(|it| it.workspace == *workspace);
+    let connectors = connectors.values().filter(|it| it.workspace == *workspace);
     channels.extend(connectors.flat_map(|it| &it.channels));
     let names = channels.into_iter().map(Channel::as_str);
     names.chain(CHANNELS_BUILT_IN).collect()
@@ -167,12 +171,13 @@ fn contact(
 fn ttl(ttl: &pbjson_types::Duration) -> Result<TimeSpan, ServerError> {
     let whole_ms = ttl.seconds.saturating_mul(1_000);
     let ttl = TimeSpan::from_ms(whole_ms.saturating_add(i64::from(ttl.nanos / 1_000_000)));
-    match TTL_RANGE.contains(&ttl) {
-        true => Ok(ttl),
-        false => Err(ServerError::invalid(
+    if TTL_RANGE.contains(&ttl) {
+        Ok(ttl)
+    } else {
+        Err(ServerError::invalid(
             "ttl",
             "must be from 1 second to 24 hours",
-        )),
+        ))
     }
 }
 

@@ -1,5 +1,6 @@
 //! A journey's control state, number of enrolled customers and effects held by workers.
 
+use journey_analysis::counts::sum_here;
 use journey_customer::EffectStatus;
 use journey_model::{Instruction, JourneyControl};
 use journey_node::error::{ServerError, internal};
@@ -14,7 +15,6 @@ use journey_wire::timestamp_to_wire;
 use tokio::time::Instant;
 use tonic::Status;
 
-use crate::counts::sum_here;
 use crate::limits::UNANSWERED_COUNT_MAX;
 
 /// Aggregates the journey's status over the partitions in scope.

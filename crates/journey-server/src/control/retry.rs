@@ -2,24 +2,24 @@
 
 use std::sync::Arc;
 
+use journey_analysis::counts::sum_here;
+use journey_analysis::requests::published_id;
+use journey_analysis::scan::next_batch;
 use journey_customer::{Command, ParkedInstances, Reply};
 use journey_model::Catalog;
 use journey_node::error::{ServerError, internal};
 use journey_node::node::Node;
 use journey_node::paging::{customer_of_token, token_of_customer, token_parts, token_text};
-use journey_node::router::scope::{RequestScope, peer_request};
-use journey_node::routes::{Leader, Target};
+use journey_node::router::route::Routed;
+use journey_node::router::scope::RequestScope;
 use journey_partition::{Answer, PartitionHandle, Refusal, ScannedCustomer};
 use journey_proto::v1 as wire;
-use journey_proto::v1::journey_service_client::JourneyServiceClient;
-use journey_types::{CustomerKey, PartitionId, Slot, StepId};
+use journey_proto::v1::journey_service_client::RETRY_JOURNEY;
+use journey_types::{CustomerKey, Slot, StepId};
 use tokio::time::Instant;
 use tonic::Status;
 
-use crate::counts::sum_here;
-use crate::journeys::lookup::published_id;
 use crate::limits::RETRY_PAGE_MAX;
-use crate::scan::next_batch;
 use crate::slot_scan::{SlotScan, count_page, first_slot, token_of_slot};
 
 /// Processes as many customers as can be scanned in [`RETRY_PAGE_MAX`].
@@ -58,8 +58,9 @@ pub(crate) async fn retry(
             page.next_page_token = token_text(partition.get(), &after);
             return Ok(page);
         }
-        let next = match node.reader_of(scope, partition).await? {
-            Target::Here(handle) => {
+        let message = || with_token(&request, token_text(partition.get(), &after));
+        let next = match node.route(scope, partition, RETRY_JOURNEY, message).await? {
+            Routed::Local(handle) => {
                 let visit = Visit {
                     node,
                     handle: &handle,
@@ -69,14 +70,11 @@ pub(crate) async fn retry(
                 };
                 visit.customers(&after, &mut page).await?
             }
-            Target::There(leader) => {
-                let token = token_text(partition.get(), &after);
-                let other = forward(node, partition, leader, &request, token).await?;
+            Routed::Forwarded(other) => {
                 page.people += other.people;
                 page.instances += other.instances;
                 other.next_page_token
             }
-            Target::Nowhere => return Err(node.not_leader(partition).into()),
         };
         if !next.is_empty() {
             page.next_page_token = next;
@@ -95,12 +93,10 @@ async fn count_slots(
     (first, deadline): (Slot, Instant),
 ) -> Result<wire::RetryJourneyResponse, Status> {
     let partition = node.partition_of_slot(first);
-    let handle = match node.reader_of(scope, partition).await? {
-        Target::Here(handle) => handle,
-        Target::There(leader) => {
-            return forward(node, partition, leader, request, token_of_slot(first)).await;
-        }
-        Target::Nowhere => return Err(node.not_leader(partition).into()),
+    let message = || with_token(request, token_of_slot(first));
+    let handle = match node.route(scope, partition, RETRY_JOURNEY, message).await? {
+        Routed::Local(handle) => handle,
+        Routed::Forwarded(response) => return Ok(response),
     };
     let mut page = wire::RetryJourneyResponse::default();
     let mut scan = SlotScan::new(node, &handle, first, Some(deadline));
@@ -117,25 +113,14 @@ async fn count_slots(
     Ok(page)
 }
 
-async fn forward(
-    node: &Node,
-    partition: PartitionId,
-    leader: Leader,
+fn with_token(
     request: &wire::RetryJourneyRequest,
     page_token: String,
-) -> Result<wire::RetryJourneyResponse, Status> {
-    let request = wire::RetryJourneyRequest {
+) -> wire::RetryJourneyRequest {
+    wire::RetryJourneyRequest {
         page_token,
         ..request.clone()
-    };
-    let call = |channel| {
-        let request = peer_request(request.clone(), &[partition]);
-        async move {
-            let mut service = JourneyServiceClient::new(channel);
-            service.retry_journey(request).await
-        }
-    };
-    node.forward(partition, leader, call).await
+    }
 }
 
 fn n_parked(parked: &ParkedInstances, customer: &ScannedCustomer) -> Result<u64, ServerError> {

@@ -1,6 +1,6 @@
 //! A customer's consent and remaining frequency caps in wire form.
 
-use journey_customer::{Contact, CustomerState, cap_uses};
+use journey_customer::{ConsentStatus, Contact, CustomerState, cap_uses};
 use journey_model::Catalog;
 use journey_proto::v1 as wire;
 use journey_types::Timestamp;
@@ -18,6 +18,16 @@ pub(super) fn consents_to_wire(contact: &Contact) -> Vec<wire::Consent> {
         answered_at: Some(timestamp_to_wire(answer.answered_at)),
     });
     consents.collect()
+}
+
+pub(super) fn status_to_wire(status: ConsentStatus) -> wire::ConsentStatus {
+    wire::ConsentStatus {
+        purpose: status.purpose,
+        channel: status.channel.map(|it| it.to_string()).unwrap_or_default(),
+        granted: status.is_granted,
+        source: status.source.as_str().to_owned(),
+        since: status.since.map(timestamp_to_wire),
+    }
 }
 
 pub(super) fn suppressed_to_wire(state: &CustomerState) -> Vec<wire::Suppression> {

@@ -9,7 +9,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use futures::future::try_join_all;
-use journey_customer::{Address, CustomerState};
+use journey_analysis::requests::admitted_workspace;
+use journey_customer::{Address, ConsentReader, CustomerState};
 use journey_model::Normaliser;
 use journey_node::error::ServerError;
 use journey_node::node::Node;
@@ -20,7 +21,7 @@ use journey_proto::v1 as wire;
 use journey_types::{CustomerId, CustomerKey, IdentifierKind, WorkspaceId};
 use tonic::{Code, Status};
 
-use super::{admitted_workspace, customer_to_wire};
+use super::customer_to_wire;
 use crate::limits::FOUND_CUSTOMERS_MAX;
 
 pub(super) async fn find(
@@ -45,12 +46,18 @@ pub(super) async fn find(
     let (by_identifier, (by_address, has_more)) = futures::try_join!(by_identifier, by_address)?;
 
     let catalog = node.catalog();
+    let consent = ConsentReader::new(&catalog, node.cluster_key(), &workspace);
     let catalog = catalog.within(&workspace);
     let (mut page, mut seen) = (Page::new(FOUND_CUSTOMERS_MAX), BTreeSet::new());
     let found = by_identifier.iter().chain(&by_address);
-    let is_whole = found
-        .filter(|it| seen.insert(&it.key.customer))
-        .all(|it| page.push(customer_to_wire(node.partition_of(&it.key), it, catalog)));
+    let is_whole = found.filter(|it| seen.insert(&it.key.customer)).all(|it| {
+        page.push(customer_to_wire(
+            node.partition_of(&it.key),
+            it,
+            catalog,
+            &consent,
+        ))
+    });
     Ok(wire::FindCustomersResponse {
         customers: page.into_items(),
         truncated: has_more || !is_whole,
@@ -110,10 +117,13 @@ async fn holders(
     let Some(address) = Address::new(text) else {
         return Ok(Vec::new());
     };
-    let key = address.id(node.cluster_key(), workspace).record_key();
-    let record = if_found(node.identifier(&key).await)?;
-    let holders = record.iter().flat_map(|it| it.addresses.current_holders());
-    Ok(holders.cloned().collect())
+    let mut holders = BTreeSet::new();
+    for id in address.ids(node.cluster_key(), workspace, None) {
+        let record = if_found(node.identifier(&id.record_key()).await)?;
+        let current = record.iter().flat_map(|it| it.addresses.current_holders());
+        holders.extend(current.cloned());
+    }
+    Ok(holders.into_iter().collect())
 }
 
 /// The customers that the identifiers resolve to. Unknown and erased identifiers resolve to none.

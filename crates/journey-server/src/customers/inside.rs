@@ -3,15 +3,14 @@
 use std::slice;
 use std::sync::Arc;
 
+use journey_analysis::counts::sum_here;
+use journey_analysis::requests::published_id;
 use journey_customer::{CustomerState, Instance};
 use journey_model::Catalog;
 use journey_node::error::ServerError;
 use journey_partition::PartitionHandle;
 use journey_proto::v1 as wire;
 use journey_types::{JourneyId, StepId};
-
-use crate::counts::sum_here;
-use crate::journeys::lookup::published_id;
 
 /// A journey and an optional step.
 pub(super) struct Place {

@@ -1,7 +1,10 @@
 //! `ListCustomers`: the customers of a workspace, a segment or a journey.
 
 use futures::future::BoxFuture;
-use journey_customer::CustomerState;
+use journey_analysis::customer::waits::instance_to_wire;
+use journey_analysis::requests::admitted_workspace;
+use journey_analysis::segments;
+use journey_customer::{ConsentReader, CustomerState};
 use journey_node::node::Node;
 use journey_node::router::scope::RequestScope;
 use journey_partition::PartitionHandle;
@@ -11,9 +14,8 @@ use journey_types::{ConditionId, WorkspaceId};
 use tonic::{Request, Response, Status};
 
 use super::inside::{self, Place};
-use super::{admitted_workspace, customer_to_wire, instance_to_wire, service};
+use super::{customer_to_wire, service};
 use crate::pages::{self, Found, Selection, Source};
-use crate::segments;
 
 pub(super) async fn list(
     node: &Node,
@@ -21,9 +23,11 @@ pub(super) async fn list(
     request: &wire::ListCustomersRequest,
 ) -> Result<wire::ListCustomersResponse, Status> {
     let workspace = admitted_workspace(scope, &request.workspace)?;
-    let catalog = node.catalog().serving(&workspace);
+    let published = node.catalog();
+    let catalog = published.serving(&workspace);
     let selection = Members {
         request,
+        consent: ConsentReader::new(&published, node.cluster_key(), &workspace),
         workspace,
         segment: match request.segment.as_str() {
             "" => None,
@@ -41,6 +45,7 @@ pub(super) async fn list(
 
 struct Members<'r> {
     request: &'r wire::ListCustomersRequest,
+    consent: ConsentReader<'r>,
     workspace: WorkspaceId,
     segment: Option<ConditionId>,
     place: Option<Place>,
@@ -64,7 +69,7 @@ impl Selection for Members<'_> {
     fn select(&self, source: &Source<'_>, state: &CustomerState) -> Option<wire::Customer> {
         if self
             .segment
-            .is_some_and(|it| !state.standing.met.contains(&it))
+            .is_some_and(|it| !state.conditions.met.contains(&it))
         {
             return None;
         }
@@ -75,13 +80,14 @@ impl Selection for Members<'_> {
         if self.place.is_some() && inside.is_empty() {
             return None;
         }
-        let customer = match self.request.only_ids {
-            true => wire::Customer {
+        let customer = if self.request.only_ids {
+            wire::Customer {
                 customer_id: state.key.customer.to_string(),
                 partition: source.partition.get(),
                 ..Default::default()
-            },
-            false => customer_to_wire(source.partition, state, source.catalog),
+            }
+        } else {
+            customer_to_wire(source.partition, state, source.catalog, &self.consent)
         };
         Some(wire::Customer { inside, ..customer })
     }
@@ -98,6 +104,7 @@ impl Selection for Members<'_> {
         let request = page.map(|(page_size, page_token)| wire::ListCustomersRequest {
             page_size,
             page_token,
+            is_export: false,
             ..self.request.clone()
         });
         Box::pin(async move {

@@ -1,6 +1,8 @@
 //! `ListMessages` and `GetMessage`: the message log, read from the state of each customer.
 
 use futures::future::BoxFuture;
+use journey_analysis::customer::explain::messages::{MessageView, statuses};
+use journey_analysis::requests::{admitted_workspace, published_id, selects};
 use journey_customer::{CustomerState, LogEntry, OutboxRow, TrackedMessage};
 use journey_model::{
     Catalog, Composition, DocumentKind, MessageLinks, Rendered, SERVICE_PURPOSE, readable,
@@ -15,11 +17,8 @@ use journey_types::{EffectKey, JourneyId, Timestamp, WorkspaceId};
 use journey_wire::{message_status_to_wire, timestamp_to_wire};
 use tonic::{Request, Response, Status};
 
-use super::explain::messages::{MessageView, statuses};
-use super::{admitted_workspace, service};
-use crate::journeys::lookup::published_id;
+use super::service;
 use crate::pages::{self, Found, Selection, Source};
-use crate::transactional::selects;
 
 /// One page of a customer's log. The token is the place of the page's last message in the order,
 /// so a new message does not shift the later pages.
@@ -100,7 +99,7 @@ pub(super) fn get(
     let is_email = message
         .channel
         .as_ref()
-        .is_some_and(|it| it.as_str() == "email");
+        .is_some_and(|it| view.catalog.policies.is_email(it));
     Ok(wire::GetMessageResponse {
         message: Some(to_wire(view, key, &message)),
         rendered: rendered.unwrap_or_default(),

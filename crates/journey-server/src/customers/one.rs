@@ -114,7 +114,6 @@ impl CustomerApi {
         let handle = match self.reader(scope, partition, options).await? {
             Target::Here(handle) => handle,
             Target::There(leader) => return Ok(CustomerLocation::There(partition, leader)),
-            Target::Nowhere => return Err(self.node.not_leader(partition)),
         };
         wait_for_freshness(&handle, options).await?;
         let state = handle.customer(&key)?;

@@ -1,11 +1,11 @@
 //! `SearchCustomers`: scans for customers by name or condition.
 
-use std::collections::BTreeSet;
 use std::sync::OnceLock;
 
 use futures::future::BoxFuture;
-use journey_customer::CustomerState;
-use journey_model::{AggregateNeed, Catalog, Expression, Normaliser, Position, Site};
+use journey_analysis::requests::{admitted_workspace, compile_condition, unrecorded_history};
+use journey_customer::{ConsentReader, CustomerState};
+use journey_model::{Catalog, Expression, Normaliser};
 use journey_node::error::ServerError;
 use journey_node::node::Node;
 use journey_node::router::scope::RequestScope;
@@ -14,7 +14,7 @@ use journey_transport::CallChannel;
 use journey_types::WorkspaceId;
 use tonic::{Request, Response, Status};
 
-use super::{admitted_workspace, customer_to_wire, service};
+use super::{customer_to_wire, service};
 use crate::limits::SEARCHED_NAME_SIZE_BYTES_MAX;
 use crate::pages::{self, Found, Selection, Source};
 
@@ -40,8 +40,10 @@ pub(super) async fn search(
         let text = "has no letters or digits; search for a name or a condition";
         return Err(ServerError::invalid("name", text).into());
     }
+    let catalog = node.catalog();
     let selection = Search {
         request,
+        consent: ConsentReader::new(&catalog, node.cluster_key(), &workspace),
         workspace,
         words,
         condition,
@@ -69,44 +71,9 @@ fn compile(source: &str, catalog: &Catalog) -> Result<Expression, ServerError> {
     Err(ServerError::invalid("condition", text))
 }
 
-/// Compiles a condition that can read the same data as the filter of a broadcast.
-pub(crate) fn compile_condition(
-    source: &str,
-    catalog: &Catalog,
-) -> Result<Expression, ServerError> {
-    let segments: BTreeSet<_> = catalog.segments.keys().cloned().collect();
-    let journeys: BTreeSet<_> = catalog.journeys.keys().cloned().collect();
-    let site = Site {
-        segments: Some(&segments),
-        journeys: Some(&journeys),
-        ..Site::at(Position::ScheduleWhere)
-    };
-    Expression::compile(source, &site).map_err(|problems| {
-        let texts = problems.into_iter().map(|it| match it.suggestion {
-            Some(meant) if !it.message.contains(&meant) => {
-                format!("{}; did you mean `{meant}`?", it.message)
-            }
-            Some(_) | None => it.message,
-        });
-        let text = texts.collect::<Vec<_>>().join("; ");
-        ServerError::invalid("condition", format!("is invalid: {text}"))
-    })
-}
-
-/// The first aggregate of a condition that no published document maintains for its whole window.
-pub(crate) fn unrecorded_history<'e>(
-    condition: &'e Expression,
-    catalog: &Catalog,
-) -> Option<&'e AggregateNeed> {
-    let is_recorded = |need: &AggregateNeed| {
-        let mut specs = catalog.aggregates.values().flatten();
-        specs.any(|it| it.id == need.id && it.window_max >= need.window)
-    };
-    condition.aggregates().iter().find(|it| !is_recorded(it))
-}
-
 struct Search<'r> {
     request: &'r wire::SearchCustomersRequest,
+    consent: ConsentReader<'r>,
     workspace: WorkspaceId,
     /// The normalized words of the name, separated by spaces.
     words: Option<String>,
@@ -134,14 +101,14 @@ impl Selection for Search<'_> {
             return None;
         }
         let meets = match &self.condition {
-            Some(condition) => source.evaluator.as_ref()?.meets(state, condition),
+            Some(condition) => source.evaluator.as_ref()?.satisfies(state, condition),
             None => Ok(true),
         };
         let meets = meets.unwrap_or_else(|error| {
             self.condition_error.get_or_init(|| error.reason);
             false
         });
-        meets.then(|| customer_to_wire(source.partition, state, source.catalog))
+        meets.then(|| customer_to_wire(source.partition, state, source.catalog, &self.consent))
     }
 
     fn customer_id(item: &wire::Customer) -> &str {

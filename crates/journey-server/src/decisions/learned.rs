@@ -1,8 +1,8 @@
 //! Summarizes the learned models for users.
 
+use journey_analysis::requests::admitted_workspace;
 use journey_customer::Learned;
 use journey_model::DecisionPoint;
-use journey_node::convert::workspace_id;
 use journey_node::error::ServerError;
 use journey_node::learned::{gather, models};
 use journey_node::node::Node;
@@ -16,9 +16,7 @@ pub(super) async fn report(
     scope: &RequestScope,
     request: &wire::GetLearnedRequest,
 ) -> Result<wire::GetLearnedResponse, Status> {
-    let workspace = workspace_id(&request.workspace)
-        .map_err(|error| ServerError::invalid("workspace", error.to_string()))?;
-    scope.workspaces.admit(&workspace)?;
+    let workspace = admitted_workspace(scope, &request.workspace)?;
     let learned = models(gather(node, scope).await?)?;
     let catalog = node.catalog().within(&workspace).serving(&workspace);
     let bad_outcomes = super::bad_outcomes::reports(&learned, &catalog, &workspace, &request.name);

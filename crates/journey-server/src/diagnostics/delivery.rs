@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures::future::join_all;
+use journey_analysis::counts::sum_here;
 use journey_model::{Catalog, DocumentKind, Step, StepKind};
 use journey_node::connectors::status::BreakerState;
 use journey_node::limits::STATUS_POLL_ANSWER_MAX;
@@ -16,8 +17,6 @@ use journey_proto::v1::delivery_destination::Kind;
 use journey_proto::v1::diagnostics_service_client::DiagnosticsServiceClient;
 use journey_types::{Destination, MessageStatus, NodeId};
 use journey_wire::timestamp_to_wire;
-
-use crate::counts::sum_here;
 
 /// The destinations by kind and name.
 #[derive(Default)]
@@ -81,8 +80,13 @@ pub(super) fn of_node(node: &Node) -> wire::DeliveryStatus {
     let own = node.routes().own().map_or(0, NodeId::get);
     let mut workers = node.connected_workers.list();
     workers.iter_mut().for_each(|it| it.node = own);
+    let mut destinations = backlog(node);
+    for unserved in node.unserved.lock().iter() {
+        let workspaces = &mut destinations.of(&unserved.destination).unserved_workspaces;
+        workspaces.push(unserved.workspace.to_string());
+    }
     wire::DeliveryStatus {
-        destinations: backlog(node).0.into_values().collect(),
+        destinations: destinations.0.into_values().collect(),
         workers,
         connectors: connectors(node, own),
         unreported_nodes: Vec::new(),
@@ -90,7 +94,8 @@ pub(super) fn of_node(node: &Node) -> wire::DeliveryStatus {
 }
 
 fn connectors(node: &Node, own: u64) -> Vec<wire::ConnectorStatus> {
-    let connectors = node.connectors().values().map(|connector| {
+    let connectors = node.connectors();
+    let connectors = connectors.iter().map(|(name, connector)| {
         let status = connector.status.read();
         let breaker = match status.breaker {
             BreakerState::Closed => Breaker::Closed,
@@ -102,7 +107,11 @@ fn connectors(node: &Node, own: u64) -> Vec<wire::ConnectorStatus> {
             name: status.name,
             kind: connector.kind.to_owned(),
             workspace: connector.workspace.to_string(),
-            channels: connector.channels.iter().map(ToString::to_string).collect(),
+            channels: node
+                .channels_of(name)
+                .iter()
+                .map(ToString::to_string)
+                .collect(),
             takes_calls: connector.endpoint.kind.takes_calls,
             breaker: breaker.into(),
             in_flight: status.n_in_flight,
@@ -157,7 +166,10 @@ fn destinations(
 ) -> Vec<wire::DeliveryDestination> {
     let mut all = Destinations::default();
     for part in &status.destinations {
-        all.named(part.kind(), &part.name).backlog += part.backlog;
+        let sum = all.named(part.kind(), &part.name);
+        sum.backlog += part.backlog;
+        sum.unserved_workspaces
+            .extend_from_slice(&part.unserved_workspaces);
     }
     for journey in catalog.journeys.keys() {
         let is_archived = catalog.is_archived(DocumentKind::Journey, journey.as_str());
@@ -177,8 +189,9 @@ fn destinations(
         let id = journey_types::JourneyId::text_scoring();
         all.of(scorer).journeys.push(id.to_string());
     }
-    all.0
-        .retain(|_, it| it.backlog > 0 || !it.journeys.is_empty());
+    all.0.retain(|_, it| {
+        it.backlog > 0 || !it.journeys.is_empty() || !it.unserved_workspaces.is_empty()
+    });
     // Transactional messages can use a connector's channel without any journey.
     for channel in status.connectors.iter().flat_map(|it| &it.channels) {
         all.named(Kind::Channel, channel);
@@ -186,6 +199,8 @@ fn destinations(
     let mut all: Vec<_> = all.0.into_values().collect();
     for destination in &mut all {
         destination.backlog = destination.backlog.max(0);
+        destination.unserved_workspaces.sort();
+        destination.unserved_workspaces.dedup();
         add_takers(destination, catalog, status);
     }
     all

@@ -54,7 +54,7 @@ fn what_the_rules_refuse_is_explained() {
 fn bad_input_is_rejected_by_its_own_code_and_load_refused_with_advice() {
     let code = "input_too_deep";
     let reason = "the input nests deeper than 32 levels".to_owned();
-    let bad = told(Answer::Rejected(Rejection::EnrollRefused { code, reason }));
+    let bad = told(Answer::Rejected(Rejection::EnrollRejected { code, reason }));
     assert_eq!(
         bad,
         (EnrollStatus::Rejected, "input_too_deep".to_owned(), 0)

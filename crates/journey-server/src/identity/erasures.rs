@@ -11,6 +11,7 @@ use journey_node::identity::erased::found_in;
 use journey_node::identity::relay::until;
 use journey_node::limits::FORWARD_ANSWER_SIZE_BYTES_MAX;
 use journey_node::node::Node;
+use journey_node::operations;
 use journey_node::router::scope::peer_request;
 use journey_node::routes::Leader;
 use journey_proto::v1 as wire;
@@ -136,7 +137,17 @@ pub(super) async fn status(
             .map_or_else(|| "the node".to_owned(), |id| format!("node {id}")),
         of_this_node(node).await?,
     ));
-    Ok(sum_up(&answers, node.n_partitions()))
+    let mut sum = sum_up(&answers, node.n_partitions());
+    // Last, because the check depends on the address records that the erasures have reached.
+    if sum.pending.is_empty()
+        && let Err(status) = Box::pin(operations::erasure::remove_erased(node)).await
+    {
+        let cause = status.message();
+        sum.pending.push(format!(
+            "the filters of operations are not yet checked: {cause}"
+        ));
+    }
+    Ok(sum)
 }
 
 /// Combines the responses, each paired with its node's name.
@@ -212,6 +223,11 @@ async fn of_this_node(node: &Node) -> Result<wire::GetErasuresResponse, ServerEr
                 "has not yet notified all customers of an erasure in partition {partition}"
             ));
         }
+    }
+    if let Some(console) = node.console() {
+        // Each erasure has an audit entry, also if this node has no replica of its partition.
+        let last_entry = node.metadata().current().audit().last();
+        console.clear_caches(last_entry + answer.journaled.values().sum::<u64>());
     }
     answer.pending.extend(pending_after_moves(node).await);
     if let Err(status) = rejected::follow_erasures(node).await {

@@ -7,7 +7,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use data_encoding::HEXLOWER;
-use journey_customer::{Address, Aggregate, CustomerState, ReservationStatus, TimelineItem};
+use journey_analysis::archive::reading;
+use journey_customer::{
+    Address, Aggregate, ConsentReader, CustomerState, ReservationStatus, TimelineItem,
+};
 use journey_model::{Catalog, SERVICE_PURPOSE};
 use journey_node::archive::moved::{n_founded_partitions, refresh_layout};
 use journey_node::error::internal;
@@ -22,7 +25,6 @@ use ring::signature::KeyPair as _;
 use tonic::{Code, Status};
 
 use super::secret::Secret;
-use crate::archive;
 use crate::care::care_to_wire;
 use crate::limits::{EXPORT_READS_FOR, EXPORTED_EVENTS_SIZE_BYTES_MAX};
 
@@ -58,6 +60,7 @@ pub(super) async fn export(
         .iter()
         .map(|(name, it)| (name.clone(), Value::number(it.responses)));
     fields.extend([
+        ("consent_statuses", consent_statuses(node, state)),
         ("habits", Value::Map(habits.collect())),
         ("inferences", inferences::of(state)),
         ("predictions", inferences::predictions(node, state).await?),
@@ -85,6 +88,22 @@ pub(super) async fn export(
         document,
         public_key,
     })
+}
+
+/// The consent that a message would find. An import reads only the answers in `consents`.
+fn consent_statuses(node: &Node, state: &CustomerState) -> Value {
+    let catalog = node.catalog();
+    let consent = ConsentReader::new(&catalog, node.cluster_key(), &state.key.workspace);
+    let statuses = consent.statuses(state).into_iter().map(|it| {
+        object([
+            ("purpose", text(it.purpose)),
+            ("channel", optional(it.channel)),
+            ("granted", Value::Bool(it.is_granted)),
+            ("source", text(it.source.as_str())),
+            ("since", optional(it.since)),
+        ])
+    });
+    Value::List(statuses.collect())
 }
 
 /// The canonical JSON of an object.
@@ -162,7 +181,7 @@ async fn read_events(
         };
         loop {
             let page = match node
-                .read(&scope, || archive::read(node, &scope, &request))
+                .read(&scope, || reading::read(node, &scope, &request))
                 .await
             {
                 // The archive is off.

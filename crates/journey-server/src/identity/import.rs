@@ -95,13 +95,13 @@ fn read(export: &Value, now: Timestamp) -> Result<(String, Share), String> {
     let (profile, contact) = (&mut share.profile, &mut share.contact);
     for it in items(export, "traits") {
         let name: String = parsed(it, "name")?;
-        let value = match parsed(it, "is_time")? {
-            true => Value::Time(instant(it, "value")?),
-            false => it
-                .field("value")
+        let value = if parsed(it, "is_time")? {
+            Value::Time(instant(it, "value")?)
+        } else {
+            it.field("value")
                 .filter(|it| it.depth_is_fine())
                 .cloned()
-                .ok_or("has an invalid trait")?,
+                .ok_or("has an invalid trait")?
         };
         profile.traits.insert(name.clone(), value);
         profile

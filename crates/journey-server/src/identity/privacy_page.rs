@@ -10,8 +10,9 @@ mod view;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_consensus::AuditNote;
-use journey_customer::{ALL_JOURNEYS, CustomerState, OWN_SOURCE};
+use journey_customer::{ALL_JOURNEYS, ConsentReader, CustomerState, OWN_SOURCE};
+use journey_model::Policies;
+use journey_node::api_metrics::code_name;
 use journey_node::error::ServerError;
 use journey_node::node::Node;
 use journey_proto::v1 as wire;
@@ -25,6 +26,7 @@ use tonic::{Request, Response, Status};
 use self::link::Link;
 pub(super) use self::link::create_link;
 use super::{erasures, export};
+use crate::audit::outcome::AuditedCall;
 use crate::ingest::IngestApi;
 use crate::limits::{CORRECTION_SIZE_BYTES_MAX, PRIVACY_PAGES_AT_ONCE};
 
@@ -62,18 +64,17 @@ impl OwnViewService for PrivacyPageApi {
                 self.say(state, IDENTIFY, correction(&link, state, corrected)?)
                     .await?
             }
-            Some(Wish::Export(true)) => export = export::export(node, &person).await?.document,
+            Some(Wish::Export(true)) => {
+                export = export::export(node, &person).await?.document;
+                audit_export(node, &link).await?;
+            }
             Some(Wish::Erase(true)) => {
-                let (caller, call) = (OWN_SOURCE.to_owned(), "Erase".to_owned());
-                let subject = format!("a customer of workspace {}", state.key.workspace);
-                node.record(AuditNote {
-                    at_ms: node.now().unix_ms(),
-                    caller,
-                    call,
-                    subject,
-                })
-                .await?;
-                erasures::erase(node, &state.key).await?;
+                let call = AuditedCall::new(Arc::clone(node), "Erase");
+                call.begin(node, OWN_SOURCE, link.audit_subject()).await?;
+                let erased = erasures::erase(node, &state.key).await;
+                let failure = erased.as_ref().err().map(|it| code_name(it.code()));
+                call.finish(failure).await;
+                erased?;
                 return Ok(Response::new(wire::OwnView {
                     erased: true,
                     ..Default::default()
@@ -83,14 +84,21 @@ impl OwnViewService for PrivacyPageApi {
         }
         let person = link.person(node).await?;
         let timeline_items = export::timeline_items(node, &person).await?;
+        let catalog = node.catalog();
+        let consent = ConsentReader::new(&catalog, node.cluster_key(), &state.key.workspace);
+        let purposes = view::purposes(&person.state, &consent);
         let view = view::of(
             &person.state,
             &timeline_items,
-            node.catalog().within(&state.key.workspace),
+            catalog.within(&state.key.workspace),
             &link.correctable,
             &request.language,
         );
-        Ok(Response::new(wire::OwnView { export, ..view }))
+        Ok(Response::new(wire::OwnView {
+            purposes,
+            export,
+            ..view
+        }))
     }
 }
 
@@ -108,22 +116,25 @@ impl PrivacyPageApi {
         purpose: &str,
         is_granted: bool,
     ) -> Result<(), Status> {
-        let purposes = view::purposes(state, self.node.catalog().within(&state.key.workspace));
-        if purpose != ALL_JOURNEYS && !purposes.contains_key(purpose) {
+        let catalog = self.node.catalog();
+        let consent = ConsentReader::new(&catalog, self.node.cluster_key(), &state.key.workspace);
+        if purpose != ALL_JOURNEYS && !view::purposes(state, &consent).contains_key(purpose) {
             return Err(
                 ServerError::invalid("wish", "is not a purpose on the privacy page").into(),
             );
         }
-        let answer = [
-            ("purpose", Value::text(purpose)),
-            ("granted", Value::Bool(is_granted)),
-        ];
-        self.say(
-            state,
-            "consent",
-            answer.map(|(name, value)| (name.to_owned(), value)).into(),
-        )
-        .await
+        let mut answer = BTreeMap::from([
+            ("purpose".to_owned(), Value::text(purpose)),
+            ("granted".to_owned(), Value::Bool(is_granted)),
+        ]);
+        self.say(state, "consent", answer.clone()).await?;
+        let policies = &catalog.within(&state.key.workspace).policies;
+        let channels = unsubscribed_channels(state, &consent, policies, purpose);
+        if is_granted && !channels.is_empty() {
+            answer.insert("channel".to_owned(), Value::List(channels));
+            self.say(state, "consent", answer).await?;
+        }
+        Ok(())
     }
 
     async fn say(
@@ -159,6 +170,42 @@ impl PrivacyPageApi {
             None => Ok(()),
         }
     }
+}
+
+/// Records only the first export through a link. Otherwise, its holder could push all other entries
+/// out of the audit log.
+async fn audit_export(node: &Arc<Node>, link: &Link) -> Result<(), ServerError> {
+    let (metadata, subject) = (node.metadata().current(), link.audit_subject());
+    if metadata
+        .audit()
+        .entries()
+        .any(|it| it.note.subject == subject)
+    {
+        return Ok(());
+    }
+    let call = AuditedCall::new(Arc::clone(node), "Export");
+    let recorded = call.begin(node, OWN_SOURCE, subject).await;
+    call.finish(None).await;
+    recorded
+}
+
+/// The channels of a purpose, if the customer has opted out of each one separately. An opt-in to the
+/// whole purpose would then change nothing.
+fn unsubscribed_channels(
+    state: &CustomerState,
+    consent: &ConsentReader<'_>,
+    policies: &Policies,
+    purpose: &str,
+) -> Vec<Value> {
+    let statuses = consent.statuses(state).into_iter();
+    let channels = statuses.filter(|it| it.purpose == purpose).map(|it| {
+        let channel = it.channel?;
+        let answer_on = |it: &_| state.contact.answer(purpose, Some(it));
+        let answer =
+            answer_on(&channel).or_else(|| answer_on(&policies.resolve(&channel).main()))?;
+        (!answer.is_granted).then(|| Value::text(channel.as_str()))
+    });
+    channels.collect::<Option<_>>().unwrap_or_default()
 }
 
 /// A trait keeps its type: conditions count on it.

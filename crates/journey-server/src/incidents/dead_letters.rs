@@ -10,12 +10,12 @@ use journey_node::convert::{exact_text, id_text};
 use journey_node::error::ServerError;
 use journey_node::limits::FORWARD_ANSWER_SIZE_BYTES_MAX;
 use journey_node::node::Node;
-use journey_node::router::scope::{RequestScope, peer_request};
-use journey_node::routes::Target;
+use journey_node::router::route::Routed;
+use journey_node::router::scope::RequestScope;
 use journey_partition::PartitionHandle;
 use journey_partition::core::limits::DEAD_LETTERS_SIZE_BYTES_MAX;
 use journey_proto::v1 as wire;
-use journey_proto::v1::dead_letter_service_client::DeadLetterServiceClient;
+use journey_proto::v1::dead_letter_service_client::{DeadLetterServiceClient, GET_DEAD_LETTER};
 use journey_proto::v1::dead_letter_service_server::DeadLetterService;
 use journey_transport::CallChannel;
 use journey_types::{CustomerKey, PartitionId, WorkspaceId};
@@ -24,9 +24,8 @@ use tonic::{Request, Response, Status};
 
 use super::{
     Filter, IncidentOperation, Listing, add_sum, carry_out, keep_first, list_page, parsed_id, sum,
-    sums_elsewhere, target_of_id,
+    sums_elsewhere,
 };
-use crate::audit::audit;
 use crate::limits::STOPPED_QUEUES_SHOWN_MAX;
 
 /// Implements `DeadLetterService`.
@@ -94,16 +93,14 @@ impl DeadLetterApi {
         let id = parsed_id(&self.node, &request.effect_id)
             .map_err(|reason| ServerError::invalid("effect_id", reason))?;
         scope.workspaces.admit(&id.customer.workspace)?;
-        let handle = match target_of_id(&self.node, scope, &id).await? {
-            (_, Target::Here(handle)) => handle,
-            (partition, Target::There(leader)) => {
-                let call = |channel| {
-                    let request = peer_request(request.clone(), &[]);
-                    async move { service(channel).get_dead_letter(request).await }
-                };
-                return self.node.forward(partition, leader, call).await;
-            }
-            (partition, Target::Nowhere) => return Err(self.node.not_leader(partition).into()),
+        let partition = self.node.partition_of(&id.customer);
+        let handle = match self
+            .node
+            .route(scope, partition, GET_DEAD_LETTER, || request.clone())
+            .await?
+        {
+            Routed::Local(handle) => handle,
+            Routed::Forwarded(response) => return Ok(response),
         };
         let state = handle.customer(&id.customer).map_err(ServerError::from)?;
         let letter = state.as_ref().and_then(|state| {
@@ -238,7 +235,6 @@ impl DeadLetterService for DeadLetterApi {
         &self,
         request: Request<wire::SetAsideRequest>,
     ) -> Result<Response<wire::SetAsideReport>, Status> {
-        audit(&self.node, "ReplayDeadLetters", &request).await?;
         let even_withdrawn = request.get_ref().even_withdrawn;
         let replay = IncidentOperation::ReplayDeadLetters { even_withdrawn };
         carry_out(&self.node, replay, request).await
@@ -248,7 +244,6 @@ impl DeadLetterService for DeadLetterApi {
         &self,
         request: Request<wire::SetAsideRequest>,
     ) -> Result<Response<wire::SetAsideReport>, Status> {
-        audit(&self.node, "DiscardDeadLetters", &request).await?;
         carry_out(&self.node, IncidentOperation::DiscardDeadLetters, request).await
     }
 }

@@ -7,9 +7,9 @@ use journey_customer::CustomerState;
 use journey_node::limits::PAGE_SIZE_BYTES_MAX;
 use journey_node::node::Node;
 use journey_node::paging::{page_size, token_text};
+use journey_node::router::route::Routed;
 use journey_node::router::scatter::Scatter;
 use journey_node::router::scope::{RequestScope, peer_request};
-use journey_node::routes::Target;
 use journey_proto::v1 as wire;
 use journey_transport::CallChannel;
 use journey_types::PartitionId;
@@ -78,8 +78,16 @@ async fn gather<L: Listing>(
         if empty.contains(&partition) {
             continue;
         }
-        match node.reader_of(scope, partition).await? {
-            Target::Here(handle) => {
+        let call = |channel| {
+            let request = wire::ListSetAsideRequest {
+                page_size: u32::try_from(n_left).unwrap_or(u32::MAX),
+                page_token: token_text(partition.get(), &after),
+                filter: request.filter.clone(),
+            };
+            L::ask(channel, peer_request(request, &[partition]))
+        };
+        match node.route_with(scope, partition, call).await? {
+            Routed::Local(handle) => {
                 let mut customers = Customers::of(&handle, &filter, &after)?;
                 while let Some((token, state)) = customers.next(node)? {
                     let mut of_customer = L::default();
@@ -91,14 +99,7 @@ async fn gather<L: Listing>(
                     }
                 }
             }
-            Target::There(leader) => {
-                let request = wire::ListSetAsideRequest {
-                    page_size: u32::try_from(n_left).unwrap_or(u32::MAX),
-                    page_token: token_text(partition.get(), &after),
-                    filter: request.filter.clone(),
-                };
-                let call = |channel| L::ask(channel, peer_request(request.clone(), &[partition]));
-                let found = node.forward(partition, leader, call).await?;
+            Routed::Forwarded(found) => {
                 let found_bytes = found.encoded_len();
                 if page.n() > 0 && size_bytes + found_bytes > PAGE_SIZE_BYTES_MAX {
                     // All of it goes on the next page.
@@ -110,7 +111,6 @@ async fn gather<L: Listing>(
                     return Ok((page, next));
                 }
             }
-            Target::Nowhere => return Err(node.not_leader(partition).into()),
         }
     }
     Ok((page, String::new()))

@@ -6,9 +6,9 @@ use journey_customer::{Command, CustomerState, IncidentRef};
 use journey_node::convert::id_text;
 use journey_node::error::ServerError;
 use journey_node::node::Node;
+use journey_node::router::route::Routed;
 use journey_node::router::scope::{RequestScope, peer_request};
 use journey_node::router::slot_moves::moved_positions;
-use journey_node::routes::Target;
 use journey_node::shares::Shares;
 use journey_partition::PartitionHandle;
 use journey_proto::v1 as wire;
@@ -168,20 +168,19 @@ async fn select(
     let mut has_more = false;
     let mut partitions = PartitionsMeant::of(node, scope, &filter, PartitionId::new(0));
     while let Some(partition) = partitions.next_partition().await? {
-        match node.reader_of(scope, partition).await? {
-            Target::Here(handle) => ids.extend(found_here(node, &handle, operation, &filter)?),
-            Target::There(leader) => {
-                let asked = wire::SetAsideRequest {
-                    dry_run: true,
-                    ..asked.clone()
-                };
-                let call =
-                    |channel| operation.ask(channel, peer_request(asked.clone(), &[partition]));
-                let report = node.forward(partition, leader, call).await?;
+        let call = |channel| {
+            let asked = wire::SetAsideRequest {
+                dry_run: true,
+                ..asked.clone()
+            };
+            operation.ask(channel, peer_request(asked, &[partition]))
+        };
+        match node.route_with(scope, partition, call).await? {
+            Routed::Local(handle) => ids.extend(found_here(node, &handle, operation, &filter)?),
+            Routed::Forwarded(report) => {
                 has_more |= report.more;
                 ids.extend(report.results.into_iter().map(|result| result.id));
             }
-            Target::Nowhere => return Err(node.not_leader(partition).into()),
         }
         if ids.len() > INCIDENTS_PER_CALL_MAX {
             ids.truncate(INCIDENTS_PER_CALL_MAX);

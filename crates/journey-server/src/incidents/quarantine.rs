@@ -8,12 +8,13 @@ use journey_node::convert::{exact_text, id_text, requested_customer};
 use journey_node::error::ServerError;
 use journey_node::limits::FORWARD_ANSWER_SIZE_BYTES_MAX;
 use journey_node::node::Node;
+use journey_node::router::route::Routed;
 use journey_node::router::scope::{RequestScope, peer_request};
 use journey_node::routes::Target;
 use journey_partition::Answer;
 use journey_partition::core::limits::QUARANTINE_SIZE_BYTES_MAX;
 use journey_proto::v1 as wire;
-use journey_proto::v1::quarantine_service_client::QuarantineServiceClient;
+use journey_proto::v1::quarantine_service_client::{GET_QUARANTINED, QuarantineServiceClient};
 use journey_proto::v1::quarantine_service_server::QuarantineService;
 use journey_transport::CallChannel;
 use journey_types::{CustomerKey, Sequence};
@@ -22,10 +23,8 @@ use tonic::{Request, Response, Status};
 
 use super::{
     Filter, IncidentOperation, Listing, add_sum, carry_out, keep_first, list_page, parsed_id, sum,
-    sums_elsewhere, target_of_id,
+    sums_elsewhere,
 };
-
-use crate::audit::audit;
 
 /// Implements `QuarantineService`.
 #[derive(Debug, Clone)]
@@ -101,16 +100,14 @@ impl QuarantineApi {
         let id = parsed_id(&self.node, &request.id)
             .map_err(|reason| ServerError::invalid("id", reason))?;
         scope.workspaces.admit(&id.customer.workspace)?;
-        let handle = match target_of_id(&self.node, scope, &id).await? {
-            (_, Target::Here(handle)) => handle,
-            (partition, Target::There(leader)) => {
-                let call = |channel| {
-                    let request = peer_request(request.clone(), &[]);
-                    async move { service(channel).get_quarantined(request).await }
-                };
-                return self.node.forward(partition, leader, call).await;
-            }
-            (partition, Target::Nowhere) => return Err(self.node.not_leader(partition).into()),
+        let partition = self.node.partition_of(&id.customer);
+        let handle = match self
+            .node
+            .route(scope, partition, GET_QUARANTINED, || request.clone())
+            .await?
+        {
+            Routed::Local(handle) => handle,
+            Routed::Forwarded(response) => return Ok(response),
         };
         let state = handle.customer(&id.customer).map_err(ServerError::from)?;
         let state = state.filter(|state| state.generation == id.generation);
@@ -210,7 +207,6 @@ impl QuarantineService for QuarantineApi {
         &self,
         request: Request<wire::SetAsideRequest>,
     ) -> Result<Response<wire::SetAsideReport>, Status> {
-        audit(&self.node, "ReplayQuarantined", &request).await?;
         self.carry_out(IncidentOperation::ReplayQuarantined, request)
             .await
     }
@@ -219,7 +215,6 @@ impl QuarantineService for QuarantineApi {
         &self,
         request: Request<wire::SetAsideRequest>,
     ) -> Result<Response<wire::SetAsideReport>, Status> {
-        audit(&self.node, "DiscardQuarantined", &request).await?;
         self.carry_out(IncidentOperation::DiscardQuarantined, request)
             .await
     }
@@ -228,7 +223,6 @@ impl QuarantineService for QuarantineApi {
         &self,
         request: Request<wire::ReleaseCustomerRequest>,
     ) -> Result<Response<wire::ReleaseCustomerResponse>, Status> {
-        audit(&self.node, "ReleaseCustomer", &request).await?;
         let scope = RequestScope::of(request.metadata())?;
         let request = request.into_inner();
         let key = requested_customer(&request.workspace, &request.customer_id)?;

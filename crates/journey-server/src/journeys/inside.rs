@@ -42,9 +42,10 @@ impl Inside {
     pub(crate) fn describe(&self, plan: &Plan, versions: impl RangeBounds<u32>) -> Option<String> {
         let by_version = self.0.get(plan.journey.as_str())?;
         let n: u64 = by_version.range(versions).map(|(_, n)| n).sum();
-        let noun = match plan.key.is_some() || plan.reentry.concurrent > 1 {
-            true => "instance",
-            false => "customer",
+        let noun = if plan.key.is_some() || plan.reentry.concurrent > 1 {
+            "instance"
+        } else {
+            "customer"
         };
         let plural = if n == 1 { "" } else { "s" };
         (n > 0).then(|| format!("{n} {noun}{plural}"))

@@ -1,5 +1,6 @@
 //! Publishes files as a revision that every partition adopts.
 
+use journey_analysis::graph::graph_to_wire;
 use journey_consensus::{MetadataError, NewDocument, Publication};
 use journey_model::{
     Again, Catalog, CheckReport, CheckedDocument, ConditionOwner, DocumentKind, Plan, Source,
@@ -13,9 +14,8 @@ use prost::Message as _;
 
 use super::inside::Inside;
 use crate::archive::{backfill_notes, request_backfills};
-use crate::check_findings::diagnostics_to_wire;
+use crate::check_findings::{diagnostics_to_wire, risks_to_wire};
 use crate::control;
-use crate::graph::graph_to_wire;
 use crate::limits::{FILES_PER_PUBLISH_MAX, GRAPHS_SIZE_BYTES_MAX};
 use crate::removal::settle::require_forgotten;
 
@@ -79,7 +79,14 @@ pub(crate) async fn publish(
     let written = within(node.answer_max(), written).await;
     let written = written.unwrap_or(Err(MetadataError::OutcomeUnknown));
     let outcome = written?;
-    let revision = catalogs::adopt(node, outcome.revision).await?;
+    let revision = outcome.revision;
+    // The publish is stored, so a partition without a leader is no failure.
+    let delayed = match catalogs::adopt(node, revision).await {
+        Err(ServerError::Unavailable { reason }) => {
+            Some(format!("{reason}; they apply it when they recover"))
+        }
+        adopted => adopted.map(|_| None)?,
+    };
     let documents = report
         .documents
         .iter()
@@ -97,13 +104,14 @@ pub(crate) async fn publish(
         .filter(|it| catalog.is_archived(it.kind, &it.id) && live.has(it.kind, &it.id));
     let restored = restored.map(|it| format!("{} {} was archived and is restored", it.kind, it.id));
     let notes = counting.into_iter().chain(conditions).chain(staying);
-    let notes = notes.chain(restored);
+    let notes = notes.chain(restored).chain(delayed);
     let notes = notes.chain(content_note(catalog, &live)).collect();
     Ok(wire::PublishJourneysResponse {
         revision,
         documents,
         diagnostics: diagnostics_to_wire(&report.diagnostics),
         notes,
+        risks: risks_to_wire(&report.risks),
     })
 }
 

@@ -2,6 +2,11 @@
 
 use std::sync::Arc;
 
+use journey_analysis::counts::{
+    add_entries_of, counts_to_wire, local_goal_values, merge_counts, sum_here, total_counts,
+};
+use journey_analysis::graph::graph_to_wire;
+use journey_analysis::requests::{no_journey, service};
 use journey_consensus::StoredDocument;
 use journey_model::{Catalog, DirectiveText, DocumentKind, EntryRule, EntryTrigger, JourneyGraph};
 use journey_node::error::ServerError;
@@ -13,14 +18,8 @@ use journey_types::{DefinitionVersion, JourneyId, Timestamp};
 use journey_wire::timestamp_to_wire;
 use tonic::{Code, Response, Status};
 
-use super::client::service;
-use super::lookup::no_journey;
 use crate::control::{instruction_to_wire, pause_to_wire};
-use crate::counts::{
-    add_entries_of, counts_to_wire, goal_values_here, merge_counts, sum_here, total_counts,
-};
 use crate::documents::workspace_of;
-use crate::graph::graph_to_wire;
 
 /// The counts of one journey, summed over the partitions in scope.
 async fn counts_of(
@@ -33,7 +32,7 @@ async fn counts_of(
     let counts = sum_here(&scatter.here, id, version);
     let mut sum = counts_to_wire(&counts, node.now());
     if let Some(versions) = node.catalog().journeys.get(id) {
-        sum.goal_values = goal_values_here(&scatter.here, versions, version);
+        sum.goal_values = local_goal_values(&scatter.here, versions, version);
     }
     let request = wire::GetJourneyCountsRequest {
         id: id.to_string(),
@@ -140,6 +139,7 @@ pub(super) async fn get(
         }),
         source: document.source.clone(),
         graph: graph.as_ref().map(graph_to_wire),
+        warnings: crate::message_links::of_journey(node, &catalog, &id),
         partitions_missing: Vec::new(),
     })
 }

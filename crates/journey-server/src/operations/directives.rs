@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use journey_analysis::requests::published_id;
 use journey_model::limits::RULES_PER_LIST_MAX;
 use journey_model::{
     AggregateNeed, Catalog, Directive, DirectiveText, DocumentKind, Expression, OperationDraft,
@@ -14,7 +15,6 @@ use journey_types::{JourneyId, StepId};
 use journey_wire::directive_from_wire;
 
 use super::list::theirs;
-use crate::journeys::lookup::published_id;
 
 /// Adds the caller's directives, which may target only journeys visible to the caller.
 pub(super) fn add_directives(

@@ -25,7 +25,7 @@ use super::directives::add_directives;
 use super::preview;
 use super::retention::make_room;
 use crate::approval;
-use crate::check_findings::refuse_errors;
+use crate::check_findings::{refuse_errors, risks_to_wire};
 use crate::journeys::publish::{publish, refuse_canaries, sources_of};
 use crate::limits::CANARY_BAKE_DEFAULT;
 use crate::removal::prune::Prune;
@@ -91,10 +91,12 @@ impl Edit {
     ) -> Result<Self, ServerError> {
         let (metadata, live) = catalogs::current(node).await?;
         let live = live.without_archived();
-        let report = check_within(&sources_of(files.to_vec())?, &live, node.surroundings());
+        let sources = sources_of(files.to_vec())?;
+        let mut report = check_within(&sources, &live, &node.surroundings());
         workspaces.admit_documents(&report)?;
         refuse_errors(&report)?;
         refuse_canaries(&live, &report)?;
+        crate::message_links::warn(node, &sources, &mut report);
         let changed = report.documents.iter().filter_map(|document| {
             let newest = metadata.versions(document.kind.word(), &document.id).last();
             let version = newest.map_or(1, |it| it.version + 1);
@@ -192,7 +194,7 @@ impl Edit {
         }
         for owner in &self.report.new_conditions {
             if let ConditionOwner::Journey(journey) = owner {
-                draft.visit_all_for(journey);
+                draft.request_sweep(journey);
             }
         }
         Ok(draft)
@@ -292,6 +294,7 @@ pub(super) async fn plan(
         requires_approval: node.access().wants_approval(),
         approved: approval::is_unused(node, caller, &edit.report),
         notes,
+        risks: risks_to_wire(&edit.report.risks),
     })
 }
 

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use journey_analysis::scan::next_batch;
 use journey_customer::{Command, CustomerState, OperationCounts};
 use journey_model::{Catalog, Operation, OperationDraft, Verb};
 use journey_node::catalogs;
@@ -10,8 +11,8 @@ use journey_node::error::{ServerError, internal};
 use journey_node::node::Node;
 use journey_node::operations::Asker;
 use journey_node::paging::{customer_of_token, token_of_customer, token_parts, token_text};
+use journey_node::router::route::Routed;
 use journey_node::router::scope::{RequestScope, peer_request};
-use journey_node::routes::Target;
 use journey_partition::{OperationPreview, PartitionHandle, ScannedCustomer};
 use journey_proto::v1 as wire;
 use journey_proto::v1::operation_service_client::OperationServiceClient;
@@ -23,9 +24,9 @@ use tonic::{Request, Response, Status};
 
 use super::directives::add_directives;
 use super::list::add_counts;
+use crate::check_findings::risks_to_wire;
 use crate::enroll;
 use crate::limits::{ENROLLMENTS_PER_CALL_MAX, RETRY_PAGE_MAX};
-use crate::scan::next_batch;
 use crate::slot_scan::{SlotScan, count_page, first_slot, token_of_slot};
 
 /// Previews one page of customers, or an explicit list.
@@ -47,7 +48,9 @@ pub(super) async fn preview(
         ..request.clone()
     };
     let call = |channel, token: Request<String>| ask_elsewhere(channel, token.map(with_token));
-    page(node, scope, &draft, &request.page_token, call).await
+    let mut effect = page(node, scope, &draft, &request.page_token, call).await?;
+    effect.risks = risks_to_wire(&catalog.risks_of_revert(&draft.republished));
+    Ok(effect)
 }
 
 async fn ask_elsewhere(
@@ -94,21 +97,18 @@ where
             page.next_page_token = token_text(partition.get(), &after);
             break;
         }
-        let more = match node.reader_of(scope, partition).await? {
-            Target::Here(handle) => {
+        let call = |channel| {
+            let token = token_text(partition.get(), &after);
+            let mut request = peer_request(token, &[partition]);
+            scope.workspaces.mark(&mut request);
+            call(channel, request)
+        };
+        let more = match node.route_with(scope, partition, call).await? {
+            Routed::Local(handle) => {
                 let trial = Trial::new(node, &handle, &catalog).await?;
                 look(trial, scope, &after, deadline).await?
             }
-            Target::There(leader) => {
-                let call = |channel| {
-                    let token = token_text(partition.get(), &after);
-                    let mut request = peer_request(token, &[partition]);
-                    scope.workspaces.mark(&mut request);
-                    call(channel, request)
-                };
-                node.forward(partition, leader, call).await?
-            }
-            Target::Nowhere => return Err(node.not_leader(partition).into()),
+            Routed::Forwarded(more) => more,
         };
         add_effect(&mut page, more);
         if !page.next_page_token.is_empty() {
@@ -130,8 +130,13 @@ where
     F: Future<Output = Result<Response<wire::OperationEffect>, Status>>,
 {
     let partition = node.partition_of_slot(first);
-    match node.reader_of(scope, partition).await? {
-        Target::Here(handle) => {
+    let call = |channel| {
+        let mut request = peer_request(token_of_slot(first), &[partition]);
+        scope.workspaces.mark(&mut request);
+        call(channel, request)
+    };
+    match node.route_with(scope, partition, call).await? {
+        Routed::Local(handle) => {
             let mut trial = Trial::new(node, &handle, catalog).await?;
             let mut scan = SlotScan::new(node, &handle, first, Some(deadline));
             while let Some(batch) = scan.next_batch().await? {
@@ -142,15 +147,7 @@ where
                 ..trial.into_effect()
             })
         }
-        Target::There(leader) => {
-            let call = |channel| {
-                let mut request = peer_request(token_of_slot(first), &[partition]);
-                scope.workspaces.mark(&mut request);
-                call(channel, request)
-            };
-            node.forward(partition, leader, call).await
-        }
-        Target::Nowhere => Err(node.not_leader(partition).into()),
+        Routed::Forwarded(response) => Ok(response),
     }
 }
 
@@ -291,7 +288,7 @@ impl<'t> Trial<'t> {
                 && !customer.key().is_address_record()
                 && let Some(state) = customer.state().map_err(internal)?
             {
-                self.decide(&state, &Command::FollowControls);
+                self.decide(&state, &Command::ApplyControls);
             }
         }
         Ok(())

@@ -20,7 +20,7 @@ use tonic::Status;
 use super::directives::add_directives;
 use super::list::{progress, theirs};
 use super::retention::make_room;
-use crate::control;
+use crate::{control, message_links};
 
 /// Starts an operation, unless one with the same ID exists.
 pub(super) async fn start(
@@ -84,6 +84,7 @@ pub(super) async fn start(
         .into(),
         partitions_missing: missing.iter().map(|partition| partition.get()).collect(),
         unanswered,
+        warnings: message_links::of_launches(node, &request.directives),
     })
 }
 

@@ -73,9 +73,10 @@ pub(super) async fn get(
     let missing = ServerError::NotFound {
         kind: "rejected event",
         name: id,
-        hint: match page.notes.is_empty() {
-            true => "it was replayed, discarded or has expired, or it is in another workspace",
-            false => "it may be stored on a node that does not respond",
+        hint: if page.notes.is_empty() {
+            "it was replayed, discarded or has expired, or it is in another workspace"
+        } else {
+            "it may be stored on a node that does not respond"
         },
     };
     page.events.pop().ok_or_else(|| missing.into())

@@ -63,9 +63,10 @@ pub(super) async fn replay(
         if is_done || result.reason == ERASED {
             settled.push(id);
         }
-        match is_done {
-            true => report.done += 1,
-            false => *report.failed.entry(result.reason).or_default() += 1,
+        if is_done {
+            report.done += 1
+        } else {
+            *report.failed.entry(result.reason).or_default() += 1
         }
     }
     remove_selected(node, &request, settled, &mut report).await?;
@@ -78,9 +79,10 @@ pub(super) async fn discard(
 ) -> Result<Report, Status> {
     let (selected, mut report) = select(node, &request, false).await?;
     let ids = selected.into_iter().map(|it| it.id).collect();
-    report.done = match request.dry_run {
-        true => report.matched,
-        false => remove_selected(node, &request, ids, &mut report).await?,
+    report.done = if request.dry_run {
+        report.matched
+    } else {
+        remove_selected(node, &request, ids, &mut report).await?
     };
     Ok(report)
 }

@@ -14,13 +14,16 @@ use journey_wire::{customer_of, timestamp_from_wire};
 use tonic::{Request, Status};
 
 use super::nodes::{ask_all, own_id};
-use crate::access::caller_of;
+use crate::access::{caller_of, shown_token};
 use crate::limits::{ENTRIES_LOOKBACK, ENTRIES_TIMEOUT, RECEIVED_EVENTS_TIMEOUT};
 
 /// Whether another node forwarded the request. That node records the events.
 pub(crate) fn is_from_peer<M>(node: &Node, request: &Request<M>) -> bool {
     request.metadata().contains_key(FROM_PEER)
-        && (node.access().is_open() || caller_of(request).is_of_node())
+        && (node
+            .access()
+            .is_open(shown_token(request.metadata()).is_some())
+            || caller_of(request).is_of_node())
 }
 
 /// The sender of an ingest call, unless another node forwarded the call.

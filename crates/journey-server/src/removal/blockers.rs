@@ -36,9 +36,10 @@ impl<'c> Blockers<'c> {
         Ok(Self {
             catalog: edited,
             unused: retirement::unused(node, &RequestScope::default(), live).await?,
-            inside: match has_journeys {
-                true => Inside::count(node).await?,
-                false => Inside::default(),
+            inside: if has_journeys {
+                Inside::count(node).await?
+            } else {
+                Inside::default()
             },
         })
     }
@@ -72,9 +73,12 @@ impl<'c> Blockers<'c> {
         } else {
             "remove these references first"
         };
-        let name = |by: &Referrer<'_>| match self.catalog.is_archived(by.kind, by.id) {
-            true => format!("the archived {by}"),
-            false => by.to_string(),
+        let name = |by: &Referrer<'_>| {
+            if self.catalog.is_archived(by.kind, by.id) {
+                format!("the archived {by}")
+            } else {
+                by.to_string()
+            }
         };
         let mut names: Vec<_> = referrers
             .iter()
@@ -88,9 +92,10 @@ impl<'c> Blockers<'c> {
     }
 
     fn counts(&self, action: Action, by: &Referrer<'_>, removed: &[Selected<'_>]) -> bool {
-        let owner = match by.kind == DocumentKind::Control {
-            true => DocumentKind::Journey,
-            false => by.kind,
+        let owner = if by.kind == DocumentKind::Control {
+            DocumentKind::Journey
+        } else {
+            by.kind
         };
         let is_unused = self.unused.iter().any(|(journey, version)| {
             journey.as_str() == by.id && Some(*version) == by.earlier_version

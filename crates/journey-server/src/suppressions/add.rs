@@ -6,10 +6,10 @@ use futures::{StreamExt as _, TryStreamExt as _, stream};
 use journey_customer::{
     Address, AddressChange, AddressRequest, AddressSuppression, RelayBody, SuppressionReason,
 };
-use journey_model::Catalog;
+use journey_model::{Catalog, Policies};
 use journey_node::node::Node;
 use journey_proto::v1 as wire;
-use journey_types::{Channel, Timestamp, WorkspaceId};
+use journey_types::{Channel, ChannelKind, Timestamp, WorkspaceId};
 use journey_wire::timestamp_from_wire;
 use tonic::Status;
 
@@ -25,12 +25,14 @@ pub(super) async fn add(
     workspace: &WorkspaceId,
     suppressions: &[wire::NewSuppression],
 ) -> Result<wire::AddSuppressionsResponse, Status> {
-    let channels = known_channels(node.catalog().within(workspace));
+    let catalog = node.catalog();
+    let catalog = catalog.within(workspace);
+    let channels = known_channels(catalog);
     let now = node.now();
     let mut response = wire::AddSuppressionsResponse::default();
     let mut changes = Vec::new();
     for (index, new) in (0..).zip(suppressions) {
-        match validate(new, &channels, now) {
+        match validate(new, &channels, &catalog.policies, now) {
             Ok((address, suppression)) => {
                 let id = address.id(node.cluster_key(), workspace);
                 let body = RelayBody::ToAddress(Box::new(AddressRequest {
@@ -54,19 +56,22 @@ pub(super) async fn add(
 }
 
 fn known_channels(catalog: &Catalog) -> BTreeSet<String> {
-    let of_contents = catalog.contents.values().flat_map(|it| it.variants.keys());
-    let published = catalog.policies.channels.keys().chain(of_contents);
-    let names = published.map(Channel::as_str).chain(USUAL_CHANNELS);
+    let names = catalog
+        .channels()
+        .map(Channel::as_str)
+        .chain(USUAL_CHANNELS);
     names.map(str::to_owned).collect()
 }
 
 fn validate(
     new: &wire::NewSuppression,
     channels: &BTreeSet<String>,
+    policies: &Policies,
     now: Timestamp,
 ) -> Result<(Address, AddressSuppression), String> {
     let channel = channel_named(&new.channel, channels)?;
-    let address = address_on(&new.address, channel.as_ref())?;
+    let kind = channel.as_ref().map(|it| policies.kind_of(it.as_str()));
+    let address = address_on(&new.address, kind)?;
     let since = new.since.as_ref().map(timestamp_from_wire);
     let suppression = AddressSuppression {
         channel,
@@ -93,7 +98,7 @@ fn channel_named(name: &str, channels: &BTreeSet<String>) -> Result<Option<Chann
     ))
 }
 
-fn address_on(text: &str, channel: Option<&Channel>) -> Result<Address, String> {
+fn address_on(text: &str, kind: Option<ChannelKind>) -> Result<Address, String> {
     if text.len() > ADDRESS_SIZE_BYTES_MAX {
         return Err(format!(
             "the address is longer than {ADDRESS_SIZE_BYTES_MAX} bytes"
@@ -104,13 +109,15 @@ fn address_on(text: &str, channel: Option<&Channel>) -> Result<Address, String> 
     // In a list such as `Ann <a@example.com>, Ben <b@example.com>`, normalization keeps the last.
     let is_list = text.matches('<').count() > 1 || address.as_str().matches('@').count() > 1;
     let is_single = !is_list && !address.as_str().contains(is_separator);
-    let (fits, expected) = match channel.map(Channel::as_str) {
+    let (fits, expected) = match kind {
         None => (
             address.is_email() || address.is_phone(),
             "an e-mail address or a phone number; for another kind of address, such as a push token, name its channel",
         ),
-        Some("email") => (address.is_email(), "an e-mail address"),
-        Some("sms" | "whatsapp") => (address.is_phone(), "a phone number, such as +14155550123"),
+        Some(ChannelKind::Email) => (address.is_email(), "an e-mail address"),
+        Some(ChannelKind::Sms | ChannelKind::WhatsApp) => {
+            (address.is_phone(), "a phone number, such as +14155550123")
+        }
         Some(_) => (true, "a single address without spaces"),
     };
     if fits && is_single {

@@ -24,16 +24,20 @@ pub(super) async fn look_up(
     address: &str,
 ) -> Result<wire::ListSuppressionsResponse, Status> {
     let found = find(node, &filter.workspace, address).await?;
-    let entry = found.and_then(|(_, state)| {
+    let entries = found.into_iter().filter_map(|(_, state)| {
         let holders = state.addresses.current_holders();
         Some(wire::AddressEntry {
             customer_ids: holders.map(ToString::to_string).collect(),
             ..entry_of(&state, filter)?
         })
     });
-    let entry = entry.filter(|it| !it.suppressions.is_empty() || !it.customer_ids.is_empty());
+    let (suppressed, others): (Vec<_>, Vec<_>) =
+        entries.partition(|it| !it.suppressions.is_empty());
+    let in_use = others
+        .into_iter()
+        .find(|it| suppressed.is_empty() && !it.customer_ids.is_empty());
     Ok(wire::ListSuppressionsResponse {
-        entries: entry.into_iter().collect(),
+        entries: suppressed.into_iter().chain(in_use).collect(),
         ..Default::default()
     })
 }

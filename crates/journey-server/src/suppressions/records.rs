@@ -22,51 +22,61 @@ pub(super) async fn read(
     }
 }
 
-/// The workspace's record for an address id or an address.
+/// The workspace's records for an address id or an address: one for each spelling of a phone number.
 pub(super) async fn find(
     node: &Node,
     workspace: &WorkspaceId,
     text: &str,
-) -> Result<Option<(AddressId, Arc<CustomerState>)>, Status> {
+) -> Result<Vec<(AddressId, Arc<CustomerState>)>, Status> {
     let as_id = text.trim().parse::<AddressId>().ok();
-    let as_address = Address::new(text).map(|it| it.id(node.cluster_key(), workspace));
-    for id in [as_id, as_address].into_iter().flatten() {
+    let as_address = Address::new(text).map(|it| it.ids(node.cluster_key(), workspace, None));
+    let mut found = Vec::new();
+    for id in as_id.into_iter().chain(as_address.unwrap_or_default()) {
         let Some(state) = read(node, &id.record_key()).await? else {
             continue;
         };
         // An id can name the record of any workspace.
         let record = state.addresses.record.as_ref();
         if record.is_some_and(|it| it.workspace == *workspace) {
-            return Ok(Some((id, state)));
+            found.push((id, state));
         }
     }
-    Ok(None)
+    Ok(found)
 }
 
-/// Rejects a test message to a phone number that has sent STOP. Other suppressions allow tests.
+/// Rejects a test message to an address that is suppressed on the channel.
 pub(crate) async fn admit_test_recipient(
     node: &Node,
     workspace: &WorkspaceId,
     channel: &Channel,
     address: &str,
 ) -> Result<(), Status> {
-    if !Address::new(address).is_some_and(|it| it.is_phone()) {
-        return Ok(());
-    }
     let found = Box::pin(find(node, workspace, address)).await?;
-    let record = found.as_ref().and_then(|it| it.1.addresses.record.as_ref());
-    let is_opt_out = |it: &AddressSuppression| {
-        it.reason == SuppressionReason::OptedOut
-            && it.channel.as_ref().is_none_or(|it| it == channel)
+    let resolved = node.catalog().within(workspace).policies.resolve(channel);
+    let mut records = found.iter().filter_map(|it| it.1.addresses.record.as_ref());
+    let Some(record) = records.find(|it| it.restrictions.suppresses(resolved)) else {
+        return Ok(());
     };
-    if record.is_some_and(|it| it.restrictions.suppressions.iter().any(is_opt_out)) {
-        let reason = format!(
+    let mut suppressions = record.restrictions.suppressions.iter();
+    let reason = if suppressions.any(|it| it.reason == SuppressionReason::OptedOut) {
+        format!(
             "the recipient has opted out of `{channel}` with STOP; send START from that number, \
              or use another one"
-        );
-        return Err(ServerError::Precondition { reason }.into());
-    }
-    Ok(())
+        )
+    } else {
+        format!(
+            "the recipient is on the suppression list for `{channel}`; use another address, or \
+             remove this one with `journeyctl suppression remove`"
+        )
+    };
+    Err(ServerError::Precondition { reason }.into())
+}
+
+/// Names a test's recipient in the audit log, which cannot be erased. The start of the keyed address
+/// id tells recipients apart, but does not reveal them.
+pub(crate) fn test_recipient_label(node: &Node, workspace: &WorkspaceId, address: &str) -> String {
+    let id = Address::new(address).map(|it| it.id(node.cluster_key(), workspace).to_string());
+    format!("recipient {:.8}", id.unwrap_or_default())
 }
 
 pub(super) fn suppression_to_wire(suppression: &AddressSuppression) -> wire::AddressSuppression {

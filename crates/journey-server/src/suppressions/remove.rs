@@ -27,28 +27,27 @@ async fn remove_one(
     address: &str,
 ) -> Result<wire::SuppressionRemoval, Status> {
     let mut result = wire::SuppressionRemoval::default();
-    let Some((id, state)) = find(node, &filter.workspace, address).await? else {
-        return Ok(result);
-    };
-    let record = state.addresses.record.as_ref();
-    let all = record.map_or(&[][..], |it| &it.restrictions.suppressions);
-    for suppression in all {
-        if !is_removable(suppression, all, filter) {
-            result.remaining.push(suppression_to_wire(suppression));
-            continue;
+    for (id, state) in find(node, &filter.workspace, address).await? {
+        let record = state.addresses.record.as_ref();
+        let all = record.map_or(&[][..], |it| &it.restrictions.suppressions);
+        for suppression in all {
+            if !is_removable(suppression, all, filter) {
+                result.remaining.push(suppression_to_wire(suppression));
+                continue;
+            }
+            let body = RelayBody::ToAddress(Box::new(AddressRequest {
+                id,
+                workspace: filter.workspace.clone(),
+                address: None,
+                // With the reason, a complaint that has replaced a bounce since the read is kept.
+                change: AddressChange::Lift {
+                    channel: suppression.channel.clone(),
+                    reason: Some(suppression.reason),
+                },
+            }));
+            node.ask(&id.record_key(), body).await?;
+            result.removed.push(suppression_to_wire(suppression));
         }
-        let body = RelayBody::ToAddress(Box::new(AddressRequest {
-            id,
-            workspace: filter.workspace.clone(),
-            address: None,
-            // With the reason, a complaint that has replaced a bounce since the read is kept.
-            change: AddressChange::Lift {
-                channel: suppression.channel.clone(),
-                reason: Some(suppression.reason),
-            },
-        }));
-        node.ask(&id.record_key(), body).await?;
-        result.removed.push(suppression_to_wire(suppression));
     }
     Ok(result)
 }

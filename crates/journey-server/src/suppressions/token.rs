@@ -3,12 +3,11 @@
 use journey_customer::CustomerState;
 use journey_node::error::{ServerError, internal};
 use journey_node::node::Node;
-use journey_node::router::scope::{RequestScope, peer_request};
-use journey_node::routes::Target;
+use journey_node::router::route::Routed;
+use journey_node::router::scope::RequestScope;
 use journey_partition::PartitionHandle;
 use journey_proto::v1 as wire;
-use journey_proto::v1::suppression_service_client::SuppressionServiceClient;
-use journey_transport::CallChannel;
+use journey_proto::v1::suppression_service_client::RESOLVE_MESSAGE_TOKEN;
 use journey_types::{
     AddressId, CustomerKey, EffectId, EffectOrigin, Incarnation, MessageToken, Slot, TokenLookup,
 };
@@ -57,20 +56,14 @@ async fn resolve_in_slot(
     slot: Slot,
 ) -> Result<wire::ResolveMessageTokenResponse, Status> {
     let partition = node.partition_of_slot(slot);
-    match node.reader_of(scope, partition).await? {
-        Target::Here(handle) => {
+    match node
+        .route(scope, partition, RESOLVE_MESSAGE_TOKEN, || request.clone())
+        .await?
+    {
+        Routed::Local(handle) => {
             select(node, scope, token, keys_in(node, handle, slot).await?).await
         }
-        Target::There(leader) => {
-            let call = |channel: CallChannel| {
-                let mut request = peer_request(request.clone(), &[]);
-                scope.workspaces.mark(&mut request);
-                let mut service = SuppressionServiceClient::new(channel);
-                async move { service.resolve_message_token(request).await }
-            };
-            node.forward(partition, leader, call).await
-        }
-        Target::Nowhere => Err(node.not_leader(partition).into()),
+        Routed::Forwarded(response) => Ok(response),
     }
 }
 
@@ -108,9 +101,10 @@ async fn select(
         Err(status) if status.code() == Code::NotFound => return Err(not_found().into()),
         Err(status) => return Err(status),
     };
-    let state = match person.key == holder {
-        true => person,
-        false => node.identifier(&holder).await?.state,
+    let state = if person.key == holder {
+        person
+    } else {
+        node.identifier(&holder).await?.state
     };
     if let TokenLookup::Slot { created_at, .. } = token.lookup
         && Some(created_at) <= state.identity.erasure.erased_at

@@ -11,13 +11,6 @@ use journey_types::JourneyId;
 
 use super::no_content;
 
-/// Whether a filter names this id. `transactional:CONTENT` covers all purposes of the content.
-pub(crate) fn selects(filter: &str, id: &JourneyId) -> bool {
-    let content = filter.strip_prefix(JourneyId::TRANSACTIONAL_PREFIX);
-    let parts = id.transactional_parts();
-    id.as_str() == filter || parts.is_some_and(|(it, _)| content == Some(it))
-}
-
 /// The ids that this node's partitions have counted for a selector: `*`, a content, or a content
 /// with a purpose. Like a journey, a content is visible to the tokens of its own workspace.
 pub(crate) fn transactional_ids(

@@ -7,6 +7,7 @@ use journey_customer::SendRequest;
 use journey_model::SERVICE_PURPOSE;
 use journey_node::error::ServerError;
 use journey_node::ingest::batch::checked;
+use journey_node::limits::REQUEST_SIZE_BYTES_MAX;
 use journey_node::node::Node;
 use journey_proto::v1 as wire;
 use journey_types::limits::{ID_SIZE_BYTES_MAX, PROPERTIES_SIZE_BYTES_MAX, VALUE_DEPTH_MAX};
@@ -15,7 +16,9 @@ use journey_types::{
     json_of_map,
 };
 use journey_wire::read_map;
+use prost::Message as _;
 
+use super::envelope::{extend_hash, read_envelope, read_recipient};
 use super::status::hex;
 
 /// The TTL of a request that sets none. It outlasts the default retries, about five hours.
@@ -30,6 +33,7 @@ pub(super) fn read(
     given: &CustomerKey,
     asked: &wire::SendMessageRequest,
 ) -> Result<SendRequest, ServerError> {
+    check_size(asked)?;
     let catalog = node.catalog();
     let identity = &catalog.within(&given.workspace).identity;
     let normalized = identity.normalized(&given.customer);
@@ -65,9 +69,13 @@ pub(super) fn read(
         &json_of_map(&traits),
         &asked.allow_message_log.to_string(),
     ]);
+    let to = read_recipient(&asked.to)?;
+    let envelope = read_envelope(node, &key.workspace, asked)?;
     Ok(SendRequest {
         id,
-        request_hash,
+        request_hash: extend_hash(node, request_hash, asked),
+        to,
+        envelope,
         identify: identify(node, &key, id, &traits)?,
         identifier: key.customer,
         content,
@@ -77,6 +85,17 @@ pub(super) fn read(
         ttl,
         allows_log: asked.allow_message_log,
     })
+}
+
+/// Only attachments may use the larger size limit of this call. JSON grows when it is parsed.
+fn check_size(asked: &wire::SendMessageRequest) -> Result<(), ServerError> {
+    let files: usize = asked.attachments.iter().map(|it| it.content.len()).sum();
+    if asked.encoded_len() - files > REQUEST_SIZE_BYTES_MAX {
+        let description =
+            format!("exceeds {REQUEST_SIZE_BYTES_MAX} bytes without its attachments; send less");
+        return Err(ServerError::invalid("request", description));
+    }
+    Ok(())
 }
 
 fn read_data(asked: &wire::SendMessageRequest) -> Result<BTreeMap<String, Value>, ServerError> {
@@ -98,9 +117,10 @@ fn read_channels(asked: &wire::SendMessageRequest) -> Result<Vec<Channel>, Serve
     let mut seen = std::collections::BTreeSet::new();
     let channels = asked.channels.iter().map(|name| {
         let channel = Channel::new(name).map_err(|error| error.to_string())?;
-        match seen.insert(name) {
-            true => Ok(channel),
-            false => Err(format!("channel `{channel}` is listed twice")),
+        if seen.insert(name) {
+            Ok(channel)
+        } else {
+            Err(format!("channel `{channel}` is listed twice"))
         }
     });
     let channels: Result<_, String> = channels.collect();

@@ -2,20 +2,22 @@
 
 use std::fmt;
 
-use journey_customer::{CustomerState, TrackedMessage, words_of_refusal};
-use journey_node::convert::workspace_id;
+use journey_analysis::customer::explain::messages::MessageView;
+use journey_analysis::requests::admitted_workspace;
+use journey_customer::{CustomerState, TrackedMessage, describe_reason};
 use journey_node::error::ServerError;
 use journey_node::node::Node;
 use journey_node::router::scope::RequestScope;
+use journey_node::unserved::Unserved;
+use journey_partition::PartitionHandle;
 use journey_proto::v1 as wire;
 use journey_proto::v1::customer_message::Wait;
 use journey_types::{
-    CustomerId, CustomerKey, Fingerprint, MessageStatus, percent_decode, percent_encode,
+    CustomerId, CustomerKey, Destination, Fingerprint, MessageStatus, percent_decode,
+    percent_encode,
 };
 use journey_wire::timestamp_to_wire;
 use tonic::{Code, Status};
-
-use crate::customers::MessageView;
 
 /// `msg_FINGERPRINT_CUSTOMER`. It depends only on the request, so a repeat gets the same id.
 #[derive(Debug, PartialEq, Eq)]
@@ -52,9 +54,7 @@ pub(crate) async fn status(
     scope: &RequestScope,
     asked: &wire::GetMessageStatusRequest,
 ) -> Result<wire::GetMessageStatusResponse, Status> {
-    let workspace = workspace_id(&asked.workspace)
-        .map_err(|error| ServerError::invalid("workspace", error.to_string()))?;
-    scope.workspaces.admit(&workspace)?;
+    let workspace = admitted_workspace(scope, &asked.workspace)?;
     let id = MessageId::parse(&asked.message_id).ok_or_else(|| {
         let description = "is not the id of a transactional message; these ids start with `msg_`";
         ServerError::invalid("message_id", description)
@@ -101,7 +101,12 @@ pub(super) fn describe(
         (is_sent, it.channel.is_some())
     })?;
     let attempts = found.iter().map(|(effect, message, _)| {
-        let attempt = view.to_wire(*effect, message);
+        let mut attempt = view.to_wire(*effect, message);
+        if attempt.wait() == Wait::Worker
+            && let Some(unserved) = unserved(node, state, message)
+        {
+            attempt.detail = format!("{}; {unserved}", attempt.detail);
+        }
         wire::CustomerMessage {
             reason: reason_code(message, attempt.wait()).to_owned(),
             ..attempt
@@ -118,6 +123,18 @@ pub(super) fn describe(
         detail: decisive.detail,
         accepted_at: Some(timestamp_to_wire(record.accepted_at)),
         attempts,
+    })
+}
+
+/// The message's channel, if nothing serves it. Only a leader knows the workers of other nodes.
+fn unserved(node: &Node, state: &CustomerState, message: &TrackedMessage) -> Option<Unserved> {
+    let workspace = state.key.workspace.clone();
+    let destination = Destination::Channel(message.channel.clone()?);
+    let is_unserved = !node.hosted().subscribers().serve(&workspace, &destination)
+        && node.partitions().values().any(PartitionHandle::leads);
+    is_unserved.then_some(Unserved {
+        workspace,
+        destination,
     })
 }
 
@@ -140,7 +157,7 @@ fn reason_code(message: &TrackedMessage, wait: Wait) -> &str {
 /// Replaces a description that may quote an address or the customer's activity by a general one.
 pub(crate) fn redact(reason: &str, detail: &mut String) {
     if !reason.is_empty() {
-        *detail = words_of_refusal(reason);
+        *detail = describe_reason(reason);
     }
 }
 

@@ -3,10 +3,11 @@
 use journey_customer::{CustomerState, EffectStatus};
 use journey_node::error::ServerError;
 use journey_node::node::Node;
-use journey_node::router::scope::{RequestScope, peer_request};
-use journey_node::routes::Target;
-use journey_node::workers::settle::{effect_of, service};
+use journey_node::router::route::Routed;
+use journey_node::router::scope::RequestScope;
+use journey_node::workers::settle::effect_of;
 use journey_proto::v1 as wire;
+use journey_proto::v1::worker_service_client::CONFIRM;
 use journey_types::{EffectId, Timestamp};
 use journey_wire::timestamp_to_wire;
 use tonic::Status;
@@ -31,16 +32,12 @@ async fn confirm_once(
     effect: &EffectId,
 ) -> Result<wire::ConfirmResponse, Status> {
     let partition = node.partition_of(&effect.customer);
-    let handle = match node.reader_of(scope, partition).await? {
-        Target::Here(handle) => handle,
-        Target::There(leader) => {
-            let call = |channel| {
-                let request = peer_request(request.clone(), &[]);
-                async move { service(channel).confirm(request).await }
-            };
-            return node.forward(partition, leader, call).await;
-        }
-        Target::Nowhere => return Err(node.not_leader(partition).into()),
+    let handle = match node
+        .route(scope, partition, CONFIRM, || request.clone())
+        .await?
+    {
+        Routed::Local(handle) => handle,
+        Routed::Forwarded(response) => return Ok(response),
     };
     handle
         .prove_leadership()
@@ -51,7 +48,7 @@ async fn confirm_once(
     // A merge may have moved the effect. The read deadline ends the search if splits keep moving
     // it.
     while let Some(holder) = &state
-        && let Some(to) = holder.effect_went_to(&effect.customer.customer, effect.sequence)
+        && let Some(to) = holder.effect_moved_to(&effect.customer.customer, effect.sequence)
     {
         node.await_relayed(holder).await?;
         state = Some(node.identifier(&holder.key.beside(to)).await?.state);

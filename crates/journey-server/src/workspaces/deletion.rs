@@ -39,11 +39,12 @@ pub(super) async fn progress(
 fn workspace_of(name: &str) -> Result<WorkspaceId, ServerError> {
     let workspace = WorkspaceId::new(name)
         .map_err(|error| ServerError::invalid("workspace", error.to_string()))?;
-    match workspace.is_reserved() {
-        true => Err(ServerError::invalid(
+    if workspace.is_reserved() {
+        Err(ServerError::invalid(
             "workspace",
             "is reserved for addresses",
-        )),
-        false => Ok(workspace),
+        ))
+    } else {
+        Ok(workspace)
     }
 }

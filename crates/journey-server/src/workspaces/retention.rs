@@ -3,24 +3,24 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use journey_analysis::scan::next_batch;
 use journey_customer::{Expiry, UnfinishedWork};
 use journey_node::error::{ServerError, internal};
 use journey_node::node::Node;
 use journey_node::paging::{
     customer_of_token, not_of_this_list, token_of_customer, token_parts, token_text,
 };
-use journey_node::router::scope::{RequestScope, peer_request};
-use journey_node::routes::Target;
+use journey_node::router::route::Routed;
+use journey_node::router::scope::RequestScope;
 use journey_partition::{CustomerScan, OperationPreview, ScannedCustomer};
 use journey_proto::v1 as wire;
-use journey_proto::v1::workspace_service_client::WorkspaceServiceClient;
+use journey_proto::v1::workspace_service_client::PREVIEW_RETENTION;
 use journey_types::{PartitionId, StoredFormat, WorkspaceId};
 use tokio::time::Instant;
 use tonic::Status;
 
 use crate::limits::RETRY_PAGE_MAX;
 use crate::operations::catalog_with;
-use crate::scan::next_batch;
 use crate::slot_scan::{SlotScan, first_slot, token_of_slot};
 
 /// Previews the customers of one partition, for at most [`RETRY_PAGE_MAX`].
@@ -39,25 +39,21 @@ pub(super) async fn page(
         return Err(not_of_this_list().into());
     }
     let partition = PartitionId::new(number);
-    let handle = match node.reader_of(scope, partition).await? {
-        Target::Here(handle) => handle,
-        Target::There(leader) => {
-            let call = |channel| {
-                let mut request = peer_request(request.clone(), &[partition]);
-                if let Some(slot) = first {
-                    request.get_mut().page_token = token_of_slot(slot);
-                }
-                scope.workspaces.mark(&mut request);
-                let mut service = WorkspaceServiceClient::new(channel);
-                async move { service.preview_retention(request).await }
-            };
-            return node.forward(partition, leader, call).await;
-        }
-        Target::Nowhere => return Err(node.not_leader(partition).into()),
+    let message = || wire::PreviewRetentionRequest {
+        page_token: first.map_or_else(|| request.page_token.clone(), token_of_slot),
+        ..request.clone()
     };
-    let catalog = match request.files.is_empty() {
-        true => node.catalog(),
-        false => Arc::new(catalog_with(node, &scope.workspaces, &request.files).await?),
+    let handle = match node
+        .route(scope, partition, PREVIEW_RETENTION, message)
+        .await?
+    {
+        Routed::Local(handle) => handle,
+        Routed::Forwarded(response) => return Ok(response),
+    };
+    let catalog = if request.files.is_empty() {
+        node.catalog()
+    } else {
+        Arc::new(catalog_with(node, &scope.workspaces, &request.files).await?)
     };
     let preview = handle.preview(catalog).await;
     let preview = preview.map_err(|_| node.not_leader(partition))?;

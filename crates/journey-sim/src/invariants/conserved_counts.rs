@@ -71,9 +71,10 @@ fn check_partition<'s>(
             ));
         }
     }
-    match held.is_empty() {
-        true => Ok(()),
-        false => Err(format!("instances that nothing counts: {held:?}")),
+    if held.is_empty() {
+        Ok(())
+    } else {
+        Err(format!("instances that nothing counts: {held:?}"))
     }
 }
 
@@ -88,11 +89,12 @@ fn check_usage(world: &World, oracle: &Oracle) -> Result<(), String> {
         let usages = usages.ok_or("the usage count has not finished")?;
         n_counted += usages.values().map(|it| it.n_customers).sum::<u64>();
     }
-    match n_counted == existing.len() as u64 {
-        true => Ok(()),
-        false => Err(format!(
+    if n_counted == existing.len() as u64 {
+        Ok(())
+    } else {
+        Err(format!(
             "{} customers exist, the usage is {n_counted}",
             existing.len()
-        )),
+        ))
     }
 }

@@ -56,9 +56,10 @@ pub(super) fn tombstones(oracle: &Oracle) -> BTreeSet<&CustomerKey> {
     let mut tombstones = BTreeSet::new();
     for journaled in &oracle.facts {
         if let FactBody::Identity(IdentityFact::ErasureSet(erasure)) = &journaled.fact.body {
-            match erasure.is_tombstone {
-                true => tombstones.insert(&journaled.customer),
-                false => tombstones.remove(&journaled.customer),
+            if erasure.is_tombstone {
+                tombstones.insert(&journaled.customer)
+            } else {
+                tombstones.remove(&journaled.customer)
             };
         }
     }

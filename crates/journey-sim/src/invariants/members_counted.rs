@@ -14,7 +14,7 @@ pub(super) fn check(world: &World, oracle: &Oracle) -> Result<(), String> {
     for partition in &world.partitions {
         let mut met: BTreeMap<ConditionId, u64> = BTreeMap::new();
         let local = states.iter().filter(|(id, _)| *id == partition.id);
-        for condition in local.flat_map(|(_, state)| &state.standing.met) {
+        for condition in local.flat_map(|(_, state)| &state.conditions.met) {
             *met.entry(*condition).or_default() += 1;
         }
         let counted = partition.replica.lock().control().met.clone();

@@ -37,14 +37,15 @@ pub(super) fn check(world: &World, oracle: &Oracle) -> Result<(), String> {
         match &journaled.fact.body {
             FactBody::Created { .. } if !journaled.customer.is_address_record() => n_created += 1,
             FactBody::Identity(IdentityFact::Pseudonymized(_)) => n_erased += 1,
-            FactBody::Identity(IdentityFact::Exhumed(_)) => n_erased -= 1,
+            FactBody::Identity(IdentityFact::TombstoneSet(_)) => n_erased -= 1,
             _ => {}
         }
     }
-    match sums == (n_created, n_erased) {
-        true => Ok(()),
-        false => Err(format!(
+    if sums == (n_created, n_erased) {
+        Ok(())
+    } else {
+        Err(format!(
             "{n_created} customers were created and {n_erased} are erased, but the totals are {sums:?}"
-        )),
+        ))
     }
 }

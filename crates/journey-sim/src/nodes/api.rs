@@ -152,7 +152,7 @@ impl Api {
         let attempt = |node: Client| async move {
             let status = node.get_status(wire::GetStatusRequest {}).await?;
             ensure!(
-                status.health() == wire::ClusterHealth::Healthy,
+                journey_client::are_nodes_healthy(&status.findings),
                 "{:?}",
                 status.findings
             );

@@ -70,7 +70,7 @@ impl Partition {
                     Rejection::Erased { .. } | Rejection::BeforeErasure { .. } => {
                         oracle.erased.contains(&customer)
                     }
-                    Rejection::NotNow { .. } | Rejection::IdentityRefused { .. } => {
+                    Rejection::NotNow { .. } | Rejection::IdentityRejected { .. } => {
                         matches!(command, Command::Receive(_))
                     }
                     _ => false,

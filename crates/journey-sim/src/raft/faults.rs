@@ -105,9 +105,10 @@ impl Run {
         let metrics = local.group.metrics();
         let has_unused_checkpoint =
             local.replica.lock().checkpoint_index().get() > metrics.checkpoint_index;
-        let log_bytes_max = match has_unused_checkpoint {
-            true => metrics.log_bytes.saturating_sub(1),
-            false => 0,
+        let log_bytes_max = if has_unused_checkpoint {
+            metrics.log_bytes.saturating_sub(1)
+        } else {
+            0
         };
         machine.spawn(async move {
             if purges && local.group.purge_if_above(log_bytes_max).await.is_ok() {

@@ -175,7 +175,7 @@ impl Machine {
             requests_max: 1_024,
             delivery: DeliverySettings::default(),
             work_budget: WorkBudget::new(1),
-            is_restore_held: Arc::new(|| false),
+            restore: Arc::new(Default::default),
             former_incarnations: Arc::new(|| [].into()),
         }));
         let mut leadership = PartitionLeadership {

@@ -81,7 +81,7 @@ fn a_leader_that_receives_nothing_is_replaced() {
 }
 
 /// The first late acknowledgment commits an entry, so the leader sends the commit index to the
-/// other follower. openraft then takes that follower's late acknowledgment for a response to this
+/// other follower. That follower's late acknowledgment must not count as a response to this
 /// request.
 #[test]
 fn late_acknowledgments_neither_renew_a_lease_nor_confirm_a_read() {

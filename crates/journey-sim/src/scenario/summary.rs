@@ -118,7 +118,7 @@ fn kind_of(journaled: &Journaled) -> Option<&'static str> {
                 RelayBody::Return(_) => "split",
                 RelayBody::Event { .. } => "event forwarded",
                 RelayBody::Settle { .. } => "outcome forwarded",
-                RelayBody::Disown { .. } => "erasure after a split",
+                RelayBody::Redact { .. } => "erasure after a split",
                 _ => return None,
             },
             _ => return None,
@@ -133,7 +133,7 @@ fn hold_reason(body: &FactBody) -> Option<String> {
         FactBody::Effect(
             EffectFact::MessageRefused { reason, .. } | EffectFact::MessageDeferred { reason, .. },
         )
-        | FactBody::Contact(ContactFact::MessageGathered { reason, .. }) => Some(reason.clone()),
+        | FactBody::Contact(ContactFact::MessageBatched { reason, .. }) => Some(reason.clone()),
         FactBody::Effect(EffectFact::Held { reason, .. }) => Some(format!("{reason} once more")),
         _ => None,
     }

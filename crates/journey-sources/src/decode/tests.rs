@@ -1,4 +1,4 @@
-//! What records give, and what is kept of those that give nothing.
+//! Decoding records, and the reasons stored for invalid ones.
 
 use std::io::Write as _;
 
@@ -22,7 +22,7 @@ name: paid
 id: "{row}"
 "#;
 
-/// Each item as `customer id`, or the reason that would be kept.
+/// Returns each item as `customer id`, or as the reason that would be stored.
 fn items(format: &LineFormat, value: &[u8]) -> Vec<String> {
     let record = Record {
         source_partition: 3,
@@ -36,14 +36,14 @@ fn items(format: &LineFormat, value: &[u8]) -> Vec<String> {
         },
     };
     let items = decode(format, vec![record], NOW).into_iter().enumerate();
-    let told = items.map(|(item_idx, item)| {
+    let summaries = items.map(|(item_idx, item)| {
         assert_eq!(item.position.item, item_idx as u64);
         match item.event {
             Ok(it) => format!("{} {}", it.event.customer.customer, it.event.id),
             Err(problem) => problem.summary(),
         }
     });
-    told.collect()
+    summaries.collect()
 }
 
 fn json(value: &str) -> Vec<String> {
@@ -52,7 +52,7 @@ fn json(value: &str) -> Vec<String> {
 }
 
 #[test]
-fn a_record_lends_its_id_and_time_to_events_of_every_form() {
+fn a_record_provides_the_default_id_and_time_in_every_format() {
     let list = r#"[{"customer_id":"ann","name":"a"}, 5, {"customer_id":"ann","name":"a","id":"x"},
         {"type":"track","userId":"bob","event":"b"},
         {"specversion":"1.0","id":"y","source":"s","type":"t","subject":"cy"}]"#;
@@ -69,7 +69,7 @@ fn a_record_lends_its_id_and_time_to_events_of_every_form() {
 }
 
 #[test]
-fn no_record_passes_without_a_trace_and_no_reason_tells_of_anybody() {
+fn every_invalid_record_has_a_reason_without_personal_data() {
     let cases = [
         ("", "no_event"),
         ("[]", "no_event"),

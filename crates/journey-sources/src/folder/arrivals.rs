@@ -1,4 +1,4 @@
-//! Which of the files in a directory their writers are done with.
+//! Detects which files in a directory are completely written.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -12,7 +12,7 @@ use tokio::time::Instant;
 
 use crate::limits::{FILES_WATCHED_MAX, UNFINISHED_REST_FACTOR};
 
-/// How programs name what they are still writing.
+/// Suffixes that programs give to files that they are still writing.
 const UNFINISHED: [&str; 7] = [
     ".tmp",
     ".temp",
@@ -23,14 +23,14 @@ const UNFINISHED: [&str; 7] = [
     "~",
 ];
 
-/// What changes when a file does: which it is, its size, when it was written.
-type Shape = (u64, u64, i64, i64);
+/// The inode, size and modification time (seconds, nanoseconds) of a file.
+type FileState = (u64, u64, i64, i64);
 
-/// The files that wait, each with since when it is as it is.
+/// The waiting files, each with the time since which it is unchanged.
 #[derive(Debug, Default)]
 pub(super) struct Arrivals {
-    files: BTreeMap<OsString, (Shape, Instant)>,
-    /// Also those that are not watched yet.
+    files: BTreeMap<OsString, (FileState, Instant)>,
+    /// The number of waiting files, including those that are not monitored yet.
     n_files: u64,
 }
 
@@ -39,26 +39,27 @@ impl Arrivals {
         self.n_files
     }
 
-    /// The first file by name that has rested long enough; it is forgotten here.
+    /// Removes and returns the first file by name that has been unchanged for long enough.
     pub(super) fn next(
         &mut self,
         directory: &Path,
         rest: Duration,
     ) -> io::Result<Option<OsString>> {
-        // A directory with many files is not listed again for each of them.
-        if let Some(name) = self.at_rest(directory, rest) {
+        // Avoid listing a large directory again for each file.
+        if let Some(name) = self.next_settled(directory, rest) {
             return Ok(Some(name));
         }
-        self.look(directory)?;
-        Ok(self.at_rest(directory, rest))
+        self.scan(directory)?;
+        Ok(self.next_settled(directory, rest))
     }
 
-    fn at_rest(&mut self, directory: &Path, rest: Duration) -> Option<OsString> {
-        let (name, _) = self.files.iter().find(|(name, (shape, since))| {
-            let (path, rested) = (directory.join(name), since.elapsed());
-            rested >= rest
-                && shape_of(&path) == Some(*shape)
-                && (rested >= rest * UNFINISHED_REST_FACTOR || looks_whole(&path, shape.1))
+    fn next_settled(&mut self, directory: &Path, rest: Duration) -> Option<OsString> {
+        let (name, _) = self.files.iter().find(|(name, (state, since))| {
+            let (path, unchanged_for) = (directory.join(name), since.elapsed());
+            unchanged_for >= rest
+                && file_state(&path) == Some(*state)
+                && (unchanged_for >= rest * UNFINISHED_REST_FACTOR
+                    || has_complete_ending(&path, state.1))
         })?;
         let name = name.clone();
         self.files.remove(&name);
@@ -66,7 +67,7 @@ impl Arrivals {
         Some(name)
     }
 
-    fn look(&mut self, directory: &Path) -> io::Result<()> {
+    fn scan(&mut self, directory: &Path) -> io::Result<()> {
         let (mut files, mut n_files) = (BTreeMap::new(), 0);
         for entry in std::fs::read_dir(directory)? {
             let name = entry?.file_name();
@@ -74,12 +75,12 @@ impl Arrivals {
             if lower.starts_with(['.', '~']) || UNFINISHED.iter().any(|end| lower.ends_with(end)) {
                 continue;
             }
-            let Some(shape) = shape_of(&directory.join(&name)) else {
+            let Some(state) = file_state(&directory.join(&name)) else {
                 continue;
             };
-            let before = self.files.get(&name).filter(|(before, _)| *before == shape);
+            let before = self.files.get(&name).filter(|(before, _)| *before == state);
             let since = before.map_or_else(Instant::now, |(_, since)| *since);
-            files.insert(name, (shape, since));
+            files.insert(name, (state, since));
             n_files += 1;
             if files.len() > FILES_WATCHED_MAX {
                 files.pop_last();
@@ -90,16 +91,17 @@ impl Arrivals {
     }
 }
 
-/// `None` of directories, and of links, which could lead to anything that the node may read.
-fn shape_of(path: &Path) -> Option<Shape> {
+/// Returns `None` for directories, and for symlinks, which could expose any file that the node can
+/// read.
+fn file_state(path: &Path) -> Option<FileState> {
     let file = std::fs::symlink_metadata(path).ok()?;
-    let shape = (file.ino(), file.len(), file.mtime(), file.mtime_nsec());
-    file.is_file().then_some(shape)
+    let state = (file.ino(), file.len(), file.mtime(), file.mtime_nsec());
+    file.is_file().then_some(state)
 }
 
-/// Whether it ends as a line or a JSON value does. Of gzip that cannot be seen, but its reader finds
-/// out.
-fn looks_whole(path: &Path, size_bytes: u64) -> bool {
+/// Whether the file ends like a line or a JSON value. A gzip file always passes, because its
+/// decoder detects truncation.
+fn has_complete_ending(path: &Path, size_bytes: u64) -> bool {
     let ends = || {
         let (file, mut first, mut last) = (File::open(path)?, [0; 2], [0; 2]);
         file.read_exact_at(&mut first, 0)?;

@@ -1,4 +1,4 @@
-//! The events of one file, read on a thread of its own.
+//! Reads the events of one file on a blocking thread.
 
 use std::fs::File;
 use std::io::{self, Read as _};
@@ -12,25 +12,25 @@ use journey_types::{CustomerEvent, Position, with_sources};
 use sha2::{Digest as _, Sha256};
 use tokio::sync::mpsc;
 
-use super::tray::{Ending, TakenFile};
+use super::tray::{ClaimedFile, FileSummary};
 use crate::reader::{Content, Record};
 
-/// Stands for the line where the file cannot be read on: behind every other.
+/// The line number for an error that stops the whole file. It sorts after all other lines.
 const WHOLE_FILE: u64 = u64::MAX;
 
-/// What a file gives, in its order.
+/// An item read from a file.
 pub(super) enum Line {
-    /// The so manieth event that begins at a line, or why it is none.
+    /// The event with index `item` among those that start at line `number`, or its problem.
     Event {
         number: u64,
         item: u64,
         read: Box<Result<CustomerEvent, LineProblem>>,
     },
-    /// Nothing more.
-    End(Ending),
+    /// The end of the file.
+    End(FileSummary),
 }
 
-/// Where a line lies. Without the name of its file, which may be somebody's.
+/// The location of a line. It omits the file name, which may contain personal data.
 pub(super) fn place(serial: u64, number: u64) -> String {
     match number {
         WHOLE_FILE => serial.to_string(),
@@ -38,9 +38,9 @@ pub(super) fn place(serial: u64, number: u64) -> String {
     }
 }
 
-/// Sends all of a file, until nobody listens.
-pub(super) fn send(file: &TakenFile, format: &LineFormat, lines: &mpsc::Sender<Line>) {
-    // What cannot be hashed cannot be read either, and is rejected for that.
+/// Sends all items of a file, until the receiver is dropped.
+pub(super) fn send(file: &ClaimedFile, format: &LineFormat, lines: &mpsc::Sender<Line>) {
+    // A file that cannot be hashed cannot be read either, and is rejected by the read.
     let (digest, size_bytes) = digest_of(&file.path).unwrap_or_default();
     let is_repeat = file.was_done(&digest);
     if is_repeat {
@@ -48,24 +48,24 @@ pub(super) fn send(file: &TakenFile, format: &LineFormat, lines: &mpsc::Sender<L
     } else {
         let listening = lines.clone();
         let input = InputFile::at(&file.path).read_until(Arc::new(move || listening.is_closed()));
-        let remarks = each(&input, format, |line| lines.blocking_send(line).is_ok());
+        let remarks = for_each_line(&input, format, |line| lines.blocking_send(line).is_ok());
         for remark in remarks {
             let remark = remark.replace(&**input.name(), "the file");
             tracing::info!(file = file.serial, remark, "file read with a remark");
         }
     }
-    drop(lines.blocking_send(Line::End(Ending { digest, size_bytes })));
+    drop(lines.blocking_send(Line::End(FileSummary { digest, size_bytes })));
 }
 
-/// What begins at a line; at line 0, what keeps the file from being read to its end.
-pub(super) fn find(file: &TakenFile, format: &LineFormat, wanted: u64) -> Vec<Record> {
+/// Returns the records that start at a line. Line 0 selects the error that stopped the read.
+pub(super) fn find(file: &ClaimedFile, format: &LineFormat, wanted: u64) -> Vec<Record> {
     let mut place = file.path.display().to_string();
     if wanted > 0 {
         place = format!("{place}:{wanted}");
     }
     let wanted = if wanted == 0 { WHOLE_FILE } else { wanted };
     let mut records = Vec::new();
-    each(&InputFile::at(&file.path), format, |line| {
+    for_each_line(&InputFile::at(&file.path), format, |line| {
         let Line::Event { number, read, .. } = line else {
             return false;
         };
@@ -82,11 +82,15 @@ pub(super) fn find(file: &TakenFile, format: &LineFormat, wanted: u64) -> Vec<Re
     records
 }
 
-/// Gives each event to `take` while it wants more; answers what there is to remark.
-fn each(input: &InputFile, format: &LineFormat, mut take: impl FnMut(Line) -> bool) -> Vec<String> {
+/// Passes each item to `on_line` until it returns `false`. Returns the warnings about the file.
+fn for_each_line(
+    input: &InputFile,
+    format: &LineFormat,
+    mut on_line: impl FnMut(Line) -> bool,
+) -> Vec<String> {
     let mut last = (0, 0);
     let read = read_events::<Option<ReadError>>(input, format, |number, event| {
-        // Positions only ever rise, whatever line a reader names.
+        // Positions must increase, even if the reader reports an earlier line.
         last = if number > last.0 {
             (number, 0)
         } else {
@@ -94,7 +98,7 @@ fn each(input: &InputFile, format: &LineFormat, mut take: impl FnMut(Line) -> bo
         };
         let (number, item) = last;
         let read = Box::new(event.map_err(|bad| bad.problem));
-        take(Line::Event { number, item, read })
+        on_line(Line::Event { number, item, read })
             .then_some(())
             .ok_or(None)
     });
@@ -104,7 +108,7 @@ fn each(input: &InputFile, format: &LineFormat, mut take: impl FnMut(Line) -> bo
         Err(Some(error)) => {
             let read = Box::new(Err(LineProblem::new("unreadable", with_sources(&error))));
             let (number, item) = (WHOLE_FILE, 0);
-            take(Line::Event { number, item, read });
+            on_line(Line::Event { number, item, read });
             Vec::new()
         }
     }
@@ -112,12 +116,12 @@ fn each(input: &InputFile, format: &LineFormat, mut take: impl FnMut(Line) -> bo
 
 fn digest_of(path: &Path) -> io::Result<(String, u64)> {
     let (mut file, mut hash) = (File::open(path)?, Sha256::new());
-    let (mut piece, mut size_bytes) = (vec![0; 64 * 1024], 0);
+    let (mut chunk, mut size_bytes) = (vec![0; 64 * 1024], 0);
     loop {
-        match file.read(&mut piece)? {
+        match file.read(&mut chunk)? {
             0 => return Ok((HEXLOWER.encode(&hash.finalize()[..16]), size_bytes)),
             n_read => {
-                hash.update(&piece[..n_read]);
+                hash.update(&chunk[..n_read]);
                 size_bytes += n_read as u64;
             }
         }

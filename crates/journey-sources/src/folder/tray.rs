@@ -1,5 +1,5 @@
-//! Where the files of a directory lie. Each step is one rename, so after a crash the directory
-//! itself says what was going on.
+//! Moves files through the subdirectories of a directory source. Each step is one rename, so the
+//! directory layout is enough to recover after a crash.
 
 use std::collections::VecDeque;
 use std::fs::{self, File, TryLockError};
@@ -11,26 +11,26 @@ use super::arrivals::Arrivals;
 use crate::limits::READ_FILES_WATCHED_MAX;
 use crate::reader::Lag;
 
-/// Holds the number of the directory's source partition, and is locked by who reads the directory.
+/// The lock file of the reader. It also stores the number of the directory's source partition.
 const LOCK: &str = ".journeyd";
 const READING: &str = "reading";
 const DONE: &str = "done";
 const SET_ASIDE: &str = "set-aside";
-/// Beside a file of which something is rejected.
+/// The marker next to a file that has rejected records.
 const MARK: &str = ".set-aside";
 
-/// A file in a directory of its own, which is called as its serial.
+/// A claimed file, in its own directory that is named after its serial.
 #[derive(Debug, Clone)]
-pub(super) struct TakenFile {
+pub(super) struct ClaimedFile {
     pub(super) serial: u64,
     pub(super) path: PathBuf,
     own_directory: PathBuf,
     done: PathBuf,
 }
 
-/// What a file was when its reading began.
+/// The digest and size of a file when its read started.
 #[derive(Debug, Clone)]
-pub(super) struct Ending {
+pub(super) struct FileSummary {
     pub(super) digest: String,
     pub(super) size_bytes: u64,
 }
@@ -41,15 +41,15 @@ pub(super) struct Tray {
     rest: Duration,
     lock: Option<File>,
     arrivals: Arrivals,
-    /// The latest files that were put away, each with the size that was read.
+    /// The most recently archived files, each with the size that was read.
     read: VecDeque<(PathBuf, u64)>,
-    /// Whether a file may not be moved, as that of another user in a sticky directory.
+    /// Whether a file cannot be moved, such as another user's file in a sticky directory.
     has_stuck_file: bool,
 }
 
-impl TakenFile {
-    /// Whether `done/` contains a file with this content. A file that an operator moves out, to have
-    /// it read again, leaves an empty directory behind.
+impl ClaimedFile {
+    /// Whether `done/` contains a file with this content. A file that an operator moves out, to
+    /// have it read again, leaves an empty directory behind.
     pub(super) fn was_done(&self, digest: &str) -> bool {
         let has_file = |mut entries: fs::ReadDir| entries.next().is_some();
         !digest.is_empty() && fs::read_dir(self.done.join(digest)).is_ok_and(has_file)
@@ -77,8 +77,8 @@ impl Tray {
         &self.path
     }
 
-    /// Takes the directory for this process and answers its source partition; `None` while another
-    /// one has it.
+    /// Locks the directory and returns its source partition, or `None` if another process holds the
+    /// lock.
     pub(super) fn lock(&mut self) -> io::Result<Option<u64>> {
         let mut options = File::options();
         options.read(true).append(true).create(true);
@@ -93,7 +93,7 @@ impl Tray {
         let source_partition = match text.trim().parse() {
             Ok(source_partition) => source_partition,
             Err(_) => {
-                // Not 0, which is the source partition of other kinds.
+                // Not 0, which other kinds of sources use.
                 let source_partition = u64::from(rand::random::<u32>()) + 1;
                 lock.set_len(0)?;
                 writeln!(lock, "{source_partition}")?;
@@ -109,35 +109,35 @@ impl Tray {
         Ok(Some(source_partition))
     }
 
-    /// The file that was being read, or else the next that is ready, under that serial; and what
-    /// waits behind it.
-    pub(super) fn take(&mut self, serial: u64) -> io::Result<(Option<TakenFile>, Lag)> {
-        // A directory that was made anew is another source partition.
+    /// Returns the unfinished file, or else claims the next ready file under `serial`. Also returns
+    /// the remaining backlog.
+    pub(super) fn claim_next(&mut self, serial: u64) -> io::Result<(Option<ClaimedFile>, Lag)> {
+        // A recreated directory is a different source partition.
         fs::metadata(self.path.join(LOCK))?;
-        self.bring_back_grown()?;
-        let mut n_left_lying = 0;
-        let mut file = self.left_over()?;
+        self.requeue_grown_file()?;
+        let mut n_unmovable = 0;
+        let mut file = self.unfinished_file()?;
         if file.is_none()
             && let Some(name) = self.arrivals.next(&self.path, self.rest)?
         {
             let own_directory = self.path.join(READING).join(serial.to_string());
             fs::create_dir(&own_directory)?;
             match fs::rename(self.path.join(&name), own_directory.join(&name)) {
-                // Its writer has taken it back.
+                // The writer has removed the file.
                 Err(error) if error.kind() == ErrorKind::NotFound => {}
-                // It rests anew, and others are read meanwhile.
+                // The file starts a new quiet period, and other files are read meanwhile.
                 Err(error) if error.kind() == ErrorKind::PermissionDenied => {
                     self.has_stuck_file = true;
-                    n_left_lying = 1;
+                    n_unmovable = 1;
                 }
                 moved => moved?,
             }
             for changed in [&own_directory, &self.path.join(READING), &self.path] {
                 sync(changed)?;
             }
-            file = self.left_over()?;
+            file = self.unfinished_file()?;
         }
-        let n_records = self.arrivals.n_files() + n_left_lying;
+        let n_records = self.arrivals.n_files() + n_unmovable;
         self.has_stuck_file &= n_records > 0;
         let stuck = "file not read: no permission to move it; make the node's user the owner of the \
              directory";
@@ -153,9 +153,9 @@ impl Tray {
         ))
     }
 
-    /// Moves a file that is read to where it stays.
-    pub(super) fn put_away(&mut self, file: &TakenFile, ending: &Ending) -> io::Result<()> {
-        let (serial, digest) = (file.serial, &ending.digest);
+    /// Moves a processed file to its final directory.
+    pub(super) fn archive(&mut self, file: &ClaimedFile, summary: &FileSummary) -> io::Result<()> {
+        let (serial, digest) = (file.serial, &summary.digest);
         let to = if file.own_directory.join(MARK).exists() || digest.is_empty() {
             self.path.join(SET_ASIDE).join(serial.to_string())
         } else if file.was_done(digest) {
@@ -163,12 +163,12 @@ impl Tray {
         } else {
             file.done.join(digest)
         };
-        // Whoever tidies up may remove these too.
+        // A cleanup job may have removed the parent directory.
         fs::create_dir_all(to.parent().unwrap_or(&self.path))?;
         fs::rename(&file.own_directory, &to)?;
         if !digest.is_empty() {
-            let lies_at = to.join(file.path.file_name().unwrap_or_default());
-            self.read.push_back((lies_at, ending.size_bytes));
+            let archived_path = to.join(file.path.file_name().unwrap_or_default());
+            self.read.push_back((archived_path, summary.size_bytes));
         }
         if self.read.len() > READ_FILES_WATCHED_MAX {
             self.read.pop_front();
@@ -176,8 +176,8 @@ impl Tray {
         Ok(())
     }
 
-    /// The file with that serial, where something of it is rejected.
-    pub(super) fn find(&self, serial: u64) -> io::Result<Option<TakenFile>> {
+    /// Finds the file with this serial among those that can have rejected records.
+    pub(super) fn find(&self, serial: u64) -> io::Result<Option<ClaimedFile>> {
         for directory in [SET_ASIDE, READING] {
             if self.path.join(directory).join(serial.to_string()).is_dir() {
                 return self.file_in(directory, serial);
@@ -186,9 +186,9 @@ impl Tray {
         Ok(None)
     }
 
-    /// A writer who had only paused goes on in the file wherever it lies. It is dropped anew then,
-    /// and its ids tell what was read.
-    fn bring_back_grown(&mut self) -> io::Result<()> {
+    /// A writer that only paused keeps appending to the file after it was moved. Such a file is
+    /// moved back and read again, and its events are deduplicated by ID.
+    fn requeue_grown_file(&mut self) -> io::Result<()> {
         let has_grown = |(path, size_bytes): &(PathBuf, u64)| {
             fs::symlink_metadata(path).is_ok_and(|file| file.len() > *size_bytes)
         };
@@ -204,7 +204,7 @@ impl Tray {
         fs::rename(&path, self.path.join(name))
     }
 
-    fn left_over(&self) -> io::Result<Option<TakenFile>> {
+    fn unfinished_file(&self) -> io::Result<Option<ClaimedFile>> {
         let names = fs::read_dir(self.path.join(READING))?;
         let names = names.collect::<io::Result<Vec<_>>>()?.into_iter();
         let serials = names.filter_map(|entry| entry.file_name().to_str()?.parse().ok());
@@ -219,12 +219,12 @@ impl Tray {
         Ok(None)
     }
 
-    fn file_in(&self, directory: &str, serial: u64) -> io::Result<Option<TakenFile>> {
+    fn file_in(&self, directory: &str, serial: u64) -> io::Result<Option<ClaimedFile>> {
         let own_directory = self.path.join(directory).join(serial.to_string());
         for entry in fs::read_dir(&own_directory)? {
             let entry = entry?;
             if entry.file_name() != MARK && entry.file_type()?.is_file() {
-                return Ok(Some(TakenFile {
+                return Ok(Some(ClaimedFile {
                     serial,
                     path: entry.path(),
                     own_directory,
@@ -236,7 +236,7 @@ impl Tray {
     }
 }
 
-/// Not every file system can sync a directory; those write it at once.
+/// Ignores file systems that cannot sync a directory. They write it immediately.
 fn sync(directory: &Path) -> io::Result<()> {
     match File::open(directory)?.sync_all() {
         Err(error)

@@ -71,7 +71,8 @@ pub(super) fn committed(
         && let Some(bytes) = split_batch(&mut records)
     {
         if let Some(Marker { producer, offset }) = Marker::parse(&bytes) {
-            // The transactions that began before the marker are known before it ends one of them.
+            // Register the transactions that began before the marker, because it may end one of
+            // them.
             while let Some(begun) = aborted.next_if(|it| it.first_offset <= offset) {
                 aborting.insert(begun.producer_id.0);
             }

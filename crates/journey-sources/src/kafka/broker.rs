@@ -1,4 +1,4 @@
-//! One connection to a broker, and the three questions that a reader has.
+//! A connection to one broker, with the three requests that a reader needs.
 
 use std::collections::BTreeMap;
 use std::error::Error;
@@ -42,7 +42,7 @@ pub(super) type Layout = BTreeMap<(String, u16), Vec<u64>>;
 #[derive(Debug, Clone, Copy)]
 pub(super) enum End {
     Earliest,
-    /// Of what is committed.
+    /// The end of the committed records.
     Latest,
 }
 
@@ -52,8 +52,11 @@ pub(super) struct Broker {
 }
 
 impl Broker {
-    /// The first of the configured ones that lets us in.
-    pub(super) async fn any_of(connection: &Connection, sasl: Sasl) -> Result<Self, SourceError> {
+    /// Connects to the first configured broker that accepts the connection.
+    pub(super) async fn connect_any(
+        connection: &Connection,
+        sasl: Sasl,
+    ) -> Result<Self, SourceError> {
         let mut failures = Vec::new();
         for server in &connection.servers {
             match Self::connect(server, connection, sasl).await {
@@ -108,22 +111,22 @@ impl Broker {
         let request = MetadataRequest::default()
             .with_topics(Some(vec![wanted]))
             .with_allow_auto_topic_creation(false);
-        let answer = self.request(&request, METADATA_VERSIONS).await?;
+        let response = self.request(&request, METADATA_VERSIONS).await?;
         let mut layout = Layout::new();
-        for found in &answer.topics {
-            if let Some(refusal) = ResponseError::try_from_code(found.error_code) {
-                return Err(refused(topic, None, refusal));
+        for found in &response.topics {
+            if let Some(code) = ResponseError::try_from_code(found.error_code) {
+                return Err(broker_error(topic, None, code));
             }
             for partition in &found.partitions {
                 let source_partition = u64::from(partition.partition_index.unsigned_abs());
-                let mut brokers = answer.brokers.iter();
+                let mut brokers = response.brokers.iter();
                 let leader = brokers.find(|it| it.node_id == partition.leader_id);
                 let server = leader.and_then(|it| {
                     let port = u16::try_from(it.port).ok()?;
                     Some((it.host.to_string(), port))
                 });
                 let none = || {
-                    refused(
+                    broker_error(
                         topic,
                         Some(source_partition),
                         ResponseError::LeaderNotAvailable,
@@ -136,20 +139,24 @@ impl Broker {
             }
         }
         if layout.is_empty() {
-            return Err(refused(topic, None, ResponseError::UnknownTopicOrPartition));
+            return Err(broker_error(
+                topic,
+                None,
+                ResponseError::UnknownTopicOrPartition,
+            ));
         }
         layout.values_mut().for_each(|led| led.sort_unstable());
         Ok(layout)
     }
 
-    /// One offset for each partition, in their order.
+    /// Returns one offset per partition, in the order of `partitions`.
     pub(super) async fn offsets(
         &mut self,
         topic: &str,
         partitions: &[u64],
         end: End,
     ) -> Result<Vec<u64>, SourceError> {
-        let asked = partitions.iter().map(|it| {
+        let requested = partitions.iter().map(|it| {
             ListOffsetsPartition::default()
                 .with_partition_index(int32(*it))
                 .with_timestamp(match end {
@@ -157,29 +164,29 @@ impl Broker {
                     End::Latest => -1,
                 })
         });
-        let asked = ListOffsetsTopic::default()
+        let requested = ListOffsetsTopic::default()
             .with_name(name_of(topic))
-            .with_partitions(asked.collect());
+            .with_partitions(requested.collect());
         let request = ListOffsetsRequest::default()
             .with_replica_id(CONSUMER)
             .with_isolation_level(READ_COMMITTED)
-            .with_topics(vec![asked]);
-        let answer = self.request(&request, LIST_OFFSETS_VERSIONS).await?;
+            .with_topics(vec![requested]);
+        let response = self.request(&request, LIST_OFFSETS_VERSIONS).await?;
         let offset_of = |partition: &u64| {
-            let mut answers = answer.topics.iter().flat_map(|it| &it.partitions);
-            let found = answers.find(|it| it.partition_index == int32(*partition));
-            let refusal = found.and_then(|it| ResponseError::try_from_code(it.error_code));
+            let mut responses = response.topics.iter().flat_map(|it| &it.partitions);
+            let found = responses.find(|it| it.partition_index == int32(*partition));
+            let code = found.and_then(|it| ResponseError::try_from_code(it.error_code));
             let offset = found.and_then(|it| u64::try_from(it.offset).ok());
-            offset.filter(|_| refusal.is_none()).ok_or_else(|| {
-                let refusal = refusal.unwrap_or(ResponseError::OffsetNotAvailable);
-                refused(topic, Some(*partition), refusal)
+            offset.filter(|_| code.is_none()).ok_or_else(|| {
+                let code = code.unwrap_or(ResponseError::OffsetNotAvailable);
+                broker_error(topic, Some(*partition), code)
             })
         };
         partitions.iter().map(offset_of).collect()
     }
 
-    /// Batches of partitions from an offset each, about so many bytes in all; where there are none
-    /// it waits so long for some.
+    /// Fetches about `size_bytes` in total from the given (partition, offset) pairs. If there are
+    /// no records, the broker waits up to `wait`.
     pub(super) async fn fetch(
         &mut self,
         topic: &str,
@@ -187,27 +194,27 @@ impl Broker {
         size_bytes: usize,
         wait: Option<Duration>,
     ) -> Result<BTreeMap<u64, PartitionData>, SourceError> {
-        let asked = wanted.iter().map(|(partition, offset)| {
+        let requested = wanted.iter().map(|(partition, offset)| {
             FetchPartition::default()
                 .with_partition(int32(*partition))
                 .with_fetch_offset(i64::try_from(*offset).unwrap_or(i64::MAX))
                 .with_partition_max_bytes(int32(size_bytes))
         });
-        let asked = FetchTopic::default()
+        let requested = FetchTopic::default()
             .with_topic(name_of(topic))
-            .with_partitions(asked.collect());
+            .with_partitions(requested.collect());
         let request = FetchRequest::default()
             .with_replica_id(CONSUMER)
             .with_max_wait_ms(int32(wait.unwrap_or_default().as_millis()))
             .with_min_bytes(1)
             .with_max_bytes(int32(size_bytes))
             .with_isolation_level(READ_COMMITTED)
-            .with_topics(vec![asked]);
-        let answer = self.request(&request, FETCH_VERSIONS).await?;
-        if let Some(refusal) = ResponseError::try_from_code(answer.error_code) {
-            return Err(refused(topic, None, refusal));
+            .with_topics(vec![requested]);
+        let response = self.request(&request, FETCH_VERSIONS).await?;
+        if let Some(code) = ResponseError::try_from_code(response.error_code) {
+            return Err(broker_error(topic, None, code));
         }
-        let partitions = answer.responses.into_iter().flat_map(|it| it.partitions);
+        let partitions = response.responses.into_iter().flat_map(|it| it.partitions);
         let by_source_partition =
             partitions.map(|it| (u64::from(it.partition_index.unsigned_abs()), it));
         Ok(by_source_partition.collect())
@@ -228,16 +235,20 @@ impl Broker {
     }
 }
 
-/// A broker's refusal in words.
-pub(super) fn refused(topic: &str, partition: Option<u64>, refusal: ResponseError) -> SourceError {
+/// Converts a broker's error code to an error with a message.
+pub(super) fn broker_error(
+    topic: &str,
+    partition: Option<u64>,
+    code: ResponseError,
+) -> SourceError {
     let which = match partition {
         Some(partition) => format!("partition {partition} of topic {topic}"),
         None => format!("topic {topic}"),
     };
-    SourceError::Failed(if refusal == ResponseError::UnknownTopicOrPartition {
+    SourceError::Failed(if code == ResponseError::UnknownTopicOrPartition {
         format!("the brokers have no {which}")
     } else {
-        format!("{which} cannot be read: {refusal}")
+        format!("{which} cannot be read: {code}")
     })
 }
 

@@ -9,7 +9,7 @@ use kafka_protocol::records::Compression;
 use ruzstd::decoding::StreamingDecoder;
 
 use super::wire::WireError;
-use crate::limits::KAFKA_ANSWER_SIZE_BYTES_MAX;
+use crate::limits::KAFKA_RESPONSE_SIZE_BYTES_MAX;
 
 /// Returns the uncompressed records of a batch.
 pub(super) fn decompress(mut data: Bytes, compression: Compression) -> Result<Bytes, WireError> {
@@ -31,7 +31,7 @@ pub(super) fn decompress(mut data: Bytes, compression: Compression) -> Result<By
 }
 
 fn append(decoder: impl Read, output: &mut Vec<u8>) -> Result<(), WireError> {
-    let limit = KAFKA_ANSWER_SIZE_BYTES_MAX;
+    let limit = KAFKA_RESPONSE_SIZE_BYTES_MAX;
     let room = limit + 1 - output.len();
     decoder.take(room as u64).read_to_end(output)?;
     if output.len() > limit {

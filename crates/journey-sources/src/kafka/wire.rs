@@ -14,7 +14,7 @@ use kafka_protocol::protocol::{Decodable, Encodable, HeaderVersion};
 use rsasl::prelude::{Mechname, SASLClient, SASLConfig};
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 
-use crate::limits::KAFKA_ANSWER_SIZE_BYTES_MAX;
+use crate::limits::KAFKA_RESPONSE_SIZE_BYTES_MAX;
 use crate::options::Sasl;
 
 /// A [`std::io::Error`] if the connection is lost, and a protocol error otherwise.
@@ -156,8 +156,8 @@ impl Wire {
 
     async fn read_frame(&mut self) -> Result<Bytes, WireError> {
         let size_bytes = usize::try_from(self.socket.read_u32().await?)?;
-        if size_bytes > KAFKA_ANSWER_SIZE_BYTES_MAX {
-            let limit = KAFKA_ANSWER_SIZE_BYTES_MAX;
+        if size_bytes > KAFKA_RESPONSE_SIZE_BYTES_MAX {
+            let limit = KAFKA_RESPONSE_SIZE_BYTES_MAX;
             return Err(
                 format!("the response has {size_bytes} bytes; the limit is {limit}").into(),
             );

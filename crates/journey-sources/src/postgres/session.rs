@@ -1,5 +1,5 @@
-//! The connection to a database, and all that is asked of it. Nothing is prepared or set, so it
-//! may go through a pooler.
+//! The database connection and all queries. It uses no prepared statements or session settings, so
+//! it works through a connection pooler.
 
 use std::ops::Range;
 use std::pin::pin;
@@ -21,35 +21,35 @@ use crate::limits::{
 };
 use crate::options::{Connection, address_of};
 
-/// Rows from the place in `$2` and `$3` on; `$1` is always the table.
+/// Selects rows from the position in `$2` and `$3` on. `$1` is always the table.
 const FROM_PLACE: &str = "(o.tx, o.id) >= ($2::xid8, $3)";
 /// A row's `written_at` in Unix milliseconds.
 const WRITTEN_AT_MS: &str =
     "CASE WHEN isfinite(o.written_at) THEN floor(extract(epoch FROM o.written_at) * 1000) END";
 
-/// The transaction of a row, and its id as [`part_of`] has it.
+/// A row's transaction, and its ID as converted by [`part_of`].
 pub(super) type Place = (u64, u64);
 
 /// One row of the outbox.
 pub(super) struct Row {
     pub(super) relation: u32,
     pub(super) place: Place,
-    /// Or its size, where it is too large.
+    /// The body, or its size if it is too large.
     pub(super) body: Result<String, usize>,
     /// The time of the insert, if the table records it.
     pub(super) written_at: Option<Timestamp>,
 }
 
-/// The table and its database at one moment.
-pub(super) struct Standing {
+/// A snapshot of the table and its database.
+pub(super) struct TableStatus {
     pub(super) relation: u32,
-    /// Every transaction before this one is over.
+    /// All transactions before this one have finished.
     pub(super) oldest_open: u64,
-    /// No transaction from this one on is.
+    /// No transaction from this one on has finished.
     pub(super) n_begun: u64,
     /// The transaction of the last row.
     pub(super) newest_row: Option<u64>,
-    /// Rows from the place that was asked for.
+    /// The number of rows from the requested position on.
     pub(super) n_waiting: u64,
 }
 
@@ -63,21 +63,21 @@ pub(super) struct LowestUnread {
 
 pub(super) struct Session {
     client: Client,
-    /// As it was configured.
+    /// The table name as configured.
     name: String,
-    /// As SQL names it.
+    /// The table name quoted for SQL.
     table: String,
     /// The SQL expression for the time of a row's insert.
     insert_time: &'static str,
     _connection: AbortOnDropHandle<Result<(), Error>>,
 }
 
-/// An id as a number without a sign, in the same order.
+/// Maps an ID to an unsigned number, preserving order.
 const fn part_of(id: i64) -> u64 {
     id.cast_unsigned() ^ (1 << 63)
 }
 
-/// The way back.
+/// The inverse of [`part_of`].
 pub(super) const fn id_of(part: u64) -> i64 {
     (part ^ (1 << 63)).cast_signed()
 }
@@ -113,7 +113,7 @@ impl Session {
         };
         let servers: Vec<String> = connection.servers.iter().map(address_of).collect();
         let attempt = format!("connecting to {}", servers.join(", "));
-        let (client, task) = connected.map_err(|error| in_words(&attempt, &error))?;
+        let (client, task) = connected.map_err(|error| database_error(&attempt, &error))?;
         let quoted = table.split('.');
         let quoted = quoted.map(|name| format!("\"{}\"", name.replace('"', "\"\"")));
         let mut session = Self {
@@ -143,9 +143,10 @@ impl Session {
         found.map_err(|error| self.failed(&error))
     }
 
-    /// The next rows before which none can turn up any more.
+    /// The next rows before which no other row can appear any more.
     pub(super) async fn rows_from(&self, from: Place) -> Result<Vec<Row>, SourceError> {
-        // A bare `tx` in ORDER BY would mean the text that is selected, and 1000 would sort before 999.
+        // A bare `tx` in ORDER BY would mean the text that is selected, and 1000 would sort before
+        // 999.
         let which = format!(
             "{FROM_PLACE} AND o.tx < pg_snapshot_xmin(pg_current_snapshot())
              ORDER BY o.tx, o.id LIMIT {EVENTS_AT_ONCE_MAX}"
@@ -153,7 +154,7 @@ impl Session {
         self.rows(&which, from).await
     }
 
-    /// The committed rows from a place on whose IDs are in the range, in the order of their IDs.
+    /// The committed rows from a position on whose IDs are in the range, ordered by ID.
     pub(super) async fn rows_by_id(
         &self,
         from: Place,
@@ -167,7 +168,7 @@ impl Session {
         self.rows(&which, from).await
     }
 
-    /// Finds the lowest ID of the committed rows from a place on. Continuing from the previous
+    /// Finds the lowest ID of the committed rows from a position on. Continuing from the previous
     /// result avoids a scan of the whole backlog, or of all old rows, for every batch.
     pub(super) async fn lowest_unread(
         &self,
@@ -197,7 +198,7 @@ impl Session {
         lowest.map_err(|error| self.failed(&error))
     }
 
-    /// The row with that id.
+    /// The row with this ID.
     pub(super) async fn row(&self, id: i64) -> Result<Option<Row>, SourceError> {
         let rows = self.rows("o.id = $3 LIMIT 1", (0, part_of(id))).await?;
         Ok(rows.into_iter().next())
@@ -241,7 +242,7 @@ impl Session {
         reading.await.map_err(|error| self.failed(&error))
     }
 
-    pub(super) async fn standing(&self, from: Place) -> Result<Standing, SourceError> {
+    pub(super) async fn status(&self, from: Place) -> Result<TableStatus, SourceError> {
         let table = &self.table;
         let query = format!(
             "SELECT $1::regclass::oid, pg_snapshot_xmin(now)::text, pg_snapshot_xmax(now)::text,
@@ -250,7 +251,7 @@ impl Session {
              FROM pg_current_snapshot() AS now"
         );
         let read = |row: tokio_postgres::Row| {
-            Ok(Standing {
+            Ok(TableStatus {
                 relation: row.try_get(0)?,
                 oldest_open: number(row.try_get(1)?),
                 n_begun: number(row.try_get(2)?),
@@ -258,11 +259,11 @@ impl Session {
                 n_waiting: row.try_get::<_, i64>(4)?.unsigned_abs(),
             })
         };
-        let standing = self.one(&query, from).await.and_then(read);
-        standing.map_err(|error| self.failed(&error))
+        let status = self.one(&query, from).await.and_then(read);
+        status.map_err(|error| self.failed(&error))
     }
 
-    /// The lowest id of all, where there are rows and none at that place or before it.
+    /// The lowest ID in the table, if it has rows and all of them come after `place`.
     pub(super) async fn lowest_id_if_all_after(
         &self,
         place: Place,
@@ -276,7 +277,7 @@ impl Session {
         lowest.map_err(|error| self.failed(&error))
     }
 
-    /// The process that has a transaction open, and for how long: as far as this user is told.
+    /// The process that holds a transaction open, and its age, if visible to this database user.
     pub(super) async fn holder(
         &self,
         tx: u64,
@@ -311,7 +312,7 @@ impl Session {
     }
 
     fn failed(&self, error: &Error) -> SourceError {
-        let failure = in_words(&format!("reading table {}", self.name), error);
+        let failure = database_error(&format!("reading table {}", self.name), error);
         let unfit = [SqlState::UNDEFINED_COLUMN, SqlState::UNDEFINED_FUNCTION];
         if !error.code().is_some_and(|code| unfit.contains(code)) {
             return failure;
@@ -322,15 +323,15 @@ impl Session {
     }
 }
 
-/// Without the details that a database adds, which may quote a row.
-fn in_words(attempt: &str, error: &Error) -> SourceError {
+/// Omits the details of a database error, which may quote a row.
+fn database_error(attempt: &str, error: &Error) -> SourceError {
     match error.as_db_error() {
-        Some(refusal) => SourceError::Failed(format!("{attempt}: {}", refusal.message())),
+        Some(db_error) => SourceError::Failed(format!("{attempt}: {}", db_error.message())),
         None => SourceError::of(attempt, error),
     }
 }
 
-/// The number of a transaction.
+/// Parses a transaction ID.
 fn number(text: &str) -> u64 {
     text.parse().unwrap_or(0)
 }

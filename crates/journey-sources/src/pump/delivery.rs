@@ -1,4 +1,4 @@
-//! Sends events until each has its final answer; nothing of the source goes on meanwhile.
+//! Sends events until each has a final verdict. The source reads nothing meanwhile.
 
 use journey_types::{CustomerEvent, Position, RejectedRecord};
 use tokio::time::{Instant, sleep};
@@ -7,7 +7,7 @@ use super::Pump;
 use crate::decode::Item;
 use crate::error::SourceError;
 use crate::limits::{
-    EVENTS_AT_ONCE_MAX, EVENTS_AT_ONCE_SIZE_BYTES_MAX, ITEMS_PER_ADVANCE_MAX, RESEND_PAUSE,
+    EVENTS_AT_ONCE_MAX, EVENTS_AT_ONCE_SIZE_BYTES_MAX, ITEMS_PER_ADVANCE_MAX, RESEND_DELAY,
     STALL_MAX,
 };
 use crate::reader::Reader;
@@ -20,23 +20,23 @@ impl Pump<'_> {
         reader: &mut dyn Reader,
     ) -> Result<(), SourceError> {
         while !items.is_empty() {
-            let (now, later) = items.split_at(n_at_once(items));
+            let (now, later) = items.split_at(next_request_len(items));
             items = later;
-            if self.n_between + now.len() > ITEMS_PER_ADVANCE_MAX {
+            if self.n_uncommitted + now.len() > ITEMS_PER_ADVANCE_MAX {
                 self.advance().await?;
             }
             let reasons = self.send(now).await?;
             if reasons.iter().any(Option::is_some) {
-                reader.note_rejected().await?;
+                reader.on_rejected().await?;
             }
             for (item, reason) in now.iter().zip(reasons) {
-                self.pass(item, reason);
+                self.acknowledge(item, reason);
             }
         }
         Ok(())
     }
 
-    /// Answers for each item why it is rejected, if it is.
+    /// Returns the rejection reason of each item, if any.
     pub(super) async fn send(&self, items: &[Item]) -> Result<Vec<Option<String>>, SourceError> {
         let known_reason = |item: &Item| match &item.event {
             Ok(_) => self.sent_early.get(&item.position).cloned().flatten(),
@@ -51,42 +51,42 @@ impl Pump<'_> {
         while !open.is_empty() {
             let events: Vec<&NumberedEvent> = open.iter().map(|(_, event)| *event).collect();
             let verdicts = self.sink.produce(&events).await.unwrap_or_else(|reason| {
-                let after = RESEND_PAUSE;
-                vec![Verdict::Later { reason, after }; events.len()]
+                let after = RESEND_DELAY;
+                vec![Verdict::Retry { reason, after }; events.len()]
             });
             assert_eq!(verdicts.len(), open.len(), "each event has its verdict");
-            let mut first_refusal = None;
+            let mut first_retry = None;
             for ((item_idx, event), verdict) in std::mem::take(&mut open).into_iter().zip(verdicts)
             {
                 match verdict {
                     Verdict::Accepted => self.progress.lock().n_accepted += 1,
                     Verdict::Duplicate => self.progress.lock().n_duplicates += 1,
-                    Verdict::Refused(reason) => reasons[item_idx] = Some(reason),
+                    Verdict::Rejected(reason) => reasons[item_idx] = Some(reason),
                     Verdict::Fenced(reason) => return Err(SourceError::Failed(reason)),
-                    Verdict::Later { reason, after } => {
-                        first_refusal.get_or_insert((reason, after));
+                    Verdict::Retry { reason, after } => {
+                        first_retry.get_or_insert((reason, after));
                         open.push((item_idx, event));
                     }
                 }
             }
-            match first_refusal {
-                // A customer with many events has room for more as soon as some are through.
+            match first_retry {
+                // Retry immediately after progress: a customer with many events has capacity again.
                 _ if open.len() < events.len() => moved_at = Instant::now(),
                 Some((reason, _)) if moved_at.elapsed() >= STALL_MAX => {
                     let problem = format!("the cluster is not accepting events: {reason}");
                     return Err(SourceError::Failed(problem));
                 }
-                Some((_, after)) => sleep(after.clamp(RESEND_PAUSE, STALL_MAX)).await,
+                Some((_, after)) => sleep(after.clamp(RESEND_DELAY, STALL_MAX)).await,
                 None => {}
             }
         }
         Ok(reasons)
     }
 
-    /// An item has its final answer, and so has everything before it.
-    fn pass(&mut self, item: &Item, rejection: Option<String>) {
-        self.n_between += 1;
-        if let Some(bookmark) = self.answered.get_mut(&item.source_partition) {
+    /// Records the final verdict of an item. All earlier items already have theirs.
+    fn acknowledge(&mut self, item: &Item, rejection: Option<String>) {
+        self.n_uncommitted += 1;
+        if let Some(bookmark) = self.acknowledged.get_mut(&item.source_partition) {
             bookmark.next = bookmark.next.max(Position {
                 item: item.position.item + 1,
                 ..item.position
@@ -104,8 +104,8 @@ impl Pump<'_> {
     }
 }
 
-/// How many of the first items go into one request.
-pub(super) fn n_at_once(items: &[Item]) -> usize {
+/// The number of leading items that fit into one request.
+pub(super) fn next_request_len(items: &[Item]) -> usize {
     let mut size_bytes = 0;
     let fitting = items.iter().take(EVENTS_AT_ONCE_MAX).take_while(|item| {
         let has_room = size_bytes < EVENTS_AT_ONCE_SIZE_BYTES_MAX;
@@ -115,7 +115,7 @@ pub(super) fn n_at_once(items: &[Item]) -> usize {
     fitting.count()
 }
 
-/// What differs much from event to event.
+/// An estimate from the parts of an event that vary most in size.
 fn size_of_event(event: &CustomerEvent) -> usize {
     let properties = event.properties.iter();
     let properties = properties.map(|(name, value)| name.len() + value.size_bytes());

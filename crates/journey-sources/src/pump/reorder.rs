@@ -9,11 +9,11 @@ use std::collections::{HashMap, HashSet};
 use journey_types::{CustomerKey, Timestamp};
 
 use super::Pump;
-use super::delivery::n_at_once;
+use super::delivery::next_request_len;
 use crate::decode::Item;
 use crate::error::SourceError;
 use crate::limits::EVENTS_SENT_EARLY_MAX;
-use crate::reader::{Reader, in_time};
+use crate::reader::{Reader, with_timeout};
 
 impl Pump<'_> {
     /// Sends the events that delivering `batch` by position would put in the wrong order.
@@ -37,7 +37,7 @@ impl Pump<'_> {
         let room = EVENTS_SENT_EARLY_MAX.saturating_sub(self.sent_early.len());
         let mut overtaken = Vec::new();
         while !last_writes.is_empty() && overtaken.len() <= room {
-            let records = in_time(reader.read_overtaken()).await?;
+            let records = with_timeout(reader.read_overtaken()).await?;
             if records.is_empty() {
                 break;
             }
@@ -60,7 +60,7 @@ impl Pump<'_> {
         }
         let mut early = &early[..];
         while !early.is_empty() {
-            let (now, later) = early.split_at(n_at_once(early));
+            let (now, later) = early.split_at(next_request_len(early));
             let reasons = self.send(now).await?;
             let positions = now.iter().map(|item| item.position);
             self.sent_early.extend(positions.zip(reasons));

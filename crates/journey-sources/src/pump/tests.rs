@@ -1,4 +1,5 @@
-//! The pump over a real directory, into a cluster that refuses at random and forgets every id.
+//! The pump reads a real directory into a mock cluster that randomly asks for retries and does not
+//! deduplicate by event ID.
 
 mod reorder;
 
@@ -23,10 +24,10 @@ use crate::{NumberedEvent, SharedProgress, Sink, SourceKind, SourceOptions, Star
 
 struct Cluster {
     producers: Producers,
-    /// Ids by customer, in the order in which they took effect.
+    /// Event IDs by customer, in the order in which they were applied.
     applied: BTreeMap<String, Vec<String>>,
     n_calls: usize,
-    chance: StdRng,
+    random: StdRng,
 }
 
 fn name() -> ProducerId {
@@ -53,13 +54,13 @@ impl Sink for Mutex<Cluster> {
     async fn produce(&self, events: &[&NumberedEvent]) -> Result<Vec<Verdict>, String> {
         let mut cluster = self.lock();
         cluster.n_calls += 1;
-        let mut refused = BTreeSet::new();
+        let mut deferred = BTreeSet::new();
         let verdicts = events.iter().map(|it| {
             let customer = it.event.customer.customer.to_string();
-            if refused.contains(&customer) || cluster.chance.random_ratio(1, 200) {
-                refused.insert(customer);
+            if deferred.contains(&customer) || cluster.random.random_ratio(1, 200) {
+                deferred.insert(customer);
                 let (reason, after) = (String::new(), Duration::ZERO);
-                return Verdict::Later { reason, after };
+                return Verdict::Retry { reason, after };
             }
             let taken = Taken {
                 producer: name(),
@@ -115,7 +116,7 @@ impl Rig {
             producers: Producers::default(),
             applied: BTreeMap::new(),
             n_calls: 0,
-            chance: StdRng::seed_from_u64(1),
+            random: StdRng::seed_from_u64(1),
         };
         Self {
             directory,
@@ -124,7 +125,7 @@ impl Rig {
         }
     }
 
-    /// Pumps until that holds, and is cut off there.
+    /// Runs the pump until the condition is true, and then aborts it.
     async fn pump_until(&self, holds: impl Fn() -> bool) {
         let (progress, stop) = (SharedProgress::default(), CancellationToken::new());
         let waiting = async {
@@ -163,17 +164,17 @@ fn lines(numbers: std::ops::Range<usize>) -> String {
 }
 
 #[tokio::test]
-async fn cut_off_again_and_again_it_carries_each_event_once_and_in_order() {
+async fn each_event_is_delivered_once_and_in_order_despite_restarts() {
     let rig = Rig::new();
     let list: Vec<String> = (3_000..6_000).map(event).collect();
     fs::write(rig.path().join("a"), lines(0..3_000) + "oh\n").unwrap();
     fs::write(rig.path().join("b"), format!("[{}]", list.join(","))).unwrap();
-    let is_through = || rig.n_in("done") == 1;
+    let is_done = || rig.n_in("done") == 1;
     let mut n_cuts = 0;
-    while !is_through() {
+    while !is_done() {
         n_cuts += 1;
         let end = rig.cluster.lock().n_calls + n_cuts;
-        rig.pump_until(|| rig.cluster.lock().n_calls >= end || is_through())
+        rig.pump_until(|| rig.cluster.lock().n_calls >= end || is_done())
             .await;
     }
     assert!(n_cuts > 2, "{n_cuts}");
@@ -190,7 +191,7 @@ async fn cut_off_again_and_again_it_carries_each_event_once_and_in_order() {
 }
 
 #[tokio::test]
-async fn the_same_content_is_read_once_and_the_same_name_each_time() {
+async fn files_are_deduplicated_by_content_not_by_name() {
     let rig = Rig::new();
     fs::write(rig.path().join("a.part"), lines(20..30)).unwrap();
     fs::write(rig.path().join(".hidden"), lines(30..40)).unwrap();
@@ -203,7 +204,7 @@ async fn the_same_content_is_read_once_and_the_same_name_each_time() {
 }
 
 #[tokio::test]
-async fn what_a_writer_adds_after_its_file_was_taken_is_read_too() {
+async fn lines_appended_after_a_file_was_read_are_read_too() {
     let rig = Rig::new();
     let file = Mutex::new(fs::File::create(rig.path().join("a")).unwrap());
     file.lock().write_all(lines(0..5).as_bytes()).unwrap();

@@ -55,7 +55,7 @@ fn call() -> impl Strategy<Value = Call> {
 /// Runs lists of calls, each on a tree of its own.
 pub(crate) fn agrees_with_a_map(engine: &dyn Engine, n_cases: u32) {
     let config = Config {
-        cases: n_cases,
+        cases: journey_test_env::case_count(n_cases),
         failure_persistence: None,
         ..Config::default()
     };

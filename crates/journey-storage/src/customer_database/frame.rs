@@ -43,10 +43,42 @@ pub(super) fn encode(tree: u32, puts: &[Put], position: u64) -> Vec<u8> {
 
 /// Returns the frame at the start of `bytes`, or `None` if it is incomplete or corrupt.
 pub(super) fn first(bytes: &[u8], position: u64) -> Option<&[u8]> {
+    unchecked_first(bytes).filter(|frame| frame[..4] == checksum(frame, position))
+}
+
+fn unchecked_first(bytes: &[u8]) -> Option<&[u8]> {
     let size_bytes = u64::from_be_bytes(*bytes.get(4..)?.first_chunk()?);
     let size_bytes = usize::try_from(size_bytes).ok()?;
-    let frame = bytes.get(..size_bytes.checked_add(HEADER_SIZE_BYTES)?)?;
-    (frame[..4] == checksum(frame, position)).then_some(frame)
+    bytes.get(..size_bytes.checked_add(HEADER_SIZE_BYTES)?)
+}
+
+/// Corrects one flipped bit in the frame at the start of `bytes`. Returns whether the frame is then
+/// valid.
+pub(super) fn correct(bytes: &mut [u8], position: u64) -> bool {
+    let flip = |bytes: &mut [u8], bit: usize| bytes[bit / 8] ^= 1 << (bit % 8);
+    let in_header = 0..8 * HEADER_SIZE_BYTES.min(bytes.len());
+    let located = unchecked_first(bytes).and_then(|frame| flipped_bit(frame, position));
+    located.into_iter().chain(in_header).any(|bit| {
+        flip(bytes, bit);
+        let is_valid = first(bytes, position).is_some();
+        if !is_valid {
+            flip(bytes, bit);
+        }
+        is_valid
+    })
+}
+
+/// A CRC is linear, so the difference of the checksums depends only on the distance of the flipped
+/// bit from the end.
+fn flipped_bit(frame: &[u8], position: u64) -> Option<usize> {
+    const POLYNOMIAL: u32 = 0xedb8_8320;
+    let stored = u32::from_be_bytes(*frame.first_chunk()?);
+    let difference = stored ^ u32::from_be_bytes(checksum(frame, position));
+    let mut of_bit = 1_u32;
+    (8 * HEADER_SIZE_BYTES..8 * frame.len()).rev().find(|_| {
+        of_bit = (of_bit >> 1) ^ (POLYNOMIAL * (of_bit & 1));
+        of_bit == difference
+    })
 }
 
 /// Returns the stored keys of a valid frame with their values, in the order of the write.
@@ -68,4 +100,22 @@ fn checksum(frame: &[u8], position: u64) -> [u8; 4] {
     hasher.update(&position.to_be_bytes());
     hasher.update(&frame[4..]);
     hasher.finalize().to_be_bytes()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn any_one_flipped_bit_is_corrected_and_two_are_not() {
+        let frame = encode(7, &[Put::set("key", [3; 40]), Put::remove("old")], 99);
+        let journal = [&frame[..], &frame].concat();
+        for bit in 0..8 * frame.len() {
+            let mut bytes = journal.clone();
+            bytes[bit / 8] ^= 1 << (bit % 8);
+            assert!(correct(&mut bytes, 99) && bytes == journal, "{bit}");
+            bytes[bit / 8] ^= 0b101;
+            assert!(!correct(&mut bytes, 99), "{bit}");
+        }
+    }
 }

@@ -82,12 +82,19 @@ impl Journal {
             if !starts.contains(&start) {
                 return Err(StorageError::MissingFile { path });
             }
-            let bytes = fs::read(&path).map_err(io_error("reading", &path))?;
-            let (mut rest, mut end) = (bytes.as_slice(), start);
-            while let Some(frame) = frame::first(rest, end) {
-                replay(end, frame)?;
-                rest = &rest[frame.len()..];
-                end += frame.len() as u64;
+            let mut bytes = fs::read(&path).map_err(io_error("reading", &path))?;
+            let (mut rest, mut end) = (bytes.as_mut_slice(), start);
+            loop {
+                if let Some(frame) = frame::first(rest, end) {
+                    replay(end, frame)?;
+                    let size_bytes = frame.len();
+                    rest = &mut rest[size_bytes..];
+                    end += size_bytes as u64;
+                } else if end < required && frame::correct(rest, end) {
+                    tracing::warn!(path = %path.display(), "corrected a flipped bit; check the disk");
+                } else {
+                    break;
+                }
             }
             if end > start && starts.contains(&end) {
                 start = end;

@@ -60,18 +60,6 @@ pub(super) const BLOCK_TOMBSTONE_DIVISOR: u64 = 8;
 /// share, so it applies after mass removals.
 pub(super) const ROW_TOMBSTONE_DIVISOR: u64 = 3;
 
-/// The blocks are preloaded after one page cache miss for this many of their bytes. A busy node
-/// reaches that within a fraction of a second, and a few stray reads do not load gigabytes.
-pub(super) const PRELOAD_BYTES_PER_MISS: u64 = 16 * 1024 * 1024;
-
-/// Number of blocks that are prefetched after a page cache miss. A prefetch of a cached block wastes
-/// a system call, so a node whose blocks are all cached soon stops.
-pub(super) const PREFETCHES_PER_MISS: u32 = 256;
-
-/// The blocks are preloaded only while they take at most the page cache's capacity divided by this
-/// value. Otherwise, they would evict data that is in use.
-pub(super) const PAGE_CACHE_DIVISOR: u64 = 2;
-
 /// Number of rows per write when a tree is removed. Other writers wait for one such write.
 pub(super) const REMOVAL_PAGE_ROWS: usize = 4_096;
 

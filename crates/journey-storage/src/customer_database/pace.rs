@@ -133,9 +133,10 @@ impl Factory for ColumnPace {
 impl CompactionFilter for PacedWork {
     fn filter_item(&mut self, _: ItemAccessor<'_>, _: &Context) -> lsm_tree::Result<Verdict> {
         self.count_row()?;
-        match self.column.pace.is_closing() {
-            true => Err(io::Error::other("the database is closing").into()),
-            false => Ok(Verdict::Keep),
+        if self.column.pace.is_closing() {
+            Err(io::Error::other("the database is closing").into())
+        } else {
+            Ok(Verdict::Keep)
         }
     }
 }

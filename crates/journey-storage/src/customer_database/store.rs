@@ -163,10 +163,6 @@ impl Store {
         self.blocks.blob_files.read(address)
     }
 
-    pub(super) fn prefetch_at(&self, addresses: &mut dyn Iterator<Item = ValueAddress>) {
-        self.blocks.blob_files.prefetch(addresses);
-    }
-
     pub(super) fn range(
         &self,
         tree: u32,

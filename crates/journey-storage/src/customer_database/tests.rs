@@ -47,9 +47,12 @@ fn files(directory: &Path) -> Vec<PathBuf> {
     let paths = fs::read_dir(directory)
         .unwrap()
         .map(|it| it.unwrap().path());
-    let below = |path: PathBuf| match path.is_dir() {
-        true => files(&path),
-        false => vec![path],
+    let below = |path: PathBuf| {
+        if path.is_dir() {
+            files(&path)
+        } else {
+            vec![path]
+        }
     };
     paths.flat_map(below).collect()
 }

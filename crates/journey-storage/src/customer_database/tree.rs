@@ -50,10 +50,6 @@ impl Tree for CustomerTree {
         self.check_exists().ok().map(|()| value)
     }
 
-    fn prefetch_at(&self, addresses: &mut dyn Iterator<Item = ValueAddress>) {
-        self.database.store.prefetch_at(addresses);
-    }
-
     fn put_ordered(&self, puts: &[Put]) -> Result<(), StorageError> {
         self.apply_atomic(puts)
     }

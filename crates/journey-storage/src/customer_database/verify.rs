@@ -33,9 +33,10 @@ fn verify_file_list(column: &Path) -> lsm_tree::Result<()> {
         .split_first_chunk()
         .ok_or(InvalidHeader("current"))?;
     let list = fs::read(column.join(format!("v{}", u64::from_le_bytes(*number))))?;
-    match checksum.starts_with(&xxhash_rust::xxh3::xxh3_128(&list).to_le_bytes()) {
-        true => Ok(()),
-        false => Err(InvalidHeader("list of files")),
+    if checksum.starts_with(&xxhash_rust::xxh3::xxh3_128(&list).to_le_bytes()) {
+        Ok(())
+    } else {
+        Err(InvalidHeader("list of files"))
     }
 }
 

@@ -13,8 +13,8 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use super::{
-    CUSTOMERS, CUSTOMERS_SINCE, FORMAT_BEGUN, UNSEALED, begin_format, check_empty, finish_format,
-    remove_whole,
+    CUSTOMERS, CUSTOMERS_SINCE, FORMAT_BEGUN, SalvageFiles, UNSEALED, begin_format, check_empty,
+    finish_format, remove_whole,
 };
 use crate::encrypted::EncryptedEngine;
 use crate::encryption_keys::EncryptionKeys;
@@ -33,17 +33,27 @@ pub(super) struct CustomerFiles {
     pub(super) cache_bytes: u64,
 }
 
+/// Opens or creates an encrypted customer database.
+pub(super) fn open_database(
+    path: PathBuf,
+    keys: Arc<EncryptionKeys>,
+    cache_bytes: u64,
+) -> Result<EncryptedEngine, StorageError> {
+    let database = CustomerDatabase::open(CustomerDatabaseOptions { path, cache_bytes })?;
+    Ok(EncryptedEngine::with_blocks(
+        Arc::new(database),
+        keys,
+        STATE_VALUE_SIZE_BYTES_MAX,
+    ))
+}
+
 impl CustomerFiles {
     /// Opens or creates the database.
     pub(super) fn open(&self) -> Result<Arc<dyn Engine>, StorageError> {
-        let database = CustomerDatabase::open(CustomerDatabaseOptions {
-            path: self.directory.join(CUSTOMERS),
-            cache_bytes: self.cache_bytes,
-        })?;
-        Ok(Arc::new(EncryptedEngine::with_blocks(
-            Arc::new(database),
-            Arc::clone(&self.keys),
-            STATE_VALUE_SIZE_BYTES_MAX,
+        let (path, keys) = (self.directory.join(CUSTOMERS), Arc::clone(&self.keys));
+        let database = open_database(path, keys, self.cache_bytes)?;
+        Ok(Arc::new(database.reporting_damage_to(
+            SalvageFiles::of(&self.directory).damage_marker(),
         )))
     }
 
@@ -89,9 +99,10 @@ impl Destination for CustomerFiles {
     }
 
     fn destroy_copy_keys(&self) -> Result<(), StorageError> {
-        match self.has_copy() {
-            true => self.keys.destroy_block_keys(),
-            false => Ok(()),
+        if self.has_copy() {
+            self.keys.destroy_block_keys()
+        } else {
+            Ok(())
         }
     }
 

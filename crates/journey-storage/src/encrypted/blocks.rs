@@ -14,7 +14,7 @@ mod addresses;
 mod block;
 mod slot;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
@@ -23,7 +23,7 @@ use parking_lot::{Mutex, RwLock};
 use self::block::Change;
 use self::slot::{SlotIndex, SlotStore};
 use super::EncryptedTree;
-use crate::engine::{Put, Row, ValueAddress};
+use crate::engine::{Put, Row};
 use crate::error::StorageError;
 use crate::tables::Table;
 
@@ -50,12 +50,6 @@ impl Blocks {
         self.read(store, |index| index.get(store, key))
     }
 
-    /// Returns the address of a head row's block, if it is known without a read.
-    pub(super) fn address_of(&self, tree: &EncryptedTree, key: &[u8]) -> Option<ValueAddress> {
-        let (slot, key) = split(key)?;
-        self.loaded(slot)?.address_of(store(tree, slot), key)
-    }
-
     /// Reads all head rows of a slot, in key order.
     pub(super) fn rows_of(
         &self,
@@ -71,6 +65,18 @@ impl Blocks {
         self.read(store, |index| {
             index.with_rows(store, &[], |rows| rows.iter().map(row).collect())
         })
+    }
+
+    /// See [`crate::Tree::readable_heads`].
+    pub(super) fn readable_keys(&self, tree: &EncryptedTree, slot: u16) -> BTreeSet<Vec<u8>> {
+        let (store, lead) = (store(tree, slot), Table::Customer.key().u16(slot).finish());
+        let mut keys = BTreeSet::new();
+        if let Ok(index) = SlotIndex::load(store) {
+            index.visit_readable(store, |it| {
+                keys.insert([&lead[..], it.key].concat());
+            });
+        }
+        keys
     }
 
     /// Writes the head rows together with the `stored` changes, atomically. Afterwards `stored`
@@ -94,9 +100,10 @@ impl Blocks {
         for (slot, changes) in by_slot {
             let store = store(tree, slot);
             let index = self.load(store)?;
-            let index = match may_compact && index.needs_compaction(slot) {
-                true => index.compact(store, &changes, stored)?,
-                false => index.append(store, &changes, stored),
+            let index = if may_compact && index.needs_compaction(slot) {
+                index.compact(store, &changes, stored)?
+            } else {
+                index.append(store, &changes, stored)
             };
             indexes.push((slot, index));
         }

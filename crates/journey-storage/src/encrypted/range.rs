@@ -1,6 +1,6 @@
 //! Range reads of an encrypted tree, in logical key order.
 
-use std::ops::{Bound, RangeBounds as _};
+use std::ops::{Bound, RangeBounds};
 
 use super::EncryptedTree;
 use super::read_ahead::ReadAhead;
@@ -120,6 +120,7 @@ impl EncryptedTree {
         ahead: Option<ReadAhead>,
         rows_max: usize,
     ) -> Result<Vec<Row>, StorageError> {
+        let in_range = |key: &[u8]| RangeBounds::<[u8]>::contains(&range, key);
         let (mut from, to) = range_of_all(table, range);
         let mut rows = Vec::new();
         if let Some(ahead) = ahead {
@@ -135,7 +136,7 @@ impl EncryptedTree {
             {
                 let slot = slot_in(&key).ok_or_else(|| self.damaged("a block has no slot"))?;
                 let of_slot = blocks.rows_of(self, slot)?.into_iter();
-                rows.extend(of_slot.filter(|(key, _)| range.contains(key.as_slice())));
+                rows.extend(of_slot.filter(|(key, _)| in_range(key)));
                 from = Bound::Included(slot_prefix(table, slot + 1));
             }
             return Ok(rows);
@@ -156,7 +157,7 @@ impl EncryptedTree {
                 Err(_) if self.is_abandoned_timer(&key)? => continue,
                 opened => opened?,
             };
-            if range.contains(row.0.as_slice()) {
+            if in_range(&row.0) {
                 rows.push(row);
             }
         }

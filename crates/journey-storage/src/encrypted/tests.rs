@@ -184,10 +184,7 @@ proptest! {
         has_blocks: bool,
     ) {
         let below = below();
-        let engine = match has_blocks {
-            true => EncryptedEngine::for_memory_with_blocks(Arc::new(below.clone()), 1),
-            false => encrypted(&below, false),
-        };
+        let engine = if has_blocks { EncryptedEngine::for_memory_with_blocks(Arc::new(below.clone()), 1) } else { encrypted(&below, false) };
         let tree = engine.tree("p1").unwrap();
         let mut map = Map::new();
         let mut last = None;

@@ -151,8 +151,8 @@ impl Tree for RoutedTree {
         self.active.read().first_slot_from(from)
     }
 
-    fn prefetch(&self, keys: &mut dyn Iterator<Item = Vec<u8>>) {
-        self.active.read().prefetch(keys);
+    fn readable_heads(&self, slot: u16) -> BTreeSet<Vec<u8>> {
+        self.active.read().readable_heads(slot)
     }
 
     fn stores_blocks(&self) -> bool {

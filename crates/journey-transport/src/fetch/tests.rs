@@ -1,4 +1,4 @@
-//! Documents from a server with TLS.
+//! Downloads from a local TLS server.
 
 use std::time::SystemTime;
 
@@ -8,17 +8,17 @@ use tokio::net::TcpListener;
 use super::fetch;
 use crate::{Authority, NodeTls, Port, Proxy, TlsFiles, TlsMode};
 
-/// Answers one request so, and returns what the client made of it.
-async fn fetched(answer: &str) -> Result<String, String> {
+/// Serves one request with `response`, and returns the client's result.
+async fn fetched(response: &str) -> Result<String, String> {
     #[expect(clippy::disallowed_methods, reason = "a certificate holds from now on")]
     let now = SystemTime::now();
     let directory = tempfile::tempdir().unwrap();
     let file = |name: &str| directory.path().join(name);
     let (authority, ca) = Authority::new(now, 1).unwrap();
-    let made = authority.issue(&["127.0.0.1".to_owned()], now, 1).unwrap();
+    let issued = authority.issue(&["127.0.0.1".to_owned()], now, 1).unwrap();
     std::fs::write(file("ca"), ca.certificate).unwrap();
-    std::fs::write(file("certificate"), made.certificate).unwrap();
-    std::fs::write(file("key"), made.key).unwrap();
+    std::fs::write(file("certificate"), issued.certificate).unwrap();
+    std::fs::write(file("key"), issued.key).unwrap();
     let files = TlsFiles {
         certificate: file("certificate"),
         key: file("key"),
@@ -33,7 +33,7 @@ async fn fetched(answer: &str) -> Result<String, String> {
         let mut request = [0; 1_024];
         let n_bytes = stream.read(&mut request).await.unwrap();
         let request = String::from_utf8_lossy(&request[..n_bytes]).into_owned();
-        stream.write_all(answer.as_bytes()).await.unwrap();
+        stream.write_all(response.as_bytes()).await.unwrap();
         stream.shutdown().await.unwrap();
         request
     };
@@ -48,15 +48,15 @@ async fn fetched(answer: &str) -> Result<String, String> {
 }
 
 #[tokio::test]
-async fn a_document_is_read_and_nothing_else_taken_for_one() {
+async fn only_a_complete_200_response_over_https_is_accepted() {
     let whole = "HTTP/1.1 200 OK\r\ncontent-length: 2\r\n\r\n{}";
     assert_eq!(fetched(whole).await.as_deref(), Ok("{}"));
     let moved = "HTTP/1.1 302 Found\r\nlocation: /\r\ncontent-length: 0\r\n\r\n";
     assert!(fetched(moved).await.unwrap_err().contains("302"));
     let cut = "HTTP/1.1 200 OK\r\ncontent-length: 9\r\n\r\n{}";
     fetched(cut).await.unwrap_err();
-    for no_address in ["http://127.0.0.1/keys", "keys.json", "https://"] {
-        fetch(no_address, None, &Proxy::default())
+    for invalid_url in ["http://127.0.0.1/keys", "keys.json", "https://"] {
+        fetch(invalid_url, None, &Proxy::default())
             .await
             .unwrap_err();
     }

@@ -1,4 +1,4 @@
-//! Who gets through which port, and how, over real sockets.
+//! Tests which clients each port accepts, over real sockets.
 
 use std::io;
 use std::path::Path;
@@ -15,7 +15,7 @@ use crate::{Acceptor, Authority, Dialer, NetStream, Port};
 
 const NODE_NAME: &str = "node.shop.example";
 
-/// An authority and the files of its nodes.
+/// A CA and the certificate files of its nodes.
 struct Shop {
     directory: TempDir,
     authority: Authority,
@@ -29,8 +29,8 @@ fn now() -> SystemTime {
 impl Shop {
     fn new() -> Self {
         let directory = TempDir::new().unwrap();
-        let (authority, made) = Authority::new(now(), 2).unwrap();
-        std::fs::write(directory.path().join("ca.crt"), made.certificate).unwrap();
+        let (authority, issued) = Authority::new(now(), 2).unwrap();
+        std::fs::write(directory.path().join("ca.crt"), issued.certificate).unwrap();
         Self {
             directory,
             authority,
@@ -48,10 +48,10 @@ impl Shop {
 
     fn issue(&self, node: &str, names: &[&str], n_days: u32) {
         let names: Vec<String> = names.iter().map(|name| (*name).to_owned()).collect();
-        let made = self.authority.issue(&names, now(), n_days).unwrap();
+        let issued = self.authority.issue(&names, now(), n_days).unwrap();
         let files = self.files(node);
-        std::fs::write(files.certificate, made.certificate).unwrap();
-        std::fs::write(files.key, made.key).unwrap();
+        std::fs::write(files.certificate, issued.certificate).unwrap();
+        std::fs::write(files.key, issued.key).unwrap();
     }
 
     fn node(&self, node: &str, names: &[&str], mode: TlsMode) -> std::sync::Arc<NodeTls> {
@@ -60,7 +60,8 @@ impl Shop {
     }
 }
 
-/// Sends a word over a connection that both sides made, and answers what came.
+/// Sends a message from the dialer to the acceptor. Returns both results; the acceptor's result is
+/// whether TLS was used.
 async fn exchange(
     acceptor: &Acceptor,
     dialer: &Dialer,
@@ -73,14 +74,14 @@ async fn exchange(
             let (stream, _) = listener.accept().await?;
             let mut stream = match acceptor.accept(stream).await {
                 Ok(stream) => stream,
-                // Whoever goes on without TLS comes again.
+                // A dialer that falls back to plaintext reconnects.
                 Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => continue,
                 Err(error) => return Err(error),
             };
-            let mut word = [0; 5];
-            stream.read_exact(&mut word).await?;
-            if &word != b"hello" {
-                // A node that knows no TLS closes what it does not understand.
+            let mut message = [0; 5];
+            stream.read_exact(&mut message).await?;
+            if &message != b"hello" {
+                // A node without TLS closes the connection on a TLS handshake.
                 continue;
             }
             stream.write_all(b"!").await?;
@@ -91,15 +92,15 @@ async fn exchange(
         let uri: Uri = format!("http://{host}:{port}").parse().unwrap();
         let mut stream = dialer.clone().call(uri).await?.into_inner();
         stream.write_all(b"hello").await?;
-        let mut answer = [0];
-        stream.read_exact(&mut answer).await?;
+        let mut response = [0];
+        stream.read_exact(&mut response).await?;
         Ok(())
     };
     tokio::join!(accept, dial)
 }
 
 #[tokio::test]
-async fn nodes_reach_each_other_wherever_they_are() {
+async fn nodes_connect_at_any_address() {
     let shop = Shop::new();
     let one = shop.node("one", &["one.example", NODE_NAME], TlsMode::Require);
     let two = shop.node("two", &["two.example", NODE_NAME], TlsMode::Require);
@@ -113,32 +114,32 @@ async fn nodes_reach_each_other_wherever_they_are() {
 }
 
 #[tokio::test]
-async fn clients_reach_nodes_that_one_has_told_of_by_its_name() {
+async fn client_accepts_a_certificate_for_the_fallback_name() {
     let shop = Shop::new();
     let node = shop.node("one", &["localhost", NODE_NAME], TlsMode::Require);
     let api = node.acceptor(Port::Api);
     let client = Dialer::of_client(Some(&shop.files("one").authorities)).unwrap();
-    let (_, refused) = exchange(&api, &client, "127.0.0.1").await;
-    assert!(refused.unwrap_err().to_string().contains("127.0.0.1"));
+    let (_, error) = exchange(&api, &client, "127.0.0.1").await;
+    assert!(error.unwrap_err().to_string().contains("127.0.0.1"));
 
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
     let accepted = async {
         loop {
             let (stream, _) = listener.accept().await.unwrap();
-            // The first handshake ends at the address, the second is by the name.
+            // The first handshake fails on the address. The second uses the fallback name.
             if let Ok(stream) = api.accept(stream).await {
                 return stream;
             }
         }
     };
     let uri: Uri = format!("http://{address}").parse().unwrap();
-    let (_, dialed) = tokio::join!(accepted, client.told_of_by("localhost").call(uri));
+    let (_, dialed) = tokio::join!(accepted, client.with_fallback_name("localhost").call(uri));
     dialed.unwrap();
 }
 
 #[tokio::test]
-async fn only_nodes_get_through_the_port_of_nodes() {
+async fn peer_port_accepts_only_node_certificates() {
     let shop = Shop::new();
     let node = shop.node("one", &["127.0.0.1", NODE_NAME], TlsMode::Require);
     let peers = node.acceptor(Port::Peers);
@@ -146,25 +147,25 @@ async fn only_nodes_get_through_the_port_of_nodes() {
     let client = Dialer::of_client(Some(&ca)).unwrap();
     let (accepted, _) = exchange(&peers, &client, "127.0.0.1").await;
     accepted.unwrap_err();
-    // Of the same authority, and no node.
+    // A certificate from the same CA, but without the node name.
     shop.issue("printer", &["printer.example"], 1);
     let printer = NodeTls::load(shop.files("printer"), TlsMode::Require, None).unwrap();
     let (accepted, _) = exchange(&peers, &printer.dialer(), "127.0.0.1").await;
     assert!(accepted.unwrap_err().to_string().contains("tls.node-name"));
-    // Of another authority.
+    // A certificate from another CA.
     let other = Shop::new().node("one", &["127.0.0.1", NODE_NAME], TlsMode::Require);
     let (accepted, dialed) = exchange(&peers, &other.dialer(), "127.0.0.1").await;
     accepted.unwrap_err();
-    let refused = dialed.unwrap_err().to_string();
-    assert!(refused.contains("untrusted authority"), "{refused}");
-    // Clients are served at the API.
+    let error = dialed.unwrap_err().to_string();
+    assert!(error.contains("untrusted authority"), "{error}");
+    // The API port needs no client certificate.
     let (accepted, dialed) = exchange(&node.acceptor(Port::Api), &client, "127.0.0.1").await;
     dialed.unwrap();
     assert!(accepted.unwrap(), "with TLS");
 }
 
 #[tokio::test]
-async fn a_cluster_changes_over_node_by_node() {
+async fn cluster_migrates_to_tls_node_by_node() {
     let shop = Shop::new();
     let changing = shop.node("one", &[NODE_NAME], TlsMode::Allow);
     let changed = shop.node("two", &[NODE_NAME], TlsMode::Require);
@@ -189,41 +190,41 @@ async fn a_cluster_changes_over_node_by_node() {
     );
 }
 
-/// What a client without TLS reads at a port that has it.
-async fn answer_to(node: &std::sync::Arc<NodeTls>, request: &[u8]) -> String {
+/// Returns the response that a plaintext client gets from a TLS port.
+async fn response_to(node: &std::sync::Arc<NodeTls>, request: &[u8]) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
     let acceptor = node.acceptor(Port::Api);
-    let refuse = async {
+    let reject = async {
         let (stream, _) = listener.accept().await.unwrap();
         acceptor.accept(stream).await.unwrap_err()
     };
     let ask = async {
         let mut stream = TcpStream::connect(address).await.unwrap();
         stream.write_all(request).await.unwrap();
-        let mut answer = Vec::new();
-        // What was sent and not read may end it with a reset.
-        drop(stream.read_to_end(&mut answer).await);
-        String::from_utf8_lossy(&answer).into_owned()
+        let mut response = Vec::new();
+        // Unread request data may cause a connection reset.
+        drop(stream.read_to_end(&mut response).await);
+        String::from_utf8_lossy(&response).into_owned()
     };
-    tokio::join!(refuse, ask).1
+    tokio::join!(reject, ask).1
 }
 
 #[tokio::test]
-async fn who_speaks_without_tls_is_told() {
+async fn plaintext_client_gets_an_error_response() {
     let shop = Shop::new();
     let node = shop.node("one", &[NODE_NAME], TlsMode::Require);
     for request in [
         "GET /readyz HTTP/1.1\r\n\r\n",
         "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n",
     ] {
-        let answer = answer_to(&node, request.as_bytes()).await;
-        assert!(answer.contains("use https://"), "{answer:?}");
+        let response = response_to(&node, request.as_bytes()).await;
+        assert!(response.contains("use https://"), "{response:?}");
     }
 }
 
 #[tokio::test]
-async fn certificates_are_renewed_and_broken_ones_left() {
+async fn reload_applies_valid_certificates_and_rejects_invalid_ones() {
     let shop = Shop::new();
     let node = shop.node("one", &[NODE_NAME], TlsMode::Require);
     let first = node.expires_at_s();
@@ -242,7 +243,7 @@ async fn certificates_are_renewed_and_broken_ones_left() {
     assert!(broken(&files.key, "secret").contains("no unencrypted PEM private key"));
     shop.issue("two", &[NODE_NAME], 30);
     let other_key = std::fs::read_to_string(shop.files("two").key).unwrap();
-    let refused = broken(&files.key, &other_key);
-    assert!(refused.contains("does not match the key"), "{refused}");
+    let error = broken(&files.key, &other_key);
+    assert!(error.contains("does not match the key"), "{error}");
     assert_eq!(node.expires_at_s(), renewed);
 }

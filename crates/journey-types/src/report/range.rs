@@ -65,9 +65,10 @@ impl ReportRange {
             return Ok(TimeZone::UTC);
         }
         // The parser would read `UTC+2` as a POSIX zone, which is two hours behind UTC.
-        let zone = match self.time_zone.starts_with(['+', '-']) {
-            true => DateTimeParser::new().parse_time_zone(&self.time_zone),
-            false => TimeZone::get(&self.time_zone),
+        let zone = if self.time_zone.starts_with(['+', '-']) {
+            DateTimeParser::new().parse_time_zone(&self.time_zone)
+        } else {
+            TimeZone::get(&self.time_zone)
         };
         zone.map_err(|_| InvalidReport {
             field: "time_zone",

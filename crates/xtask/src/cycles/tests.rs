@@ -76,6 +76,18 @@ fn any_cycle_through_the_node_or_its_context_is_reported() {
 }
 
 #[test]
+fn an_import_from_the_root_of_an_area_leads_to_the_defining_file() {
+    let path = |module: &str| format!("crates/journey-customer/src/{module}");
+    let sources = [
+        source(&path("profile.rs"), "pub use self::traits::{A, B};"),
+        source(&path("profile/traits.rs"), ""),
+        source(&path("journeys/step.rs"), "use crate::profile::B;"),
+    ];
+    let imports = &graph(&sources)[path("journeys/step").as_str()];
+    assert!(imports.iter().eq([&path("profile/traits")]));
+}
+
+#[test]
 fn modules_of_tests_are_ignored() {
     assert!(check(&ring("cluster/src/node", &["context", "tests"])).is_empty());
 }

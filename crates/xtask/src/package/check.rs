@@ -7,7 +7,7 @@ use std::process::{Command, Stdio};
 
 use anyhow::Context as _;
 
-use super::directory;
+use super::{IS_LINUX, checksums, directory};
 
 /// Exposure of a unit as `systemd-analyze security` counts it, in tenths: a plain one has 84.
 const EXPOSURE_MAX: &str = "20";
@@ -16,32 +16,46 @@ const NO_MAILS: &str = "--suppress-tags=bogus-mail-host,bogus-mail-host-in-debia
 /// Where things are unpacked, below the directory of what was made.
 const UNPACKED: &str = "unpacked";
 
-/// Checks each thing that lies there.
+/// Checks the files in `target/package`.
 pub(crate) fn check(root: &Path) -> anyhow::Result<()> {
     let made = directory(root);
+    checksums::verify(&made)?;
     let unpacked = made.join(UNPACKED);
     if unpacked.exists() {
         std::fs::remove_dir_all(&unpacked)?;
     }
     std::fs::create_dir_all(&unpacked)?;
-    debian(&one_of(&made, ".deb")?, &unpacked.join("deb"))?;
-    image(&one_of(&made, ".oci.tar")?, &unpacked)?;
-    manifests(&made.join("kubernetes"), &unpacked)?;
-    super::clients::check(root, &made, &unpacked.join("deb/usr/bin"))?;
+    archive(&one_of(&made, ".tar.gz")?, &unpacked.join("archive"))?;
+    if IS_LINUX {
+        debian(&one_of(&made, ".deb")?, &unpacked.join("deb"))?;
+        image(&one_of(&made, ".oci.tar")?, &unpacked)?;
+        manifests(&made.join("kubernetes"), &unpacked)?;
+        super::clients::check(root, &made, &unpacked.join("deb/usr/bin"))?;
+    }
     std::fs::remove_dir_all(&unpacked)?;
     Ok(())
 }
 
 fn one_of(made: &Path, ending: &str) -> anyhow::Result<PathBuf> {
-    let entries = std::fs::read_dir(made).with_context(|| {
-        format!(
-            "nothing lies in {}: run `cargo xtask package` first",
-            made.display()
-        )
-    })?;
-    let mut paths = entries.filter_map(|entry| Some(entry.ok()?.path()));
+    let mut paths = std::fs::read_dir(made)?.filter_map(|entry| Some(entry.ok()?.path()));
     let found = paths.find(|path| path.to_string_lossy().ends_with(ending));
-    found.with_context(|| format!("no {ending} lies in {}", made.display()))
+    found.with_context(|| format!("{} contains no {ending} file", made.display()))
+}
+
+/// Unpacks the archive and runs both programs.
+fn archive(archive: &Path, to: &Path) -> anyhow::Result<()> {
+    std::fs::create_dir(to)?;
+    if !run("tar", &["-xzf".as_ref(), archive, "-C".as_ref(), to])? {
+        return Ok(());
+    }
+    let client = Command::new(to.join("journeyctl"))
+        .arg("--version")
+        .status()
+        .context("starting journeyctl from the archive")?;
+    anyhow::ensure!(client.success(), "journeyctl --version failed ({client})");
+    let mut node = Command::new(to.join("journeyd"));
+    node.arg("start");
+    serves(node, &to.join("data"))
 }
 
 /// The package: unpacked, looked through, its unit verified where it would lie, its node started.

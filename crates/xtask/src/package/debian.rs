@@ -7,10 +7,10 @@ use std::process::Command;
 use anyhow::Context as _;
 
 use super::archive::{Archive, ROOT, gzip};
-use super::{Machine, PROGRAMS, Sources, libraries};
+use super::{PROGRAMS, RELEASE, Sources, libraries};
 
 /// Files of the repository, where they go, and whether the machine's owner may change them.
-const FILES: [(&str, &str, bool); 7] = [
+const FILES: [(&str, &str, bool); 6] = [
     (
         "cluster/deploy/systemd/journeyd.service",
         "usr/lib/systemd/system/journeyd.service",
@@ -37,13 +37,8 @@ const FILES: [(&str, &str, bool); 7] = [
         false,
     ),
     (
-        "docs/operations/deploying.md",
-        "usr/share/doc/journeyd/deploying.md",
-        false,
-    ),
-    (
-        "docs/operations/nodes.md",
-        "usr/share/doc/journeyd/operations.md",
+        "docs/operations/deploy.md",
+        "usr/share/doc/journeyd/deploy.md",
         false,
     ),
 ];
@@ -61,7 +56,7 @@ const COMPLETIONS: [(&str, &str, &str); 3] = [
 ];
 
 /// The whole package.
-pub(super) fn package(sources: &Sources<'_>, machine: Machine) -> anyhow::Result<Vec<u8>> {
+pub(super) fn package(sources: &Sources<'_>, arch: &str) -> anyhow::Result<Vec<u8>> {
     let mut data = Archive::new("./");
     let mut programs = Vec::new();
     for name in PROGRAMS {
@@ -81,7 +76,7 @@ pub(super) fn package(sources: &Sources<'_>, machine: Machine) -> anyhow::Result
         }
     }
     let documents = [
-        ("changelog.gz", changes(sources).into_bytes()),
+        ("changelog.gz", changes().into_bytes()),
         ("CHANGELOG.md.gz", sources.file("CHANGELOG.md")?),
     ];
     for (name, text) in documents {
@@ -96,7 +91,7 @@ pub(super) fn package(sources: &Sources<'_>, machine: Machine) -> anyhow::Result
     }
     let data = data.finish()?;
     let mut control = Archive::new("./");
-    let fields = control_fields(sources, machine, &programs, data.len())?;
+    let fields = control_fields(arch, &programs, data.len())?;
     control.file("control", 0o644, fields.as_bytes())?;
     control.file("conffiles", 0o644, kept.as_bytes())?;
     for script in SCRIPTS {
@@ -112,11 +107,10 @@ pub(super) fn package(sources: &Sources<'_>, machine: Machine) -> anyhow::Result
 }
 
 /// The changelog as Debian's tools read it.
-fn changes(sources: &Sources<'_>) -> String {
+fn changes() -> String {
     format!(
-        "journeyd ({}) unstable; urgency=medium\n\n  * CHANGELOG.md.gz tells what is new.\n\n \
-         -- {MAINTAINER}  Thu, 01 Jan 2026 00:00:00 +0000\n",
-        sources.release
+        "journeyd ({RELEASE}) unstable; urgency=medium\n\n  * CHANGELOG.md.gz tells what is new.\n\n \
+         -- {MAINTAINER}  Thu, 01 Jan 2026 00:00:00 +0000\n"
     )
 }
 
@@ -135,17 +129,12 @@ fn completion(sources: &Sources<'_>, program: &str, shell: &str) -> anyhow::Resu
     Ok(printed.stdout)
 }
 
-fn control_fields(
-    sources: &Sources<'_>,
-    machine: Machine,
-    programs: &[Vec<u8>],
-    size_bytes: usize,
-) -> anyhow::Result<String> {
+fn control_fields(arch: &str, programs: &[Vec<u8>], size_bytes: usize) -> anyhow::Result<String> {
     let glibc = libraries::glibc(programs)?;
     Ok(format!(
         "Package: journeyd\n\
-         Version: {}\n\
-         Architecture: {}\n\
+         Version: {RELEASE}\n\
+         Architecture: {arch}\n\
          Maintainer: {MAINTAINER}\n\
          Installed-Size: {}\n\
          Depends: libc6 (>= {glibc}), libgcc-s1\n\
@@ -156,8 +145,6 @@ fn control_fields(
          It listens to what each customer does, decides in the moment what happens\n \
          next, and hands the actions to the workers that deliver them. The package\n \
          holds a node, and journeyctl to look after it.\n",
-        sources.release,
-        machine.debian,
         size_bytes.div_ceil(1024),
     ))
 }

@@ -2,10 +2,10 @@
 //! `skopeo copy` take. It holds the programs, the libraries that they are linked with, and no shell.
 
 use serde_json::{Value, json};
-use sha2::{Digest as _, Sha256};
 
 use super::archive::{Archive, Owner, ROOT, gzip};
-use super::{Machine, PROGRAMS, Sources, libraries, read};
+use super::checksums::digest;
+use super::{PROGRAMS, RELEASE, Sources, libraries, read};
 
 /// Who runs in it: nobody that other images know.
 const USER: Owner = 65_532;
@@ -44,13 +44,13 @@ impl Blob {
 }
 
 /// The whole image.
-pub(super) fn archive(sources: &Sources<'_>, machine: Machine) -> anyhow::Result<Vec<u8>> {
+pub(super) fn archive(sources: &Sources<'_>, arch: &str) -> anyhow::Result<Vec<u8>> {
     let files = files(sources)?;
     let unpacked = format!("sha256:{}", digest(&files));
     let layer = Blob::new("application/vnd.oci.image.layer.v1.tar+gzip", gzip(&files)?);
     let config = Blob::new(
         "application/vnd.oci.image.config.v1+json",
-        serde_json::to_vec(&config(sources, machine, &unpacked))?,
+        serde_json::to_vec(&config(arch, &unpacked))?,
     );
     let manifest = json!({
         "schemaVersion": 2,
@@ -62,10 +62,10 @@ pub(super) fn archive(sources: &Sources<'_>, machine: Machine) -> anyhow::Result
         "application/vnd.oci.image.manifest.v1+json",
         serde_json::to_vec(&manifest)?,
     );
-    let name = format!("journeyd:{}", sources.release);
+    let name = format!("journeyd:{RELEASE}");
     let mut described = manifest.described();
     described["annotations"] = json!({
-        "org.opencontainers.image.ref.name": sources.release,
+        "org.opencontainers.image.ref.name": RELEASE,
         "io.containerd.image.name": format!("docker.io/library/{name}"),
     });
     let index = json!({
@@ -92,11 +92,6 @@ pub(super) fn archive(sources: &Sources<'_>, machine: Machine) -> anyhow::Result
         archive.file(name, 0o644, &serde_json::to_vec(&text)?)?;
     }
     archive.finish()
-}
-
-fn digest(bytes: &[u8]) -> String {
-    let digest = Sha256::digest(bytes);
-    digest.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
 /// The root of the container.
@@ -128,13 +123,13 @@ fn files(sources: &Sources<'_>) -> anyhow::Result<Vec<u8>> {
     files.finish()
 }
 
-fn config(sources: &Sources<'_>, machine: Machine, unpacked: &str) -> Value {
+fn config(arch: &str, unpacked: &str) -> Value {
     let ports: serde_json::Map<String, Value> = PORTS
         .iter()
         .map(|port| ((*port).to_owned(), json!({})))
         .collect();
     json!({
-        "architecture": machine.oci,
+        "architecture": arch,
         "os": "linux",
         "config": {
             "User": format!("{USER}:{USER}"),
@@ -147,7 +142,7 @@ fn config(sources: &Sources<'_>, machine: Machine, unpacked: &str) -> Value {
             "StopSignal": "SIGTERM",
             "Labels": {
                 "org.opencontainers.image.title": "journeyd",
-                "org.opencontainers.image.version": sources.release,
+                "org.opencontainers.image.version": RELEASE,
                 "org.opencontainers.image.licenses": "Apache-2.0",
             },
         },

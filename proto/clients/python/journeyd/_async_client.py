@@ -15,6 +15,7 @@ from journeyd._effect import Effect
 from journeyd._errors import invalid, of_result
 from journeyd._event import Event, EventResult, Id, id_text
 from journeyd._ingest import Ingest
+from journeyd._message_status import readable
 from journeyd._method import DuplexMethod, Method, Request, Response, StreamMethod
 from journeyd._nodes import Backoff, Nodes
 from journeyd._values import object_from_json, to_json
@@ -110,10 +111,17 @@ class AsyncClient:
         purpose: str = "",
         ttl_seconds: int = 0,
         allow_message_log: bool = False,
+        to: str = "",
+        cc: str | Sequence[str] = (),
+        bcc: str | Sequence[str] = (),
+        headers: Mapping[str, str] | None = None,
+        attachments: Sequence[api.Attachment] = (),
     ) -> api.SendMessageResponse:
         """Sends a transactional message, once for each `idempotency_key`.
 
-        Raises if the content is missing or cannot be rendered. Check `status` for a suppressed address.
+        Raises if the content is missing or cannot be rendered. Check `status` for a suppressed address: it equals
+        both a name, such as `"suppressed"`, and the value of `api.MessageStatus`. `to` names the recipient without
+        changing the profile.
         """
         if isinstance(channels, str):
             raise invalid("channels", "is a string; pass a list of channels")
@@ -128,13 +136,18 @@ class AsyncClient:
             purpose=purpose,
             ttl_seconds=ttl_seconds,
             allow_message_log=allow_message_log,
+            to=to,
+            cc=[cc] if isinstance(cc, str) else cc,
+            bcc=[bcc] if isinstance(bcc, str) else bcc,
+            headers=headers,
+            attachments=attachments,
         )
-        return await self.call(api.MessageService.SendMessage, request, repeat=True)
+        return readable(await self.call(api.MessageService.SendMessage, request, repeat=True))
 
     async def message_status(self, message_id: str) -> api.GetMessageStatusResponse:
         """Returns the status of a transactional message."""
         request = api.GetMessageStatusRequest(workspace=self._workspace, message_id=message_id)
-        return await self.call(api.MessageService.GetMessageStatus, request)
+        return readable(await self.call(api.MessageService.GetMessageStatus, request))
 
     async def decide(
         self, customer_id: Id, placement: str, context: Mapping[str, object] | None = None

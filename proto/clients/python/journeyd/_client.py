@@ -92,10 +92,17 @@ class Client:
         purpose: str = "",
         ttl_seconds: int = 0,
         allow_message_log: bool = False,
+        to: str = "",
+        cc: str | Sequence[str] = (),
+        bcc: str | Sequence[str] = (),
+        headers: Mapping[str, str] | None = None,
+        attachments: Sequence[api.Attachment] = (),
     ) -> api.SendMessageResponse:
         """Sends a transactional message, once for each `idempotency_key`.
 
-        Raises if the content is missing or cannot be rendered. Check `status` for a suppressed address.
+        Raises if the content is missing or cannot be rendered. Check `status` for a suppressed address: it equals
+        both a name, such as `"suppressed"`, and the value of `api.MessageStatus`. `to` names the recipient without
+        changing the profile.
         """
         call = self._client.send_message(
             customer_id,
@@ -107,6 +114,11 @@ class Client:
             purpose=purpose,
             ttl_seconds=ttl_seconds,
             allow_message_log=allow_message_log,
+            to=to,
+            cc=cc,
+            bcc=bcc,
+            headers=headers,
+            attachments=attachments,
         )
         return self._wait(call)
 

@@ -99,6 +99,26 @@ class Effect:
         """The one-click unsubscribe URL. Empty for a service message or without a public URL."""
         return self.wire.unsubscribe_url
 
+    @property
+    def cc(self) -> list[str]:
+        """For a transactional email: the addresses that get a copy."""
+        return list(self.wire.cc)
+
+    @property
+    def bcc(self) -> list[str]:
+        """For a transactional email: the addresses that get a blind copy."""
+        return list(self.wire.bcc)
+
+    @property
+    def headers(self) -> dict[str, str]:
+        """For a transactional email: its custom headers."""
+        return dict(self.wire.headers)
+
+    @property
+    def attachments(self) -> list[api.Attachment]:
+        """For a transactional email: its attachments."""
+        return list(self.wire.attachments)
+
     @cached_property
     def rendered(self) -> dict[str, str]:
         """For a message: `subject`, `body` and the other fields of its content."""

@@ -18,12 +18,12 @@ from journeyd import api
 
 IS_ASYNC = sys.argv[1] == "async"
 PLAIN_CALLS = (
-    "track", "enroll", "send_message", "message_status", "decide", "traits",
+    "track", "enroll", "message_status", "decide", "traits",
     "check_contact", "reserve_contact", "confirm_contact", "release_contact",
 )
 EFFECT_FIELDS = (
     "id", "attempt", "kind", "customer_id", "journey", "step", "channel", "queue", "rendered", "traits", "input",
-    "until", "send_by", "message_token",
+    "until", "send_by", "message_token", "address", "cc", "bcc", "headers", "attachments",
 )
 
 
@@ -100,6 +100,16 @@ class Driver:
 
     async def ingest(self, events: list[dict[str, Any]], history: bool = False) -> object:
         return await called(self.client.ingest, (journeyd.Event(**event) for event in events), history=history)
+
+    async def send_message(self, attachments: Any = (), **arguments: Any) -> object:
+        files = [ParseDict(file, api.Attachment()) for file in attachments]
+        sent = await called(self.client.send_message, attachments=files, **arguments)
+        name = api.MessageStatus.Name(sent.status)
+        readable = name.removeprefix("MESSAGE_STATUS_").lower()
+        assert sent.status == api.MessageStatus.Value(name)
+        assert sent.status == f"{sent.status}" == readable
+        assert sent == api.SendMessageResponse.FromString(sent.SerializeToString())
+        return sent
 
     async def methods(self) -> list[str]:
         services = [service for name, service in vars(api).items() if name.endswith("Service")]

@@ -46,6 +46,16 @@ export interface SendOptions {
   ttlSeconds?: number;
   /** Allows a `message_log` policy to store the text. */
   allowMessageLog?: boolean;
+  /** The recipient's email address or phone number. The profile is not changed. */
+  to?: string;
+  /** Email addresses that get a copy. */
+  cc?: string | string[];
+  /** Email addresses that get a blind copy. */
+  bcc?: string | string[];
+  /** Custom email headers. */
+  headers?: Record<string, string>;
+  /** At most 10 MiB in total. A `contentId` makes a file an inline image. */
+  attachments?: { filename: string; content: Uint8Array; contentType?: string; contentId?: string }[];
 }
 
 type Many<Item> = Iterable<Item> | AsyncIterable<Item>;
@@ -124,7 +134,7 @@ export class Client {
     customerId: Id,
     content: string,
     data: object = {},
-    { idempotencyKey, traits = {}, ...options }: SendOptions = {},
+    { idempotencyKey, traits = {}, cc = [], bcc = [], ...options }: SendOptions = {},
   ): Promise<api.SendMessageResponse> {
     const request = {
       ...options,
@@ -133,6 +143,8 @@ export class Client {
       idempotencyKey: idText(idempotencyKey ?? randomUUID(), 'idempotencyKey'),
       dataJson: toJson(data, 'data'),
       traitsJson: toJson(traits, 'traits'),
+      cc: [cc].flat(),
+      bcc: [bcc].flat(),
     };
     return this.call(api.MessageService.method.sendMessage, request, { repeat: true });
   }

@@ -95,6 +95,22 @@ export class Effect {
   get unsubscribeUrl(): string {
     return this.wire.unsubscribeUrl;
   }
+  /** For a transactional email: the addresses that get a copy. */
+  get cc(): string[] {
+    return this.wire.cc;
+  }
+  /** For a transactional email: the addresses that get a blind copy. */
+  get bcc(): string[] {
+    return this.wire.bcc;
+  }
+  /** For a transactional email: its custom headers. */
+  get headers(): Record<string, string> {
+    return this.wire.headers;
+  }
+  /** For a transactional email: its attachments. */
+  get attachments(): WireEffect['attachments'] {
+    return this.wire.attachments;
+  }
   /** For a message: `subject`, `body` and the other fields of its content. */
   get rendered(): Record<string, string> {
     return this.wire.rendered;

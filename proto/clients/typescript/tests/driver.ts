@@ -60,6 +60,11 @@ async function handle(effect: journeyd.Effect): Promise<unknown> {
     send_by: effect.sendBy,
     ticket: inHand.length,
     message_token: effect.messageToken,
+    address: effect.address,
+    cc: effect.cc,
+    bcc: effect.bcc,
+    headers: effect.headers,
+    attachments: effect.attachments.map((file) => toJson(api.AttachmentSchema, file)),
   };
   say({ effect: { id, attempt, kind, journey, step, channel, queue, rendered, traits, input, until, ...more } });
   const how = await new Promise<any>((answer) => inHand.push([effect, answer]));
@@ -99,7 +104,9 @@ const steps: Record<string, (it: any) => unknown> = {
   release_contact: async (it) =>
     toJson(api.ContactReservationSchema, await client.releaseContact(it.customer_id, it.reservation_id)),
   async send_message(it) {
-    const options = { idempotencyKey: it.idempotency_key, traits: it.traits, channels: it.channels };
+    const { idempotency_key: idempotencyKey, traits, channels, to, cc, bcc, headers } = it;
+    const attachments = it.attachments?.map((file: any) => ({ ...file, content: Buffer.from(file.content, 'base64') }));
+    const options = { idempotencyKey, traits, channels, to, cc, bcc, headers, attachments };
     const response = await client.sendMessage(it.customer_id, it.content, it.data, options);
     return toJson(api.SendMessageResponseSchema, response);
   },

@@ -27,6 +27,12 @@ async function listen(host, handler) {
 // The provider's own pages load fonts from the internet, so each of them is replaced.
 const page = (body) => `<!doctype html><html lang="en"><title>Acme ID</title><h1>Acme ID</h1>${body}`;
 
+/** Ann's ID token is thin. Only the userinfo endpoint has her groups. Another claim makes the token large. */
+function claimsOf(sub, use) {
+  const isThin = sub === "ann" && use === "id_token";
+  return { sub, ...ACCOUNTS[sub], ...(isThin && { groups: undefined, roles: manyGroups }) };
+}
+
 function configuration(consoleUrl) {
   const { privateKey } = generateKeyPairSync("rsa", { modulusLength: 2048 });
   return {
@@ -38,10 +44,10 @@ function configuration(consoleUrl) {
     }],
     jwks: { keys: [privateKey.export({ format: "jwk" })] },
     cookies: { keys: ["test"] },
-    claims: { profile: ["name"], email: ["email"], groups: ["groups", "workspaces"] },
+    claims: { profile: ["name"], email: ["email"], groups: ["groups", "roles", "workspaces"] },
     conformIdTokenClaims: false,
     pkce: { required: () => true },
-    findAccount: (_, sub) => ({ accountId: sub, claims: () => ({ sub, ...ACCOUNTS[sub] }) }),
+    findAccount: (_, sub) => ({ accountId: sub, claims: (use) => claimsOf(sub, use) }),
     issueRefreshToken: (_, client, code) => code.accountId !== "dan",
     rotateRefreshToken: true,
     ttl: { IdToken: TOKEN_SECONDS, AccessToken: 600, RefreshToken: 600, Grant: 600, Interaction: 600, Session: 600 },

@@ -188,7 +188,7 @@ def check_receipts(name: str):
     assert suppressed(name) == {"dead", "complained"}, name
     if "unsubscribed" in kinds:
         consents = [ctl("customer", "consent", it, "--workspace", name) for it in ("unsubscribed", "delivered")]
-        assert ["no to all purposes except service on email" in it for it in consents] == [True, False], consents
+        assert ["no to other purposes except service on email" in it for it in consents] == [True, False], consents
 
 
 def check_receipt_before_reply():

@@ -71,17 +71,12 @@ pub(super) async fn dry_run(
     output: Output,
 ) -> anyhow::Result<ExitCode> {
     let pending = Pending::try_count(action, &before.journey, nodes).await;
-    if output.is_json() {
-        let mut status = serde_json::to_value(before)?;
-        if let Some(pending) = pending {
-            status["pendingEntries"] = pending.n_instances.into();
-        }
-        output.json(&status)?;
-    } else {
-        output.text(&format!("would {}", intention(action, before)))?;
-        if let Some(pending) = pending.filter(|it| it.n_instances > 0) {
-            output.text(&pending.to_string())?;
-        }
+    let mut status = serde_json::to_value(before)?;
+    let mut lines = vec![format!("would {}", intention(action, before))];
+    if let Some(pending) = pending {
+        status["pendingEntries"] = pending.n_instances.into();
+        lines.extend((pending.n_instances > 0).then(|| pending.to_string()));
     }
+    output.print_lines(&status, lines)?;
     Ok(ExitCode::SUCCESS)
 }

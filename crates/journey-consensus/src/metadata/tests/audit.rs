@@ -18,6 +18,7 @@ fn the_audit_chain_outlives_checkpoints_and_tells_of_every_change() {
         caller: "ann".to_owned(),
         call: "PauseJourney".to_owned(),
         subject,
+        call_id: 0,
     };
     let write = |state: &MetadataState| {
         let (mut rows, _) = Rows::open(Arc::clone(&engine)).unwrap();

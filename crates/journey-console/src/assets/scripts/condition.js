@@ -1,7 +1,16 @@
 
-// Shows only the controls and operators that fit each row of a condition builder, and adds rows.
+// Shows only the controls and operators that fit each row of a condition builder, and adds rows and groups.
 
 const part = (row, name) => row.querySelector(`[data-part=${name}]`);
+
+/** How an operator treats customers without a date or an event. */
+const CONDITION_HINTS = {
+  older: "Excludes customers without this date. To include them, choose “is not within the last”.",
+  not_within_last: "Includes customers without this date.",
+  did_not: "Includes customers who never had this event.",
+  not_opened: "Includes customers who never received this message.",
+  not_clicked: "Includes customers who never received this message.",
+};
 
 /** The suggestion for the row's field, which knows the field's type and example values. */
 const suggestionOf = (row) => {
@@ -28,8 +37,10 @@ const adapt = (row, isEdit) => {
   const { operand, period: hasPeriod } = groups ? operator.selectedOptions[0].dataset : {};
   const shown = {
     name: list, property: subject.value === "total", operator: groups, value: operand, times: operand === "count",
-    period: hasPeriod !== undefined, expression: !groups,
+    period: hasPeriod !== undefined, expression: !groups, message: subject.value === "message",
+    hint: groups && CONDITION_HINTS[operator.value],
   };
+  part(row, "hint").textContent = shown.hint || "";
   for (const [key, isShown] of Object.entries(shown)) part(row, key).hidden = !isShown;
   const inputType = operand === "date" ? "date" : "text";
   if (value.type !== inputType) value.type = inputType;
@@ -41,24 +52,28 @@ const adapt = (row, isEdit) => {
 
 const adaptAll = () => document.querySelectorAll(".condition-row").forEach((row) => adapt(row, false));
 
-/** Shows the spare row, and appends a new one. */
-const addRow = (builder) => {
-  const row = builder.querySelector(".spare");
-  const [next, index] = [row.cloneNode(true), row.parentElement.children.length];
-  const before = part(row, "subject").name.replace(/subject$/, "");
-  const after = before.replace(/\d+\.$/, `${index}.`);
-  for (const control of next.querySelectorAll("[name]")) control.name = after + control.name.slice(before.length);
-  next.ariaLabel = `Condition ${index + 1}`;
-  row.classList.remove("spare");
-  row.after(next);
-  part(row, "subject").focus();
+/** Adds a copy of the spare row or group to a builder or a group. */
+const addItem = (builder, selector) => {
+  const list = builder.querySelector(".condition-rows");
+  const item = list.querySelector(`:scope > ${selector}.spare`).cloneNode(true);
+  item.classList.remove("spare");
+  list.querySelector(":scope > .spare").before(item);
+  const base = builder.querySelector("[name$='.source']").name.slice(0, -"source".length);
+  for (const [index, it] of [...list.children].entries()) {
+    it.ariaLabel = it.ariaLabel.replace(/\d+$/, index + 1);
+    for (const control of it.querySelectorAll("[name]")) control.name = base + control.name.slice(base.length).replace(/^\d+/, index);
+  }
+  // A group is only useful with the other joint.
+  const [outer, inner] = [builder, item].map((it) => it.querySelector(".condition-match select"));
+  if (inner) inner.value = outer.value === "all" ? "any" : "all";
+  part(item, "subject").focus();
 };
 
 document.addEventListener("input", ({ target }) => {
-  const row = target.closest(".condition-row");
+  const [row, removed] = [".condition-row", ".condition-remove"].map((it) => target.closest(it));
+  removed?.parentElement.parentElement.nextElementSibling.firstElementChild.focus();
   if (!row) return;
   if (target.dataset.part === "subject") part(row, "name").value = part(row, "value").value = "";
-  if (target.type === "checkbox") row.closest(".condition").querySelector(".condition-add").focus();
   adapt(row, ["subject", "name"].includes(target.dataset.part));
 });
 document.addEventListener("focusin", ({ target }) => {
@@ -67,7 +82,10 @@ document.addEventListener("focusin", ({ target }) => {
   document.getElementById("condition-values")?.replaceChildren(...examples.map((it) => new Option("", it)));
   target.setAttribute("list", "condition-values");
 });
-document.addEventListener("click", ({ target }) => target.closest(".condition-add") && addRow(target.closest(".condition")));
+document.addEventListener("click", ({ target }) => {
+  const button = target.closest(".condition-actions button");
+  if (button) addItem(button.closest(".condition"), button.dataset.add);
+});
 // A patched select gets its value in a microtask.
 document.addEventListener("shown", () => queueMicrotask(adaptAll));
 document.addEventListener("reset", () => setTimeout(adaptAll));

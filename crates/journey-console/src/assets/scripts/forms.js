@@ -185,6 +185,32 @@ function insert(button) {
   document.execCommand("insertText", false, button.dataset.insert);
 }
 
+const KEPT_INPUT = "kept-input";
+const labelOf = (it) => it.ariaLabel ?? it.labels[0]?.firstChild.textContent ?? it.name;
+const create = (tag, properties) => Object.assign(document.createElement(tag), properties);
+
+/** Gives up the unsaved input, but keeps its text for `showKeptInput`. */
+function abandonInput() {
+  const form = unsaved();
+  const texts = [...edited].filter((it) => it.form === form && it.value && it.matches("textarea, input:not([type]), [type=text], [type=number]"));
+  if (texts.length) sessionStorage.setItem(KEPT_INPUT, JSON.stringify(texts.map((it) => [labelOf(it), it.value])));
+  edited.clear();
+}
+
+/** Shows the text of abandoned input above each page until the user dismisses it, so that it can be copied. */
+function showKeptInput() {
+  const texts = JSON.parse(sessionStorage.getItem(KEPT_INPUT) ?? "[]");
+  if (!texts.length) return;
+  const section = create("section", { id: KEPT_INPUT, className: "notice warn", ariaLabel: "Unsaved input" });
+  const dismiss = create("button", { textContent: "Dismiss" });
+  dismiss.addEventListener("click", () => { sessionStorage.removeItem(KEPT_INPUT); section.remove(); });
+  const fields = texts.flatMap(([label, text]) => [create("b", { textContent: label }), create("pre", { textContent: text })]);
+  section.append(create("p", { textContent: "This input was not saved. Copy it to use it again." }), ...fields, dismiss);
+  notice.after(section);
+}
+
+showKeptInput();
+
 document.addEventListener("click", (event) => {
   const button = event.target.closest("button[data-insert]");
   if (button) return insert(button);
@@ -195,7 +221,7 @@ document.addEventListener("click", (event) => {
   event.preventDefault();
   enqueue(async () => {
     // A link in an error message, such as "Reload", must work while the form cannot be saved.
-    if (notice.contains(link)) edited.clear();
+    if (notice.contains(link)) abandonInput();
     if (!await saveOthers()) return;
     if (isEnhanced) return load(url);
     busy(1);

@@ -76,6 +76,9 @@ function told(text) {
 const PAUSE_MS = 3000;
 // Browsers open six connections to one host, and every stream holds one.
 const STREAMS_MAX = 3;
+// A response that renews the session must not arrive after the sign-out, because it sets the cookie again.
+const signOut = new AbortController();
+document.querySelector("form.account")?.addEventListener("submit", () => signOut.abort());
 
 /** Follows the page by a stream until it is hidden or breaks. */
 function follow() {
@@ -88,26 +91,27 @@ function follow() {
     // A stream does not report why it failed, and a request for the page does.
     stream.addEventListener("error", () => { stop(); look(); });
     document.addEventListener("visibilitychange", stop, { once: true });
+    signOut.signal.addEventListener("abort", stop);
   });
 }
 
 /** Asks for the page once, and shows it or a part of it. */
 async function look(id = "main") {
   try {
-    const answer = await fetch(location.href);
+    const answer = await fetch(location.href, { signal: signOut.signal });
     const page = new DOMParser().parseFromString(await answer.text(), "text/html");
     if (answer.status === 401) return told("Your session has ended. Reload the page to sign in.");
-    if (!answer.ok) return told(page.querySelector("main")?.textContent || answer.statusText);
+    if (!answer.ok) return told(page.querySelector("main [role=alert]")?.textContent || answer.statusText);
     told("");
     show(document.getElementById(id), (page.getElementById(id) ?? page.querySelector("main .trouble"))?.innerHTML ?? "");
   } catch {
-    told("The node is not responding. Reconnecting…");
+    if (!signOut.signal.aborted) told("The node is not responding. Reconnecting…");
   }
 }
 
 /** Follows the page by a stream where the browser has one to spare, else looks again and again. */
 async function keepUp() {
-  for (;;) {
+  while (!signOut.signal.aborted) {
     if (!document.hidden) {
       let followed = false;
       for (let i = 0; i < STREAMS_MAX && navigator.locks; i++) {

@@ -64,9 +64,10 @@ impl Axis {
 impl Chart<'_> {
     pub(super) fn draw(&self) -> Markup {
         let metric = self.series.first().map_or(Metric::Entered, |it| it.0);
-        let step_min = match metric == Metric::Revenue {
-            true => Amount::CENT.micros(),
-            false => 1,
+        let step_min = if metric == Metric::Revenue {
+            Amount::CENT.micros()
+        } else {
+            1
         };
         let values = self.series.iter().flat_map(|it| it.2.iter().copied());
         let axis = Axis::of(values, step_min);

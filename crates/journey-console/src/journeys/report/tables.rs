@@ -2,11 +2,11 @@
 
 use journey_client::report_table::{ReportRow, ReportTable, reach};
 use journey_types::report::{Dimension, Funnel, Metric};
-use journey_types::{Amount, TimeSpan};
+use journey_types::{Amount, DurationStyle, PercentStyle, TimeSpan, duration_text, percent_text};
 use maud::{Markup, html};
 
 use super::choice::Choice;
-use crate::format::{count, span};
+use crate::format::count;
 
 /// Maximum number of rows of the data table: a year of days. The CSV file has all rows.
 const ROWS_MAX: usize = 400;
@@ -143,16 +143,13 @@ pub(super) fn funnel(funnel: &Funnel, choice: &Choice, name_of: impl Fn(&str) ->
 }
 
 fn percent(share: Option<f64>) -> String {
-    share.map_or_else(String::new, |it| format!("{:.1} %", it * 100.0))
+    let text = share.map(|it| percent_text(it * 100.0, PercentStyle::Tenths));
+    text.unwrap_or_default().replace('%', " %")
 }
 
-/// Shows a decimal below ten days or hours, so that 47 hours are not shown as 1 day.
 fn duration(time: TimeSpan) -> String {
-    let seconds = time.ms().unsigned_abs() / 1_000;
-    match seconds {
-        0..60 => format!("{seconds} s"),
-        3_600..36_000 => format!("{:.1} hours", seconds as f64 / 3_600.0),
-        86_400..864_000 => format!("{:.1} days", seconds as f64 / 86_400.0),
-        _ => span(seconds),
+    match time.to_duration().as_secs() {
+        seconds @ 0..60 => format!("{seconds} s"),
+        _ => duration_text(time.to_duration(), DurationStyle::DecimalWords),
     }
 }

@@ -3,7 +3,8 @@
 use journey_types::limits::EMIT_DEPTH_MAX;
 use journey_types::{FormerIncarnation, Incarnation, MessageStatus};
 
-use super::{DIGEST, SHOP, World, after, next, play, report, report_on, statuses};
+use super::{DIGEST, SHOP, after, next, play, report, report_on, statuses};
+use crate::tests::script::World;
 
 /// Runs a script with an edited copy of the shop.
 fn after_edit(from: &str, to: &str, script: &str) -> World {

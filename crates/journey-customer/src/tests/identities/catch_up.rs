@@ -7,8 +7,8 @@ use journey_types::StoredFormat;
 use super::erasures::expect_nowhere;
 use super::people::People;
 use super::{SHOP, all};
-use crate::limits::{RECENT_EVENTS_MAX, RECENT_EVENTS_SIZE_BYTES_MAX};
-use crate::measure::Measure as _;
+use crate::kernel::Measure as _;
+use crate::kernel::limits::{RECENT_EVENTS_MAX, RECENT_EVENTS_SIZE_BYTES_MAX};
 use crate::tests::script::World;
 use crate::tests::together::{HI, ORDER};
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use journey_types::{TimeSpan, Value};
 
 use super::people::People;
-use crate::contact::DEVICES_MAX;
+use crate::messaging::DEVICES_MAX;
 use crate::{Command, IngestMode, Rejection, Reply};
 
 const POLICY: &str = "
@@ -155,9 +155,10 @@ fn a_message_waits_until_the_owner_of_a_new_device_is_known() {
 fn devices_follow_merges_and_splits_and_an_erasure_leaves_no_token() {
     let mut people = after("a device_registered token=secret1; b device_registered token=secret2");
     people.script("a merge b");
-    let (person, member) = match people.states["a"].is_person() {
-        true => ("a", "b"),
-        false => ("b", "a"),
+    let (person, member) = if people.states["a"].is_person() {
+        ("a", "b")
+    } else {
+        ("b", "a")
     };
     assert_eq!(tokens(&people, person), "secret1 secret2");
     let mut erased = people.clone();

@@ -62,7 +62,7 @@ fn an_erasure_after_a_split_leaves_no_goal_window() {
 fn an_erasure_after_a_split_leaves_no_savepoint() {
     let mut people = People::after(JOURNEYS, "b cart k=1; a merge b; a trial note=secret");
     operate(&mut people, "ask { stop: trial, end_running: true }");
-    assert_eq!(people.states["b"].steering.savepoints.len(), 1);
+    assert_eq!(people.states["b"].overrides.savepoints.len(), 1);
     people.script("a seen; a split; a erase");
     expect_nowhere(&people, "secret");
 }
@@ -74,7 +74,7 @@ fn a_split_returns_the_pause_of_an_ended_instance() {
     people.script("a cancelled");
     assert_eq!(people.steps("b"), ["1wait"]);
     people.script("a seen; a split");
-    let n_pauses = ["a", "b"].map(|id| people.states[id].steering.pauses.len());
+    let n_pauses = ["a", "b"].map(|id| people.states[id].overrides.pauses.len());
     assert_eq!(n_pauses, [1, 0]);
 }
 
@@ -93,5 +93,5 @@ fn operate(people: &mut People, script: &str) {
     world.now = people.now;
     world.script(script);
     people.catalog = world.catalog;
-    people.command("b", &Command::FollowControls).unwrap();
+    people.command("b", &Command::ApplyControls).unwrap();
 }

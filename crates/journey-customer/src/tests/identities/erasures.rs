@@ -1,4 +1,4 @@
-//! What is left of somebody in those whom she had been one with, and whose her archived events are.
+//! Erased data in previously merged customers, and the ownership of archived events.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -10,7 +10,7 @@ use super::people::{KEY, People};
 use super::{SHOP, all};
 use crate::{Command, CustomerState, EarlierEvents, Reply};
 
-/// All that it holds as text, with the segments of its timeline.
+/// The whole state as text, including the segments of its timeline.
 fn text_of(state: &CustomerState) -> String {
     let segments = state.timeline.segments_to_write();
     let segments: Vec<_> = segments
@@ -30,7 +30,7 @@ pub(super) fn expect_nowhere(people: &People, planted: &str) {
 }
 
 #[test]
-fn an_erasure_after_a_split_reaches_all_who_took_her_events() {
+fn an_erasure_after_a_split_reaches_all_recipients_of_the_events() {
     let mut people = People::after(
         SHOP,
         "b identify x=b; c seen; d seen; anonymous:secret seen; a login anonymous_id=secret; a merge b; a identify y=secret",
@@ -72,7 +72,7 @@ variants: [ { channel: push, body: \"Hello {{ customer.traits.name | default('th
 ";
 
 #[test]
-fn whoever_of_the_two_is_erased_the_other_keeps_no_id_and_no_message_that_quotes_them() {
+fn erasing_either_customer_redacts_ids_and_messages_of_the_other() {
     for (merge, erased, other) in [("asecret", "asecret", "b"), ("a", "bsecret", "a")] {
         let mut people = People::after(
             GREETING,
@@ -148,7 +148,7 @@ fn an_unanswered_message_counts_for_caps_after_the_erasure_of_a_former_member() 
 }
 
 #[test]
-fn a_copy_from_any_moment_of_the_merge_loses_her_and_keeps_him() {
+fn a_copy_from_any_stage_of_a_merge_loses_only_the_erased_customer() {
     let mut people = People::after(
         SHOP,
         "b identify x=his; b cart k=his; b seen; c seen; asecret identify y=secret; asecret cart k=secret",
@@ -185,7 +185,7 @@ fn a_copy_from_any_moment_of_the_merge_loses_her_and_keeps_him() {
         };
         let before = his(&copy);
         n_with_her += usize::from(text_of(&copy).contains("secret"));
-        copy.disown_in_copy(&KEY, &erased.collect());
+        copy.redact_copy(&KEY, &erased.collect());
         assert!(!text_of(&copy).contains("secret"), "{copy:?}");
         assert_eq!(his(&copy), before);
     }
@@ -195,7 +195,7 @@ fn a_copy_from_any_moment_of_the_merge_loses_her_and_keeps_him() {
 #[test]
 fn archived_events_backfill_a_new_aggregate_once_for_their_current_owner() {
     let mut people = People::after("identity: house", "a hi; b hi; c hi");
-    // Each with who took it, and whom it was sent for.
+    // Each event with the customer that accepted it and the id that it was sent for.
     let mut archive = Vec::new();
     for (taker, sent_for, then) in [
         ("a", "a", "a merge b"),
@@ -217,7 +217,7 @@ fn archived_events_backfill_a_new_aggregate_once_for_their_current_owner() {
     });
     let specs = published.aggregates.values().flatten();
     let aggregates: Arc<BTreeMap<_, _>> = Arc::new(specs.map(|it| (it.id, revision)).collect());
-    // A fill that broke off begins again.
+    // An interrupted backfill restarts.
     for (taker, event) in archive.iter().rev().cycle().take(8) {
         let (aggregates, events) = (Arc::clone(&aggregates), vec![event.clone()]);
         let backfill = Command::BackfillAggregates(Arc::new(EarlierEvents { aggregates, events }));

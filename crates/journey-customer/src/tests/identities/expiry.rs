@@ -1,11 +1,14 @@
-//! Inactive customers expire, keep their opt-outs and can return.
+//! Inactive customers expire, keep their opt-outs and can return. Also the deletion of a workspace.
 
-use journey_types::{StoredFormat, TimeSpan};
+use std::sync::Arc;
+
+use journey_model::WorkspaceDeletion;
+use journey_types::{StoredFormat, TimeSpan, WorkspaceId};
 
 use super::people::People;
 use super::{SHOP, all};
 use crate::tests::script::World;
-use crate::{Rejection, Remains, Reply, UnfinishedWork};
+use crate::{Command, Rejection, Reply, TombstoneData, UnfinishedWork};
 
 const RULES: &str = "
 ---
@@ -58,7 +61,7 @@ fn a_rule_is_evaluated_in_the_turn_that_expires() {
 }
 
 #[test]
-fn nobody_expires_before_the_format_is_finalized() {
+fn no_customer_expires_before_the_format_is_finalized() {
     let mut people = people("anonymous:1 seen; anonymous:1 after 31d");
     people.stored_format = StoredFormat::new(3);
     assert_eq!(expire(&mut people, "anonymous:1"), None);
@@ -93,9 +96,10 @@ fn every_identifier_returns_with_the_opt_outs_and_nothing_else() {
     people.script("a seen; ann seen @ago=1d");
     assert_eq!(people.summary(), "a seen 1, ann seen 1");
     let push = "push".parse().unwrap();
+    let push = journey_model::Policies::default().resolve(&push);
     for state in people.states.values() {
-        assert!(!state.contact.allows("news", &push, true));
-        assert!(!state.contact.allows("tips", &push, false));
+        assert!(!state.contact.allows("news", push, true));
+        assert!(!state.contact.allows("tips", push, false));
     }
 }
 
@@ -125,7 +129,7 @@ fn an_expired_customer_can_be_erased() {
 fn the_erasure_of_an_expired_customer_reaches_the_address_records() {
     let mut people =
         people("ann identify plan=free email=ann@example.org; ann after 91d; ann expire");
-    let tombstone = Remains::of(&people.states["ann"]);
+    let tombstone = TombstoneData::of(&people.states["ann"]);
     let ann = people.states.get_mut("ann").unwrap();
     *ann = tombstone.tombstone(ann.key.clone(), ann.last_sequence, ann.stamp);
     let is_shredded = |people: &People| {
@@ -184,4 +188,59 @@ fn a_customer_who_received_messages_before_the_upgrade_is_active() {
     let world = reader(StoredFormat::new(3));
     assert!(!is_inactive(&world, 0));
     assert!(is_inactive(&world, 15));
+}
+
+fn set_deletion(people: &mut People, deletion: WorkspaceDeletion) {
+    let deletions = [(WorkspaceId::default_workspace(), deletion)];
+    Arc::make_mut(&mut people.catalog).deletions = Arc::new(deletions.into());
+    people.now = people.now.plus(TimeSpan::from_secs(1));
+}
+
+#[test]
+fn a_deletion_stops_input_dispatch_and_merges_and_lifts_earlier_tombstones() {
+    let rule = "---\npolicy: old\nretention: { old: { customers: all, inactive_for: 7d } }";
+    let mut people = People::after(
+        &format!("{SHOP}{rule}"),
+        "expired unsubscribed; expired after 8d; expired expire; erased seen; erased erase; \
+         c cart k=secret; c after 2h; a identify x=secret",
+    );
+    people.line("a merge b").unwrap();
+    people.command("a", &Command::DeleteWithWorkspace).unwrap();
+    assert!(!people.states["a"].identity.erasure.is_tombstone);
+    let mut deletion = WorkspaceDeletion {
+        started_at: people.now,
+        ..WorkspaceDeletion::default()
+    };
+    set_deletion(&mut people, deletion.clone());
+
+    let claim = Command::Claim {
+        effect: *people.states["c"].outbox.keys().next().unwrap(),
+        until: people.now.plus(TimeSpan::from_secs(30)),
+        worker: String::new(),
+    };
+    for answer in [people.command("c", &claim), people.line("erased seen")] {
+        assert!(matches!(answer, Err(Rejection::WorkspaceDeleting { .. })));
+    }
+    let merge = Arc::clone(&people.states["a"].identity.outgoing[0]);
+    people.command("b", &Command::Receive(merge)).unwrap();
+    assert_eq!(people.states.remove("b").unwrap().last_sequence.get(), 0);
+    for id in ["a", "c", "erased", "expired"] {
+        people.command(id, &Command::DeleteWithWorkspace).unwrap();
+    }
+    let summary = "a erased, c erased, erased erased, expired erased";
+    assert_eq!(people.summary(), summary);
+
+    deletion.finished_at = Some(people.now);
+    set_deletion(&mut people, deletion);
+    let mut readmitted = people.clone();
+    readmitted.script("expired readmit");
+    assert!(readmitted.states["expired"].contact.consents.is_empty());
+    people.script("a seen @ago=1d; erased seen @ago=1d; expired seen; c seen; c erase");
+    let summary = "a seen 1, c erased, erased seen 1, expired seen 1";
+    assert_eq!(people.summary(), summary);
+    assert!(people.states["expired"].contact.consents.is_empty());
+    assert!(matches!(
+        people.line("c seen"),
+        Err(Rejection::Erased { .. })
+    ));
 }

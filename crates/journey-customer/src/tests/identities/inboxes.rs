@@ -4,7 +4,7 @@ use journey_types::TimeSpan;
 
 use super::erasures::expect_nowhere;
 use super::people::People;
-use crate::inbox::MESSAGES_MAX;
+use crate::messaging::inbox::MESSAGES_MAX;
 use crate::{Command, Outcome};
 
 const GREETING: &str = r#"

@@ -39,7 +39,7 @@ fn key(id: &str) -> CustomerKey {
 }
 
 impl People {
-    /// After lines of [`Self::line`], each with all that follows from it.
+    /// Runs lines of [`Self::line`], each with all of its consequences.
     pub(super) fn after(yaml: &str, script: &str) -> Self {
         let world = World::new(yaml);
         let mut people = Self {
@@ -131,10 +131,10 @@ impl People {
             waves: &[],
             expected_values: &ExpectedValues::default(),
             canary_places: &CanaryPlaces::default(),
-            dwell_norms: &crate::DwellNorms::default(),
+            dwell_norms: &crate::DwellTimes::default(),
             learned: &crate::Learned::default(),
             stored_format: self.stored_format,
-            is_restore_held: false,
+            restore: Default::default(),
             former_incarnations: &[],
         };
         let state = self
@@ -145,7 +145,7 @@ impl People {
         let counts = self.counts.entry(id.to_owned()).or_default();
         for fact in &decision.events {
             apply(state, fact);
-            for (_, _, count) in fact.body.traces().counts() {
+            for (_, _, count) in fact.body.meta().counts() {
                 counts.record(count, &state.key, fact.stamp, StoredFormat::NEWEST);
             }
         }
@@ -212,7 +212,7 @@ impl People {
         worlds
     }
 
-    /// How it can end when each producer says its lines in order, and nothing else has any order.
+    /// All final states when each producer's lines run in order, in any interleaving.
     pub(super) fn endings(&self, producers: &[&[&str]]) -> BTreeSet<String> {
         let (mut endings, mut seen) = (BTreeSet::new(), BTreeSet::new());
         let mut open = vec![(self.clone(), producers.to_vec())];
@@ -257,7 +257,7 @@ impl People {
         sum
     }
 
-    /// Each person with identifiers, traits, events counted and the keys of her instances.
+    /// Each person's identifiers, traits, event counts and instance keys.
     pub(super) fn summary(&self) -> String {
         let counts = self.counts();
         assert_eq!(

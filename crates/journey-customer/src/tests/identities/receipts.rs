@@ -126,3 +126,33 @@ fn a_bounce_follows_a_delivered_message_through_a_split() {
     let status = attempts(&people.states["a"], 1, people.now);
     assert_eq!(status, "email bounced bounced");
 }
+
+#[test]
+fn received_and_clicked_messages_follow_a_merge() {
+    let yaml = format!(
+        "{DOCUMENTS}---\npolicy: links\npurposes: {{ tracking: {{ default: granted }} }}\n\
+         tracking: {{ consent: tracking, domains: [shop.example], scanner_window: 0s }}\n---\n\
+         segment: engaged\nwhen: |\n  \
+         history.count('journeyd.message_sent', '7d', \"event.properties.content == 'reset'\") == 1 && \
+         history.last('message_clicked', \"event.properties.content == 'reset'\") != null\n"
+    );
+    for merge_at in 0..3 {
+        let mut people = People::after(&yaml, ADDRESSES);
+        let effect = dispatch(&mut people, "a");
+        let id = format!("e1~0000000000000001~1~default~a~1~{effect}~0");
+        let merge = |people: &mut People, at| {
+            if at == merge_at {
+                people.script("a merge b");
+            }
+        };
+        merge(&mut people, 0);
+        settle(&mut people, "a", effect, Outcome::Sent);
+        merge(&mut people, 1);
+        people.script(&format!(
+            "a message_clicked @source=journeyd.tracking effect_id={id}"
+        ));
+        merge(&mut people, 2);
+        let segments = people.states["b"].segments(&people.catalog.conditions);
+        assert_eq!(segments.len(), 1, "merged at {merge_at}");
+    }
+}

@@ -19,7 +19,7 @@ fn after(script: &str) -> People {
 }
 
 #[test]
-fn a_placeholder_joins_nobody_and_the_timeline_says_so() {
+fn a_placeholder_is_not_merged_and_appears_in_the_timeline() {
     for line in [
         "undefined identify anonymous_id=v",
         "0 login anonymous_id=v",

@@ -3,7 +3,8 @@
 use journey_model::{Catalog, Source, check};
 use journey_types::StoredFormat;
 
-use super::{World, after, by_condition, outcomes, resting};
+use super::{after, by_condition, outcomes, resting};
+use crate::tests::script::World;
 use crate::{Fact, FactBody, InstanceFact};
 
 const ENDS_SOON: &str = "customer.traits.ends - now < span('3d')";
@@ -65,7 +66,7 @@ fn a_member_leaves_when_the_date_has_passed() {
 }
 
 #[test]
-fn a_publish_arms_existing_customers_but_enrolls_nobody() {
+fn a_publish_arms_existing_customers_without_enrolling_them() {
     for yaml in by_condition(ENDS_SOON) {
         for (ends, n_entries) in [("2026-01-20", 1), ("2026-01-06", 0)] {
             let mut world = after(

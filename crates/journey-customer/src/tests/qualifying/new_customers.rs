@@ -1,6 +1,7 @@
 //! Conditions that hold for an empty profile, and conditions that cannot be evaluated.
 
-use super::{World, after, by_condition, by_segment, outcomes, resting};
+use super::{after, by_condition, by_segment, outcomes, resting};
+use crate::tests::script::World;
 
 const NOT_GOLD: &str = "customer.traits.?plan.orValue('') != 'gold'";
 

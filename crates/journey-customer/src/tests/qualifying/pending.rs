@@ -2,8 +2,9 @@
 
 use journey_types::StoredFormat;
 
-use super::{World, after, by_condition, outcomes, resting};
-use crate::limits::{KEPT_EVENTS_MAX, PENDING_ENTRIES_MAX};
+use super::{after, by_condition, outcomes, resting};
+use crate::kernel::limits::{BUFFERED_EVENTS_MAX, PENDING_ENTRIES_MAX};
+use crate::tests::script::World;
 
 const GOLD: &str = "customer.traits.?plan.orValue('') == 'gold'";
 const QUALIFY_IN_PAUSE: &str =
@@ -225,7 +226,7 @@ fn max_age_counts_until_the_resume() {
 
 #[test]
 fn an_event_that_cannot_be_buffered_is_counted() {
-    let shipments = ["event shipped id=other"; KEPT_EVENTS_MAX + 1].join(";");
+    let shipments = ["event shipped id=other"; BUFFERED_EVENTS_MAX + 1].join(";");
     let world = after(ORDERS, &format!("{QUEUE}; event ordered id=a; {shipments}"));
     let counts = world.counts().into_values();
     assert_eq!(counts.map(|it| it.events_not_kept).sum::<u64>(), 1);

@@ -11,7 +11,7 @@ use super::{World, read_value};
 
 impl World {
     /// Publishes documents, as new versions where their ids are known.
-    pub(in crate::tests) fn publish(&mut self, yaml: &str) {
+    pub(crate) fn publish(&mut self, yaml: &str) {
         let report = check(&[Source::new("test.yaml", yaml)], &self.catalog);
         assert!(report.is_publishable(), "{}", report.render());
         for document in report.documents {
@@ -62,14 +62,14 @@ impl World {
     }
 
     /// The versions of a journey that are not retired.
-    pub(in crate::tests) fn versions(&self, journey: &str) -> Vec<u32> {
+    pub(crate) fn versions(&self, journey: &str) -> Vec<u32> {
         let journey = &self.catalog.journeys[&JourneyId::new(journey).unwrap()];
         let versions = journey.versions.keys();
         versions.map(|version| version.get()).collect()
     }
 
     /// Pauses, resumes or stops a journey.
-    pub(in crate::tests) fn instruct(&mut self, verb: &str, journey: &str) {
+    pub(crate) fn instruct(&mut self, verb: &str, journey: &str) {
         let id = JourneyId::new(journey).unwrap();
         let control = self.catalog.controls.get(&id).cloned().unwrap_or_default();
         let instruction = Instruction::new(self.now, "ops");

@@ -47,8 +47,8 @@ impl World {
         }
     }
 
-    /// Publishes a new version of a journey as an operation, to everybody or to a canary of that size.
-    pub(in crate::tests) fn edit(&mut self, journey: &str, yaml: &str, canary: Option<&str>) {
+    /// Publishes a new journey version as an operation, to all customers or a canary of that size.
+    pub(crate) fn edit(&mut self, journey: &str, yaml: &str, canary: Option<&str>) {
         let journey = JourneyId::new(journey).unwrap();
         let live = self.catalog.journeys[&journey].newest;
         self.publish(yaml);
@@ -63,7 +63,7 @@ impl World {
     }
 
     /// Resumes a journey and discards its pending entries.
-    pub(in crate::tests) fn resume_skipping(&mut self, journey: &str) {
+    pub(crate) fn resume_skipping(&mut self, journey: &str) {
         self.begin(|draft| {
             draft.add(Directive::of_all(journey.parse().unwrap(), Verb::Resume))?;
             draft.skip_pending_entries();
@@ -72,7 +72,7 @@ impl World {
     }
 
     /// The number of the newest operation.
-    pub(in crate::tests) fn n_operations(&self) -> u32 {
+    pub(crate) fn n_operations(&self) -> u32 {
         self.catalog.operations.keys().max().copied().unwrap_or(0)
     }
 
@@ -103,13 +103,11 @@ impl World {
         );
     }
 
-    /// What a partition would have counted of this customer.
-    pub(in crate::tests) fn counts(
-        &self,
-    ) -> BTreeMap<(JourneyId, DefinitionVersion), JourneyCounts> {
+    /// The counts that a partition would keep for this customer.
+    pub(crate) fn counts(&self) -> BTreeMap<(JourneyId, DefinitionVersion), JourneyCounts> {
         let mut counts = BTreeMap::<_, JourneyCounts>::new();
         for fact in &self.facts {
-            for (journey, version, count) in fact.body.traces().counts() {
+            for (journey, version, count) in fact.body.meta().counts() {
                 let counts = counts.entry((journey.clone(), version)).or_default();
                 counts.record(count, &self.state.key, fact.stamp, StoredFormat::NEWEST);
             }
@@ -117,7 +115,7 @@ impl World {
         counts
     }
 
-    /// Whatever operations do, the facts alone say who is where.
+    /// Asserts that the facts alone determine the count at each step, after any operation.
     pub(super) fn assert_positions_are_counted(&self) {
         if self.catalog.operations.is_empty()
             && !self

@@ -67,6 +67,7 @@ fn a_notification_finds_its_effect_by_the_mail_that_came_back() {
         let report = bounced(&report("hello@shop.example", kind, FAILED, &returned()));
         let expected = MailReport::Bounced {
             address: "ann@mail.example".to_owned(),
+            final_recipient: None,
             cause: BounceCause::DeadAddress,
             status: Some("5.1.1".to_owned()),
             reason: "550 5.1.1 <ann@mail.example>: no such user here, sorry".to_owned(),
@@ -506,4 +507,20 @@ proptest! {
         mail.splice(at..end, noise);
         drop(read_mail_report(&mail));
     }
+}
+
+#[test]
+fn the_bounce_of_a_copy_names_its_mailbox_beside_the_main_recipient() {
+    let fields = "Final-Recipient: rfc822; cc@mail.example\nAction: failed\nStatus: 5.1.1\n";
+    let original = format!("To: ann@mail.example\n{}", returned());
+    let report = bounced(&report(
+        "x@shop.example",
+        "delivery-status",
+        fields,
+        &original,
+    ));
+    let message = EFFECT.parse::<journey_types::EffectId>().unwrap();
+    let event = report.event(&message, Timestamp::EPOCH).unwrap();
+    let named = ["address", "final_recipient"].map(|it| event.properties[it].as_text());
+    assert_eq!(named, [Some("ann@mail.example"), Some("cc@mail.example")]);
 }

@@ -8,16 +8,27 @@ use crate::mail::cause::BounceCause::{MailboxFull, Rejected, SenderBlocked, Temp
 use crate::mail::marks::{MESSAGE_TOKEN_HEADER, message_token, token_of_message_id};
 use crate::provider::TOKEN_KEY;
 
+/// The fields that say which recipient of an email with copies an event is about.
+const SES_RECIPIENTS: [&str; 3] = [
+    "bounce.bouncedRecipients.emailAddress",
+    "complaint.complainedRecipients.emailAddress",
+    "delivery.recipients",
+];
+
 /// An event of a configuration set, or a feedback notification of an identity.
 pub(super) fn ses(event: &Value) -> Option<Receipt> {
-    let address = text(event, "mail.destination");
+    let destinations = event.field("mail").and_then(|it| it.field("destination"));
+    let has_copies = matches!(destinations, Some(Value::List(all)) if all.len() > 1);
+    let mut reported = SES_RECIPIENTS.iter().map(|path| text(event, path));
+    let reported = reported.find(|it| has_copies && !it.is_empty());
+    let address = reported.unwrap_or_else(|| text(event, "mail.destination"));
     let name = find(event, "eventType").or_else(|| find(event, "notificationType"));
     let kind = match name?.as_text()? {
         "Delivery" => ReceiptKind::delivered(address),
         "Bounce" => {
             let diagnostic = text(event, "bounce.bouncedRecipients.diagnosticCode");
             let types = ["bounce.bounceType", "bounce.bounceSubType"].map(|it| text(event, it));
-            ses_bounce(address, types, diagnostic, types[1])
+            ses_bounce(address, types, diagnostic, types[1])?
         }
         "Reject" => ReceiptKind::dropped(address, text(event, "reject.reason")),
         "Complaint" => {
@@ -39,14 +50,21 @@ pub(super) fn ses(event: &Value) -> Option<Receipt> {
 }
 
 /// Resend sends through SES, and reports its bounce types.
-fn ses_bounce(address: &str, types: [&str; 2], diagnostic: &str, summary: &str) -> ReceiptKind {
+fn ses_bounce(
+    address: &str,
+    types: [&str; 2],
+    diagnostic: &str,
+    summary: &str,
+) -> Option<ReceiptKind> {
     let class = match types {
         [
             _,
             "Suppressed" | "OnAccountSuppressionList" | "UnsubscribedRecipient",
         ] => {
-            return ReceiptKind::dropped(address, summary);
+            return Some(ReceiptKind::dropped(address, summary));
         }
+        // An automatic reply, such as an out-of-office notice, has no diagnostic.
+        ["Transient", "General"] if diagnostic.is_empty() => return None,
         ["Permanent", "General" | "NoEmail" | ""] => Hard,
         ["Permanent" | "Undetermined" | "", _] => Undetermined,
         [_, "MailboxFull"] => Soft(MailboxFull),
@@ -56,7 +74,7 @@ fn ses_bounce(address: &str, types: [&str; 2], diagnostic: &str, summary: &str) 
         ] => Soft(Rejected),
         _ => Soft(Temporary),
     };
-    ReceiptKind::bounced(address, class, diagnostic, summary)
+    Some(ReceiptKind::bounced(address, class, diagnostic, summary))
 }
 
 pub(super) fn sendgrid(event: &Value) -> Option<Receipt> {
@@ -88,7 +106,8 @@ pub(super) fn postmark(event: &Value) -> Option<Receipt> {
         ("Bounce", "HardBounce" | "BadEmailAddress") => bounced(Hard),
         ("Bounce", "SoftBounce" | "DnsError") => bounced(Soft(Temporary)),
         ("Bounce", "Blocked" | "DMARCPolicy") => bounced(Soft(SenderBlocked)),
-        ("Bounce", "SpamNotification" | "SMTPApiError") => bounced(Soft(Rejected)),
+        ("Bounce", "SpamNotification") => bounced(Soft(Rejected)),
+        ("Bounce", "SMTPApiError") => ReceiptKind::dropped(email, &format!("{summary} {details}")),
         ("Bounce", "Unknown") => bounced(Undetermined),
         ("Bounce", "Unsubscribe") => ReceiptKind::unsubscribed(email, time(event, "BouncedAt")),
         // Bounces and complaints also change the subscription, but have their own records.
@@ -140,9 +159,13 @@ pub(super) fn resend(event: &Value) -> Option<Receipt> {
     let kind = match text(event, "type") {
         "email.delivered" => ReceiptKind::delivered(address),
         "email.bounced" => {
-            let types = ["bounce.type", "bounce.subType"].map(|it| text(data, it));
+            let types = match ["bounce.type", "bounce.subType"].map(|it| text(data, it)) {
+                // The event itself means a permanent rejection.
+                ["", subtype] => ["Permanent", subtype],
+                types => types,
+            };
             let diagnostic = text(data, "bounce.diagnosticCode");
-            ses_bounce(address, types, diagnostic, text(data, "bounce.message"))
+            ses_bounce(address, types, diagnostic, text(data, "bounce.message"))?
         }
         "email.failed" => ReceiptKind::dropped(address, text(data, "failed.reason")),
         "email.suppressed" => ReceiptKind::dropped(address, text(data, "suppressed.type")),
@@ -181,7 +204,7 @@ fn in_headers(mail: Option<&Value>) -> Option<String> {
     message_token(text(headers.iter().find(is_ours)?, "value").trim())
 }
 
-/// Follows a dotted path. A list counts as its first item, because each email has one recipient.
+/// Follows a dotted path. A list counts as its first item, because an event is about one recipient.
 fn find<'v>(value: &'v Value, path: &str) -> Option<&'v Value> {
     let mut names = path.split('.');
     names.try_fold(value, |value, name| first(value.field(name)?))

@@ -15,6 +15,12 @@ ses temporary {"eventType":"Bounce","bounce":{"bounceType":"Transient","bouncedR
 ses unknown {"eventType":"Bounce","bounce":{"bounceType":"Undetermined"}}
 ses - {"eventType":"Complaint","complaint":{"complaintFeedbackType":"not-spam"}}
 ses - {"eventType":"DeliveryDelay"}
+ses - {"eventType":"Bounce","bounce":{"bounceType":"Transient","bounceSubType":"General","bouncedRecipients":[{}]}}
+ses sender_blocked {"eventType":"Bounce","bounce":{"bounceType":"Permanent","bounceSubType":"General","bouncedRecipients":[{"diagnosticCode":"550 5.7.515 Access denied, the domain does not meet the authentication level"}]}}
+ses rejected {"eventType":"Bounce","bounce":{"bounceType":"Permanent","bounceSubType":"General","bouncedRecipients":[{"diagnosticCode":"550 Denied by policy"}]}}
+postmark sender_account {"RecordType":"Bounce","Type":"SMTPApiError","Details":"Sender Signature not confirmed"}
+resend sender_account {"type":"email.failed","data":{"failed":{"reason":"reached_daily_quota"}}}
+resend dead_address {"type":"email.bounced","data":{"bounce":{}}}
 ses - {"eventType":"Subscription","subscription":{"newTopicPreferences":{"unsubscribeAll":false}}}
 sendgrid dead_address [{"event":"bounce","type":"bounce","reason":"550 5.1.1 user unknown"}]
 sendgrid sender_blocked [{"event":"bounce","type":"blocked","reason":"550 5.1.1 user unknown"}]
@@ -60,6 +66,8 @@ fn only_a_dead_address_is_a_permanent_bounce() {
         assert_eq!(found.unwrap_or("-"), fields[1], "{line}");
         let is_permanent = property("permanent") == Some(&Value::Bool(true));
         assert_eq!(is_permanent, fields[1] == "dead_address", "{line}");
+        let is_soft = property("permanent") == Some(&Value::Bool(false));
+        assert_eq!(property("fallback").is_some(), is_soft, "{line}");
     }
 }
 

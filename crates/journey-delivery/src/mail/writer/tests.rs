@@ -40,8 +40,11 @@ pub(crate) fn message() -> Delivery {
         purpose: text("marketing"),
         created_at: Timestamp::from_unix_ms(1_767_600_000_000),
         send_by: None,
+        first_attempt_at: None,
         quiet_hours_at: None,
+        channel_kind: journey_types::ChannelKind::Email,
         devices: Vec::new(),
+        extras: crate::EmailExtras::default(),
         is_result_read: false,
     }
 }
@@ -183,6 +186,25 @@ fn a_body_of_html_goes_out_as_html() {
 }
 
 #[test]
+fn a_subject_that_looks_encoded_arrives_as_written() {
+    let subject = "=?utf-8?b?SGk=?= is how a very long line with ünlauts spells a greeting";
+    let mail = write(&with(&[("subject", subject), ("body", "Hi")]));
+    assert_eq!(
+        header(&parse_mail(&mail.content).unwrap(), "Subject"),
+        subject
+    );
+}
+
+#[test]
+fn the_feedback_id_names_the_journey_and_the_purpose() {
+    let mut writer = writer(None);
+    writer.feedback_id = Some("cornershop".to_owned());
+    let mail = writer.write(&message(), Timestamp::EPOCH).unwrap();
+    let id = header(&parse_mail(&mail.content).unwrap(), "Feedback-ID");
+    assert_eq!(id, "hello:marketing:cornershop");
+}
+
+#[test]
 fn a_content_may_name_its_sender() {
     let from = |sender: &str| {
         let mail = write(&with(&[("body", "Hi"), ("sender", sender)]));
@@ -194,6 +216,7 @@ fn a_content_may_name_its_sender() {
         "\"Ann of care\" <care@shop.example>"
     );
     assert_eq!(from("Care"), "Care <hello@shop.example>");
+    assert_eq!(from("Ann @ Shop"), "Ann @ Shop <hello@shop.example>");
     let wrong = with(&[("body", "Hi"), ("sender", "care@")]);
     let refused = writer(None).write(&wrong, Timestamp::EPOCH).err().unwrap();
     assert!(

@@ -10,6 +10,7 @@ use journey_types::{Timestamp, Value, read_json};
 use serde::Deserialize;
 
 use crate::delivery::{Delivery, Try};
+use crate::fault::Fault;
 use crate::http_client::retry_after_of;
 use crate::said::shortened;
 use crate::verdict::{Attempt, AttemptClass};
@@ -74,9 +75,10 @@ impl ResponseRule {
     /// A rule without `status` ignores responses that are retried anyway. Otherwise a rule for
     /// `ok: false` would turn a rate limit or an outage into a permanent failure.
     fn matches(&self, answer: &Answer, is_retried: bool) -> bool {
-        let has_status = match self.status.is_empty() {
-            true => !is_retried,
-            false => self.status.contains(&answer.status),
+        let has_status = if self.status.is_empty() {
+            !is_retried
+        } else {
+            self.status.contains(&answer.status)
         };
         let has_field = match (self.value_in(answer), self.values.is_empty()) {
             (None, _) => self.field.is_none(),
@@ -151,20 +153,24 @@ impl Classifier {
             (None, None) if response.status().is_success() => Outcome::Success,
             (None, None) => Outcome::BadMessage,
         };
-        let retry =
-            |class| Attempt::retry(class, self.reason(&answer), retry_after_of(&response, now));
+        let retry_after = retry_after_of(&response, now);
         match outcome {
             Outcome::Success | Outcome::Sent if delivery.wants_result() => {
                 result(answer, delivery.is_result_read)
             }
             Outcome::Success => Attempt::delivered(AttemptClass::Delivered, None),
             Outcome::Sent => Attempt::sent(),
-            Outcome::Retry => retry(retry_class.unwrap_or(AttemptClass::ServerError)),
-            Outcome::AccountTrouble => retry(AttemptClass::Forbidden),
+            Outcome::Retry => {
+                let class = retry_class.unwrap_or(AttemptClass::ServerError);
+                Attempt::retry_status(answer.status, class, self.reason(&answer), retry_after)
+            }
+            Outcome::AccountTrouble => {
+                Fault::Account.attempt("", self.reason(&answer), retry_after)
+            }
             Outcome::DeadAddress if !delivery.wants_result() => {
                 let code = rule.and_then(|it| it.value_in(&answer));
                 let code = code.unwrap_or_else(|| answer.status.to_string());
-                Attempt::dead_address(&shortened(code.as_bytes()), self.reason(&answer))
+                Fault::DeadAddress.attempt(&shortened(code.as_bytes()), self.reason(&answer), None)
             }
             Outcome::DeadAddress | Outcome::BadMessage => {
                 Attempt::bad_message(self.reason(&answer))
@@ -184,9 +190,10 @@ impl Classifier {
         let json = is_json.then(|| read_json(&text).ok()).flatten();
         Answer {
             status: response.status().as_u16(),
-            body: match text.is_empty() {
-                true => Value::Null,
-                false => json.unwrap_or_else(|| Value::text(text.as_str())),
+            body: if text.is_empty() {
+                Value::Null
+            } else {
+                json.unwrap_or_else(|| Value::text(text.as_str()))
             },
             text,
             is_complete,
@@ -236,9 +243,10 @@ fn result(answer: Answer, is_read: bool) -> Attempt {
         );
         return Attempt::failed_for_good(AttemptClass::BadAnswer, reason);
     }
-    let result = match fits {
-        true => whole,
-        false => Value::Map(BTreeMap::from([status])),
+    let result = if fits {
+        whole
+    } else {
+        Value::Map(BTreeMap::from([status]))
     };
     Attempt::delivered(AttemptClass::Delivered, Some(result))
 }

@@ -20,6 +20,7 @@ fn open(settings: &str) -> Result<ConnectorEndpoint, Vec<String>> {
         },
         callback_url: None,
         ca_file: None,
+        secrets: None,
         aws_signer: |_| Err(String::new()),
     };
     let kind: &'static Kind = &KIND;

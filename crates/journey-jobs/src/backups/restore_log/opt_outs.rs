@@ -1,11 +1,11 @@
-//! Tracks the opt-outs of one partition that the oldest backup may lack.
+//! Tracks the entries of one partition that the oldest backup may lack.
 //!
 //! A new leader scans its partition once, and later each slot that a resize moves to it. Otherwise
 //! it rereads only the customers whose consent has changed. The reads block on the disk.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use journey_backup::OptOut;
+use journey_backup::{Change, ChangeKind, OptOut};
 use journey_customer::CustomerState;
 use journey_partition::{PartitionError, PartitionHandle};
 use journey_types::{ClusterKey, CustomerKey, Slot, SlotMap, Timestamp, slot_of};
@@ -16,7 +16,8 @@ const SCAN_PAGE_SIZE: usize = 1_024;
 /// The opt-outs of a partition that this node leads.
 #[derive(Debug, Clone, Default)]
 pub(super) struct OptOuts {
-    by_customer: BTreeMap<CustomerKey, Vec<OptOut>>,
+    /// An erased customer is listed by pseudonym.
+    by_customer: BTreeMap<CustomerKey, Entries>,
     /// The slots that the partition serves.
     slots: BTreeSet<Slot>,
     /// The served slots that the scan has not finished.
@@ -25,6 +26,15 @@ pub(super) struct OptOuts {
     scanned_through: Option<(Slot, CustomerKey)>,
     /// Whether the opt-outs have changed since they were written.
     pub(super) is_dirty: bool,
+}
+
+/// The entries of one customer or address record.
+#[derive(Debug, Clone)]
+struct Entries {
+    slot: Slot,
+    recorded_by: Timestamp,
+    opt_outs: Vec<OptOut>,
+    changes: Vec<Change>,
 }
 
 impl OptOuts {
@@ -58,8 +68,7 @@ impl OptOuts {
         self.slots.retain(|slot| moves.serves(*slot));
         if self.slots.len() < n_slots {
             self.unscanned.retain(|slot| moves.serves(*slot));
-            let is_served = |it: &OptOut| Slot::new(it.slot).is_some_and(|it| moves.serves(it));
-            self.by_customer.retain(|_, all| all.iter().any(is_served));
+            self.by_customer.retain(|_, it| moves.serves(it.slot));
         }
     }
 
@@ -90,7 +99,7 @@ impl OptOuts {
                 return Ok(());
             }
             let state = unless_moved(customer.state())?.filter(|state| state.stamp >= oldest);
-            self.set(slot, customer.key(), state.as_deref());
+            self.set(cluster_key, customer.key(), state.as_deref());
             self.scanned_through = Some((slot, customer.key().clone()));
         }
         Ok(())
@@ -109,41 +118,112 @@ impl OptOuts {
             (self.scanned_through, self.unscanned) = (None, self.slots.clone());
         }
         if is_after_erasure {
-            changes.customers.extend(self.by_customer.keys().cloned());
+            let named = self
+                .by_customer
+                .keys()
+                .filter(|it| !it.customer.is_pseudonym());
+            changes.customers.extend(named.cloned());
         }
+        let lifted = changes.unrestricted.into_iter();
+        (changes.customers).extend(lifted.filter(|it| self.by_customer.contains_key(it)));
         for key in &changes.customers {
-            let slot = slot_of(cluster_key, key);
-            if self.slots.contains(&slot) {
-                self.set(slot, key, unless_moved(handle.customer(key))?.as_deref());
+            if self.slots.contains(&slot_of(cluster_key, key)) {
+                let state = unless_moved(handle.customer(key))?;
+                // The customer may have been readmitted.
+                self.is_dirty |= self
+                    .by_customer
+                    .remove(&key.pseudonym(cluster_key))
+                    .is_some();
+                self.set(cluster_key, key, state.as_deref());
             }
         }
         Ok(())
     }
 
-    /// Drops the opt-outs that every backup contains, and returns the others.
-    pub(super) fn since(&mut self, oldest: Timestamp) -> Vec<OptOut> {
-        let is_needed = |it: &OptOut| it.recorded_by_ms >= oldest.unix_ms();
-        self.by_customer.retain(|_, all| all.iter().any(is_needed));
-        self.by_customer.values().flatten().cloned().collect()
+    /// Drops the entries that every backup contains, and returns the others.
+    pub(super) fn since(&mut self, oldest: Timestamp) -> (Vec<OptOut>, Vec<Change>) {
+        self.by_customer.retain(|_, it| it.recorded_by >= oldest);
+        let opt_outs = self.by_customer.values().flat_map(|it| &it.opt_outs);
+        let changes = self.by_customer.values().flat_map(|it| &it.changes);
+        (opt_outs.cloned().collect(), changes.cloned().collect())
     }
 
-    fn set(&mut self, slot: Slot, key: &CustomerKey, state: Option<&CustomerState>) {
-        let state = state.filter(|it| !it.has_expired());
-        let opt_outs = state.map(|it| explicit_opt_outs(slot, it));
-        let opt_outs = opt_outs.unwrap_or_default();
-        if opt_outs.is_empty() {
-            self.is_dirty |= self.by_customer.remove(key).is_some();
+    fn set(&mut self, cluster_key: &ClusterKey, key: &CustomerKey, state: Option<&CustomerState>) {
+        self.is_dirty |= self.by_customer.remove(key).is_some();
+        let Some(state) = state.filter(|it| !it.has_expired()) else {
+            return;
+        };
+        let has_id = state.identity.erasure.is_tombstone && !key.customer.is_pseudonym();
+        let key = if has_id {
+            key.pseudonym(cluster_key)
         } else {
-            self.by_customer.insert(key.clone(), opt_outs);
+            key.clone()
+        };
+        let slot = slot_of(cluster_key, &key);
+        let record = state.addresses.record.as_ref();
+        let change = |(kind, at): (ChangeKind, Timestamp)| Change {
+            slot: slot.get(),
+            workspace: record
+                .map_or(&key.workspace, |it| &it.workspace)
+                .to_string(),
+            subject: key.customer.to_string(),
+            kind,
+            at_ms: at.unix_ms(),
+            recorded_by_ms: state.stamp.unix_ms(),
+        };
+        let entries = Entries {
+            slot,
+            recorded_by: state.stamp,
+            opt_outs: explicit_opt_outs(slot, state),
+            changes: changes_of(state).into_iter().map(change).collect(),
+        };
+        if !entries.opt_outs.is_empty() || !entries.changes.is_empty() {
+            self.by_customer.insert(key, entries);
             self.is_dirty = true;
         }
     }
 }
 
-/// A customer whose slot has left counts as absent. The slot's new partition logs the customer.
+/// The erasure or merge of a customer, or the restrictions of an address, with their times.
+fn changes_of(state: &CustomerState) -> Vec<(ChangeKind, Timestamp)> {
+    let (identity, mut changes) = (&state.identity, Vec::new());
+    let erased_at = identity
+        .erasure
+        .erased_at
+        .filter(|_| identity.erasure.is_tombstone);
+    changes.extend(
+        erased_at
+            .filter(|_| !state.key.is_address_record())
+            .map(|at| (ChangeKind::Erasure, at)),
+    );
+    if let Some(link) = identity.link.as_ref().filter(|it| !it.is_leaving) {
+        let into = link.to.to_string();
+        changes.push((ChangeKind::Merge { into }, link.since));
+    }
+    let Some(record) = &state.addresses.record else {
+        return changes;
+    };
+    changes.extend(record.restrictions.suppressions.iter().map(|it| {
+        let kind = ChangeKind::Suppression {
+            address: record.address.clone(),
+            channel: it.channel.as_ref().map(ToString::to_string),
+            reason: it.reason.as_str().to_owned(),
+        };
+        (kind, it.since)
+    }));
+    changes.extend(record.restrictions.opt_outs.iter().map(|(scope, at)| {
+        let channel = scope.channel.as_ref().map(ToString::to_string);
+        let purpose = scope.purpose.clone();
+        (ChangeKind::AddressOptOut { purpose, channel }, *at)
+    }));
+    changes
+}
+
+/// A customer whose slot has left counts as absent. The slot's new partition logs the customer. The
+/// entries of a lost customer stay in the file.
 fn unless_moved<T>(read: Result<Option<T>, PartitionError>) -> Result<Option<T>, PartitionError> {
     match read {
-        Err(PartitionError::SlotMoving { .. }) => Ok(None),
+        Err(PartitionError::SlotMoving { .. } | PartitionError::CustomerLost) => Ok(None),
         read => read,
     }
 }

@@ -4,8 +4,8 @@ use journey_types::{CatalogRevision, DefinitionVersion, EventName, JourneyId};
 
 use super::{Catalog, CatalogError, PublishedDocument};
 use crate::check::check;
-use crate::document_kind::DocumentKind;
-use crate::source::Source;
+use crate::diagnostic::Source;
+use crate::document::kind::DocumentKind;
 
 /// Publishes the documents that `check` finds in a text, all with the same version.
 fn publish(text: &str, version: u32) -> Vec<PublishedDocument> {
@@ -121,7 +121,7 @@ fn the_order_of_documents_makes_no_difference() {
 }
 
 #[test]
-fn damaged_documents_are_refused_with_their_name() {
+fn damaged_documents_are_rejected_with_their_name() {
     let documents = publish(LAPSE_LONGER, 1);
     let build = |documents: &[PublishedDocument]| {
         let error = Catalog::build(CatalogRevision::new(1), documents).unwrap_err();
@@ -181,7 +181,7 @@ when: has(customer.traits.name)
 ";
 
 #[test]
-fn customers_go_by_what_is_for_everybody_and_for_their_own_workspace() {
+fn shared_and_own_workspace_documents_apply_to_customers() {
     let catalog = build(&publish(TENANTS, 1));
     let told = |workspace: &str| {
         let workspace = journey_types::WorkspaceId::new(workspace).unwrap();

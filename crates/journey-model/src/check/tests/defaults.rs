@@ -5,7 +5,7 @@ use journey_types::{CatalogRevision, DefinitionVersion, StoredFormat, WorkspaceI
 use super::check_text;
 use crate::catalog::{Catalog, PublishedDocument};
 use crate::check::{CheckReport, check};
-use crate::source::Source;
+use crate::diagnostic::Source;
 
 const CONTENT: &str =
     "content: c\nvariants: [{ channel: email, body: hi }, { channel: sms, body: hi }]\n";
@@ -183,6 +183,19 @@ fn a_new_key_requires_its_format_even_if_it_changes_nothing() {
         assert!(report.is_publishable(), "{}", report.render());
         let required = report.documents.iter().find_map(|it| it.required_format);
         assert_eq!(required, key.map(|it| (it, StoredFormat::CHANNELS)));
+    }
+}
+
+#[test]
+fn a_brands_sender_and_public_url_require_their_format() {
+    for (key, value) in [
+        ("sender", "Shop"),
+        ("reply_to", "a@b.example"),
+        ("public_url", "https://b.example"),
+    ] {
+        let report = check_text(&format!("brand: a\n{key}: {value}\n"));
+        let required = report.documents[0].required_format;
+        assert_eq!(required, Some((key, StoredFormat::SAFEGUARDS)));
     }
 }
 

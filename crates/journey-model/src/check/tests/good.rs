@@ -5,7 +5,7 @@ use proptest::prelude::*;
 
 use super::{as_version_1, check_text};
 use crate::catalog::Catalog;
-use crate::document_kind::DocumentKind;
+use crate::document::kind::DocumentKind;
 
 /// A complete sample journey that asks for a meter reading.
 pub(super) const METER: &str = include_str!("meter.yaml");
@@ -73,7 +73,7 @@ fn json_is_yaml() {
 }
 
 #[test]
-fn a_journey_of_the_largest_size_is_fine_and_a_larger_one_is_refused() {
+fn a_journey_of_the_largest_size_is_fine_and_a_larger_one_is_rejected() {
     let mut text = "journey: a\nentry: [{ event: e }]\nsteps:\n".to_owned();
     for n in 0..1_000 {
         let next = (n + 1) % 1_000;

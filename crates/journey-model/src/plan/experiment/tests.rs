@@ -4,8 +4,8 @@ use journey_types::{CatalogRevision, CustomerId, CustomerKey, JourneyId, StepId,
 
 use crate::catalog::{Catalog, PublishedDocument};
 use crate::check::check;
+use crate::diagnostic::Source;
 use crate::plan::{Plan, StepKind};
-use crate::source::Source;
 
 const CUSTOMERS: u32 = 100_000;
 
@@ -110,7 +110,7 @@ fn experiments_with_one_salt_draw_alike_and_others_by_themselves() {
 }
 
 #[test]
-fn a_holdout_is_as_large_as_it_says_and_grows_around_those_in_it() {
+fn a_holdout_has_its_share_and_keeps_members_when_it_grows() {
     let mut plan = plan_of("  rest: { delay: 1d }");
     let mut held_out = |share: u16| -> Vec<u32> {
         plan.policy.holdout = share;

@@ -1,10 +1,10 @@
 //! Finds the senders of address lookups that are missing from the relay's queue.
 //!
-//! Every such sender has a resend timer that is due within [`LOOKUP_RESEND_PAUSE_MAX`]. The timer
+//! Every such sender has a resend timer that is due within [`LOOKUP_BACKOFF_MAX`]. The timer
 //! index therefore serves as a durable list of candidates, and no scan of all customers is needed.
 
 use journey_customer::RelayLane;
-use journey_customer::limits::LOOKUP_RESEND_PAUSE_MAX;
+use journey_customer::limits::LOOKUP_BACKOFF_MAX;
 use journey_storage::IndexPlace;
 use journey_types::Timestamp;
 
@@ -72,7 +72,7 @@ impl LookupRecovery {
     pub fn read_page(&mut self) -> Result<usize, PartitionError> {
         let shared = &self.handle.shared;
         let (replica, senders) = (&shared.options.replica, &shared.identities.senders);
-        let before = self.began.plus(LOOKUP_RESEND_PAUSE_MAX);
+        let before = self.began.plus(LOOKUP_BACKOFF_MAX);
         let page = replica.timers_after(self.after.as_ref(), before, SENDERS_TAKEN_AT_ONCE)?;
         self.is_done = page.timers.len() < SENDERS_TAKEN_AT_ONCE;
         self.after = page.timers.last().cloned();

@@ -29,6 +29,10 @@ impl PartitionHandle {
     /// split or a slot move can bring one back into use.
     #[must_use]
     pub fn unused_versions(&self) -> BTreeSet<(JourneyId, DefinitionVersion)> {
+        // A sweep may be catching up with a run of a superseded version.
+        if self.is_sweeping() {
+            return BTreeSet::new();
+        }
         let replica = self.shared.options.replica.lock();
         replica.unused_versions().clone()
     }

@@ -37,7 +37,6 @@ struct Chaos {
 impl Chaos {
     fn new(seed: u64) -> Self {
         let mut harness = CoreHarness::with(|options| options.hosted_customers_max = 5).lead();
-        harness.committed.lock().is_packed = seed.is_multiple_of(2);
         let credit = harness.subscribe(STEADY.0, &["push", "email"], 3);
         Self {
             harness,

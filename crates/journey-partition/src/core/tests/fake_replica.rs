@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Bound;
 use std::sync::Arc;
 
-use journey_codec::{Held, JournalEntry, PackedCustomer, Record};
+use journey_codec::{Held, JournalEntry, Record};
 use journey_customer::{
     CanaryPlaces, CustomerState, ExpectedValues, Fact, FactBody, IdPlace, IncidentFact, apply,
 };
@@ -18,7 +18,7 @@ use parking_lot::Mutex;
 
 use super::harness::CLUSTER_KEY;
 use crate::error::PartitionError;
-use crate::reader::{CommittedControl, CommittedReader, CustomerPages, Loaded};
+use crate::reader::{CommittedControl, CommittedReader, CustomerPages};
 use crate::replica::TimerPage;
 
 /// The committed state. Like a replica, it applies only the next batch of the current session.
@@ -36,8 +36,6 @@ pub(super) struct Committed {
     pub(super) producers: journey_types::Producers,
     pub(super) room_size_bytes: usize,
     pub(super) is_crowded: bool,
-    /// Whether customers are loaded from their packed form.
-    pub(super) is_packed: bool,
 }
 
 impl Committed {
@@ -65,7 +63,6 @@ impl Committed {
             n_void: 0,
             room_size_bytes: 0,
             is_crowded: false,
-            is_packed: false,
         }
     }
 
@@ -163,18 +160,6 @@ impl CommittedReader for FakeReplica {
 
     fn customer(&self, key: &CustomerKey) -> Result<Option<Arc<CustomerState>>, PartitionError> {
         Ok(self.0.lock().customers.get(key).cloned())
-    }
-
-    fn load(&self, key: &CustomerKey) -> Result<Loaded, PartitionError> {
-        let shared = self.customer(key)?;
-        let packed = shared.as_ref().filter(|_| self.0.lock().is_packed);
-        let packed = packed.map(|it| PackedCustomer::of(it, it.next_wake_at()));
-        let unpacked = packed.as_ref().map(|it| Arc::new(it.unpack(key).unwrap()));
-        Ok(Loaded {
-            state: unpacked.or(shared),
-            packed,
-            was_read: true,
-        })
     }
 
     fn room_size_bytes(&self) -> Option<usize> {

@@ -41,7 +41,6 @@ fn a_batch_ends_at_its_target_size_in_the_middle_of_a_group() {
 fn timers_keep_to_their_share_of_a_batch_and_fire_once_across_a_failover() {
     let mut harness = CoreHarness::leading();
     harness.committed.lock().is_crowded = true;
-    harness.committed.lock().is_packed = true;
     send_to_many(&mut harness, 900, "wait_a_minute");
     harness.commit_all();
     harness.now = harness.now.plus(TimeSpan::from_secs(61));

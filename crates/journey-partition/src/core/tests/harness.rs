@@ -8,7 +8,7 @@ use journey_codec::JournalEntry;
 use journey_customer::{
     Command, CustomerState, DecideContext, Decision, DeliverySettings, EffectFact, Fact, FactBody,
     HistoryFact, IngestMode, InstanceFact, MessageGranted, Outcome, ProfileFact, Rejection,
-    StateSource, TurnFact, apply, decide,
+    TurnFact, apply, decide,
 };
 use journey_model::{Catalog, PublishedDocument, Source, check};
 use journey_types::{
@@ -391,7 +391,7 @@ pub(super) fn catalog_of(yaml: &str, revision: u64) -> Arc<Catalog> {
 
 /// The real deciding, with events that panic, find their customer busy, pause, grow, or put an effect into the outbox.
 fn scripted(
-    state: &dyn StateSource,
+    state: &CustomerState,
     command: &Command,
     context: &DecideContext<'_>,
 ) -> Result<Decision, Rejection> {
@@ -407,11 +407,13 @@ fn scripted(
     if decision.events.is_empty() {
         return Ok(decision);
     }
-    if let Some(channel) = name.strip_prefix("message_") {
-        record(
-            &mut decision,
-            FactBody::Effect(EffectFact::MessageGranted(Box::new(granted(channel)))),
-        );
+    if let Some((kind @ ("message" | "news"), channel)) = name.split_once('_') {
+        let mut message = granted(channel);
+        if kind == "news" {
+            kind.clone_into(&mut message.purpose);
+        }
+        let fact = EffectFact::MessageGranted(Box::new(message));
+        record(&mut decision, FactBody::Effect(fact));
     } else if let Some(channel) = name.strip_prefix("transactional_") {
         let message = MessageGranted {
             journey: JourneyId::new("transactional:hello").unwrap(),

@@ -34,7 +34,10 @@ fn grant(harness: &mut CoreHarness, credit: &WorkerCredit, n_effects: u32) {
 
 fn lanes(harness: &CoreHarness) -> Vec<Lane> {
     let dispatches = harness.dispatches.iter();
-    dispatches.map(|it| Lane::of(&it.row)).collect()
+    let lanes = [Lane::Standard, Lane::Transactional];
+    dispatches
+        .map(|it| lanes[usize::from(it.row.is_transactional())])
+        .collect()
 }
 
 #[test]
@@ -45,6 +48,25 @@ fn a_transactional_message_overtakes_the_backlog_and_its_customers_campaign_mess
     grant(&mut harness, &credit, 1);
     grant(&mut harness, &credit, 1);
     assert_eq!(lanes(&harness), [Lane::Transactional, Lane::Standard]);
+}
+
+#[test]
+fn a_service_message_takes_its_customers_campaign_message_past_a_warm_up() {
+    let mut harness = CoreHarness::leading();
+    harness.offer(&format!(
+        "{JOURNEY}---\npolicy: house\npurposes: {{ news: {{ default: granted }} }}\n\
+         channels: {{ email: {{ warm_up: {{ from: 2, to: 9 }} }} }}"
+    ));
+    harness.subscribe(1, &["email"], 100);
+    harness.send("ann", "news_email", "1");
+    harness.send("bob", "news_email", "1");
+    harness.send("bob", "message_email", "2");
+    harness.commit_all();
+    let customers = harness
+        .dispatches
+        .iter()
+        .map(|it| it.customer.customer.as_str());
+    assert_eq!(customers.collect::<Vec<_>>(), ["bob"]);
 }
 
 #[test]
@@ -66,7 +88,10 @@ fn a_partition_that_cannot_dispatch_holds_no_credit() {
     let mut harness = CoreHarness::leading();
     let credit = with_backlog(&mut harness);
     send_transactional(&mut harness, "ann");
-    harness.input(Input::RestoreHeld(true));
+    harness.input(Input::Restore(journey_customer::RestoreState {
+        is_held: true,
+        ..Default::default()
+    }));
     credit.add(1);
     assert!(credit.try_take(Lane::Standard));
 }

@@ -153,3 +153,36 @@ fn one_that_steps_down_answers_whoever_waits_and_begins_nothing_else() {
     harness.pass(TimeSpan::from_ms(10));
     assert_eq!(harness.n_fired(), 1, "or its own, where nobody takes over");
 }
+
+#[test]
+fn only_the_inherited_claims_of_connectors_are_released() {
+    for (connector, is_inherited, n_expected) in
+        [("w1", true, 2), ("w1", false, 1), ("other", true, 1)]
+    {
+        let mut harness =
+            CoreHarness::with(|it| it.delivery.connectors = [connector.to_owned()].into());
+        harness.input(Input::LeadershipGained);
+        harness.commit_all();
+        harness.subscribe(1, &["push"], 10);
+        harness.send("ann", "message_push", "1");
+        harness.commit_all();
+        let claimed_at = harness.now;
+        harness.pass(TimeSpan::from_secs(5));
+        if is_inherited {
+            harness.fail_over();
+            harness.commit_all();
+        }
+        assert_eq!(harness.core.has_inherited_claims(), n_expected == 2);
+        // The former leader is still working on it.
+        harness.input(Input::ReleaseClaims(claimed_at));
+        harness.commit_all();
+        assert_eq!(harness.dispatches.len(), 1);
+        harness.input(Input::ReleaseClaims(harness.now));
+        harness.commit_all();
+        assert_eq!(
+            harness.dispatches.len(),
+            n_expected,
+            "{connector} {is_inherited}"
+        );
+    }
+}

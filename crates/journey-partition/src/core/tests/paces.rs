@@ -72,3 +72,41 @@ fn a_raised_channel_rate_does_not_wait_for_the_former_interval() {
     harness.pass(TimeSpan::from_secs(10));
     assert_eq!(harness.dispatches.len(), 3);
 }
+
+#[test]
+fn a_warm_up_dispatches_only_its_allowance_and_retries_are_free() {
+    let mut harness = CoreHarness::leading();
+    harness.offer(&format!(
+        "{JOURNEY}---\npolicy: house\npurposes: {{ news: {{ default: granted }} }}\n\
+         channels: {{ email: {{ warm_up: {{ from: 2, to: 9 }} }} }}\n"
+    ));
+    harness.subscribe(1, &["push", "email"], 100);
+    for n in 0..5 {
+        harness.send(&format!("c{n}"), "news_email", "1");
+    }
+    harness.send("c0", "message_push", "2");
+    harness.commit_all();
+    assert_eq!(harness.dispatches.len(), 1, "only the push message");
+
+    let allowance = crate::Allowance::default();
+    let allow = |harness: &mut CoreHarness, n_messages| {
+        allowance.add(n_messages);
+        let allowances = [("email".parse().unwrap(), allowance.clone())];
+        harness.input(crate::Input::Allowances(allowances.into()));
+        harness.commit_all();
+    };
+    allow(&mut harness, 2);
+    assert_eq!((harness.dispatches.len(), allowance.left()), (3, 0));
+    // The claims expire, and their retries wait like the other messages.
+    harness.pass(TimeSpan::from_hours(1));
+    assert_eq!(
+        harness
+            .dispatches
+            .iter()
+            .filter(|it| it.row.destination.channel().unwrap().as_str() == "email")
+            .count(),
+        2
+    );
+    allow(&mut harness, 4);
+    assert_eq!(allowance.left(), 1, "three new messages and two retries");
+}

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use journey_customer::{Command, DecideContext, Decision, Rejection, StateSource, decide};
+use journey_customer::{Command, CustomerState, DecideContext, Decision, Rejection, decide};
 use journey_model::Catalog;
 use journey_types::StoredFormat;
 
@@ -13,7 +13,7 @@ const LATER: StoredFormat = StoredFormat::new(3);
 
 /// The law of a release that stores something new: its events are decided in the later format only.
 fn decide_in_later_format(
-    state: &dyn StateSource,
+    state: &CustomerState,
     command: &Command,
     context: &DecideContext<'_>,
 ) -> Result<Decision, Rejection> {

@@ -232,7 +232,10 @@ fn a_customer_with_many_timers_is_armed_with_the_earliest() {
 #[test]
 fn the_restore_hold_stops_timers_and_claims_but_not_events() {
     let mut harness = watched();
-    harness.input(Input::RestoreHeld(true));
+    harness.input(Input::Restore(journey_customer::RestoreState {
+        is_held: true,
+        ..Default::default()
+    }));
     harness.subscribe(1, &["push"], 5);
     harness.send("ann", "wait_a_minute", "1");
     let event = harness.send("bob", "message_push", "1");
@@ -243,7 +246,7 @@ fn the_restore_hold_stops_timers_and_claims_but_not_events() {
     harness.send("ann", "seen", "2");
     harness.commit_all();
     assert_eq!((harness.n_fired(), harness.dispatches.len()), (0, 0));
-    harness.input(Input::RestoreHeld(false));
+    harness.input(Input::Restore(Default::default()));
     harness.commit_all();
     assert_eq!(harness.n_fired(), 1);
     assert!(

@@ -51,9 +51,10 @@ impl ByDue {
 
     pub(super) fn remove(&mut self, timer: &Armed) {
         // A timer that fires is the first one, which needs no search.
-        let is_removed = match self.first() == Some(timer) {
-            true => self.timers.pop_first().is_some(),
-            false => self.timers.remove(timer),
+        let is_removed = if self.first() == Some(timer) {
+            self.timers.pop_first().is_some()
+        } else {
+            self.timers.remove(timer)
         };
         if is_removed {
             self.count_out(timer.0);

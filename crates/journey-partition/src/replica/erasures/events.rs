@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use journey_customer::Stretch;
+use journey_customer::MergePeriod;
 use journey_types::{ClusterKey, CustomerId, CustomerKey, Sequence, Timestamp};
 
 use super::hash;
@@ -13,7 +13,7 @@ pub struct ErasedFacts {
     /// The last fact that was erased with the customer.
     pub through: Option<Sequence>,
     /// The pseudonyms of erased customers that were once merged with this one, and when they were.
-    pub disowned: Vec<(CustomerId, Stretch)>,
+    pub disowned: Vec<(CustomerId, MergePeriod)>,
 }
 
 /// The erased facts of some customers.

@@ -99,9 +99,10 @@ impl Replica {
         &mut self,
         state: &CustomerState,
     ) -> Result<(), PartitionError> {
-        match has_trace(state) {
-            true => self.index_step(Entry::of_state(&self.cluster_key, state)),
-            false => Ok(()),
+        if has_trace(state) {
+            self.index_step(Entry::of_state(&self.cluster_key, state))
+        } else {
+            Ok(())
         }
     }
 

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use journey_codec::{Batch, JournalEntry, Record, SessionOpened, Turn};
-use journey_customer::{Fact, FactBody, IdentityFact, Remains};
+use journey_customer::{Fact, FactBody, IdentityFact, TombstoneData};
 use journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX;
 use journey_storage::{CrashPoint, Engine, MemoryEngine, Put, Scan, Tree};
 use journey_types::{BatchNumber, SessionId, WorkspaceId, slot_of};
@@ -116,7 +116,7 @@ impl Partition {
 
     fn end_erasure(&mut self, number: usize) {
         self.record(number, IdentityFact::Forgotten);
-        let remains = Arc::new(Remains::of(&self.states[&number]));
+        let remains = Arc::new(TombstoneData::of(&self.states[&number]));
         self.record(number, IdentityFact::Pseudonymized(remains));
     }
 
@@ -288,7 +288,7 @@ fn an_updated_list_equals_a_new_search() {
     partition.erase(3);
     let identifiers = vec![customer(3).pseudonym(&KEY).customer];
     let named = BTreeMap::new();
-    partition.record(4, IdentityFact::Disowned { identifiers, named });
+    partition.record(4, IdentityFact::Redacted { identifiers, named });
     let (pass, _) = partition.shred();
     let hashes = [3, 4].map(|it| hash::of_customer(&KEY, &customer(it)));
     assert_eq!(

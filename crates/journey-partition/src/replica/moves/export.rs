@@ -278,7 +278,7 @@ impl Tally {
         for command in state.incidents.quarantined.values() {
             totals.quarantined.add(command.size_bytes);
         }
-        for condition in &state.standing.met {
+        for condition in &state.conditions.met {
             *totals.met.entry(*condition).or_default() += 1;
         }
         JourneyCounts::count_arrival(&mut self.counts, state);

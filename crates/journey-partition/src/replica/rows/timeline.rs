@@ -62,11 +62,11 @@ impl Rows {
         }
         // The rows may be newer than the caller's state.
         segments.retain(|number, _| *number < state.timeline.marks().next_segment);
-        for stretch in state.identity.disowned_stretches() {
+        for stretch in state.identity.redacted_periods() {
             for row in segments.values_mut() {
                 let mut lines =
                     decode_timeline_segment(row).map_err(self.unreadable("timeline"))?;
-                lines.leave_out(stretch);
+                lines.remove_period(stretch);
                 *row = encode_timeline_segment(lines.packed());
             }
         }

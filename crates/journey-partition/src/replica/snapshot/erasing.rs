@@ -13,7 +13,7 @@ use crate::replica::rows::Rows;
 
 impl SnapshotRecord {
     /// Removes the data of erased customers from another customer's record. See
-    /// [`journey_customer::CustomerState::disown_in_copy`].
+    /// [`journey_customer::CustomerState::redact_copy`].
     ///
     /// # Errors
     /// When the record cannot be decoded.
@@ -26,7 +26,7 @@ impl SnapshotRecord {
         let rows = Rows::empty(partition, cluster_key).map_err(|error| error.to_string())?;
         let read = rows.decode_whole(&cluster_key, bytes);
         let (place, mut read) = read.map_err(|error| error.to_string())?;
-        Arc::make_mut(&mut read.state).disown_in_copy(&cluster_key, erased);
+        Arc::make_mut(&mut read.state).redact_copy(&cluster_key, erased);
         let written = rows.encode_whole(&place, &read.state, read.written.index.mark);
         written.map_err(|error| error.to_string())
     }
@@ -42,6 +42,7 @@ impl SnapshotRecord {
         let name = &bytes[..bytes.len() - counts.len()];
         let mut counts = decode_counts(&counts).map_err(|error| error.to_string())?;
         counts.forget(|_| true);
+        counts.remove_error_texts();
         Ok([name, &encode_counts(&counts)].concat())
     }
 

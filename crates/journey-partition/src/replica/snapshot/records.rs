@@ -56,6 +56,8 @@ pub struct SnapshotStart {
     pub backup_mark: BackupMark,
     /// The number of customers in the partition, without address records.
     pub n_customers: u64,
+    /// Whether the partition lacks customers that damage has destroyed.
+    pub is_damaged: bool,
 }
 
 /// A customer's sort key, which is the same in every snapshot of a cluster.
@@ -107,6 +109,7 @@ impl SnapshotRecord {
             catalog_revision: control.catalog_revision,
             backup_mark: control.backup_mark,
             n_customers: control.n_customers,
+            is_damaged: !control.moves.damaged.is_empty(),
         })
     }
 

@@ -157,7 +157,7 @@ fn entered(state: &CustomerState, stamp: Timestamp, draw: &mut Draw) -> FactBody
         entry: EntrySource::Event(event(&state.key, stamp, draw)),
         goals: BTreeMap::from([("bought".to_owned(), None)]),
         remembered_until: (draw.below(2) > 0).then_some(Timestamp::MAX),
-        is_beside: false,
+        is_secondary: false,
         n_endings: 0,
         paused_total: TimeSpan::ZERO,
         held_out_until: None,
@@ -191,7 +191,7 @@ fn about_instance(state: &CustomerState, stamp: Timestamp, draw: &mut Draw) -> O
             left: Some(instance.step.clone()),
             was_parked: instance.parked.is_some(),
             ending: Ending::Exited("tired".to_owned()),
-            is_inside_still: false,
+            still_enrolled: false,
         }),
         1 => FactBody::Instance(InstanceFact::StepMoved {
             stayed: TimeSpan::ZERO,

@@ -116,9 +116,10 @@ impl Tree for InterruptedTree {
 
     fn put_ordered(&self, puts: &[Put]) -> Result<(), StorageError> {
         // With blocks, a write is atomic.
-        let middle = match self.stores_blocks() {
-            true => puts.len() % 2 * puts.len(),
-            false => puts.len() / 2,
+        let middle = if self.stores_blocks() {
+            puts.len() % 2 * puts.len()
+        } else {
+            puts.len() / 2
         };
         let (before, after) = puts.split_at(middle);
         self.tree.put_ordered(before)?;

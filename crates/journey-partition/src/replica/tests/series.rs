@@ -51,7 +51,7 @@ fn after_history(n_days: u64, acts: Vec<Act>) -> Vec<Act> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(24))]
+    #![proptest_config(ProptestConfig::with_cases(journey_test_env::case_count(24)))]
 
     #[test]
     fn series_are_the_same_after_a_crash_and_a_replay(

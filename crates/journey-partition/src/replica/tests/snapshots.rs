@@ -139,7 +139,7 @@ pub(super) fn read_while_it_goes_on(
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(64))]
+    #![proptest_config(ProptestConfig::with_cases(journey_test_env::case_count(64)))]
 
     #[test]
     fn snapshot_is_exact_at_its_entry_whatever_comes_meanwhile(

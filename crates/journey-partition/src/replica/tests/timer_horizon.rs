@@ -131,7 +131,7 @@ fn act_or_move() -> impl Strategy<Value = Act> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(96))]
+    #![proptest_config(ProptestConfig::with_cases(journey_test_env::case_count(96)))]
 
     /// A check reads all timers, which removes the horizon. So only the end is checked.
     #[test]

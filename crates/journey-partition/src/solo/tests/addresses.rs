@@ -1,5 +1,7 @@
 //! Address records: shared suppressions, erasure, the limit on holders, and the backfill.
 
+mod shared;
+
 use std::sync::Arc;
 
 use journey_customer::limits::ADDRESS_HOLDERS_MAX;
@@ -195,7 +197,7 @@ fn an_erasure_leaves_the_suppression_as_a_hash() {
         .disowned
         .keys()
         .map(|it| (it.clone(), Default::default()));
-    backup.disown_in_copy(&KEY, &erased.collect());
+    backup.redact_copy(&KEY, &erased.collect());
     for copy in [format!("{record:?}"), format!("{backup:?}")] {
         assert!(!copy.contains("annabel") && !copy.contains(HOME), "{copy}");
     }

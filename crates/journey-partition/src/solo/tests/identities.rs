@@ -57,12 +57,13 @@ struct Partition {
 impl Partition {
     fn open(disk: MemoryEngine, log: Vec<Bytes>, is_encrypted: bool) -> Self {
         let disk = Arc::new(disk);
-        let engine: Arc<dyn Engine> = match is_encrypted {
-            true => Arc::new(EncryptedEngine::for_memory(
+        let engine: Arc<dyn Engine> = if is_encrypted {
+            Arc::new(EncryptedEngine::for_memory(
                 disk.clone(),
                 STATE_VALUE_SIZE_BYTES_MAX,
-            )),
-            false => disk.clone(),
+            ))
+        } else {
+            disk.clone()
         };
         let (partition, tree) = (PartitionId::new(0), engine.tree("p0").unwrap());
         let options = ReplicaOptions {

@@ -4,7 +4,7 @@ use journey_proto::DESCRIPTORS;
 use prost::Message as _;
 use prost_types::FileDescriptorSet;
 
-use super::{CALLS, call_of};
+use super::{call_of, calls};
 
 #[test]
 fn every_call_has_its_roles() {
@@ -16,16 +16,21 @@ fn every_call_has_its_roles() {
             methods.map(|method| format!("{}/{}", service.name(), method.name()))
         })
         .collect();
-    // This call authenticates with a link instead of a token.
-    names.retain(|name| name != "OwnViewService/GetOwnView");
+    let without_token = [
+        "OwnViewService/GetOwnView",
+        "UserService/RequestPasswordReset",
+        "UserService/SetPassword",
+        "UserService/SignIn",
+    ];
+    names.retain(|name| !without_token.contains(&name.as_str()));
     names.sort();
-    let known: Vec<&str> = CALLS.iter().map(|call| call.name).collect();
+    let known: Vec<&str> = calls().iter().map(|call| call.name).collect();
     assert_eq!(known, names, "the table is sorted and whole");
 }
 
 #[test]
 fn a_call_is_found_by_its_path() {
-    for call in CALLS {
+    for call in calls() {
         let path = format!("/journey.v1.{}", call.name);
         assert_eq!(call_of(&path).unwrap().name, call.name);
     }

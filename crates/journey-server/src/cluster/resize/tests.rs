@@ -125,3 +125,13 @@ fn a_resize_is_recommended_when_nodes_outnumber_the_partitions() {
         assert_eq!(recommended_partitions(&poll), expected, "{n_nodes} nodes");
     }
 }
+
+#[test]
+fn a_plan_beyond_the_smallest_node_is_rejected() {
+    let mut poll = healthy(3, 4);
+    let smallest = poll.nodes.values_mut().next().unwrap();
+    smallest.report.as_mut().unwrap().replicas_max = 256;
+    assert!(plan(&poll, &poll.layout, 256).is_ok());
+    let rejected = plan(&poll, &poll.layout, 1_024).unwrap_err().to_string();
+    assert!(rejected.contains("election timeouts by 4"), "{rejected}");
+}

@@ -66,6 +66,7 @@ pub(in crate::cluster) fn healthy(n_nodes: u64, n_partitions: u32) -> StatusPoll
         table: Arc::new(table),
         layout: Arc::new(Layout::founded(n_partitions)),
         restore_hold: None,
+        lost: Vec::new(),
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use journey_customer::{CustomerState, FATES};
+use journey_customer::{CustomerState, OUTCOMES};
 use journey_node::error::internal;
 use journey_node::node::Node;
 use journey_proto::v1 as wire;
@@ -45,7 +45,7 @@ pub(super) fn of(state: &CustomerState) -> Value {
         object([
             ("journey", text(&it.subject)),
             ("step", text(&it.arm)),
-            ("probabilities", object(FATES.into_iter().zip(chances))),
+            ("probabilities", object(OUTCOMES.into_iter().zip(chances))),
         ])
     });
     let cases = state.care.struggles.cases.iter().map(|it| {

@@ -19,6 +19,8 @@ use crate::limits::{LINK_SIZE_BYTES_MAX, LINK_VALID_FOR_DEFAULT, LINK_VALID_FOR_
 
 /// The encryption context of links.
 const PLACE: &[u8] = b"own view 1";
+/// Limits how much a caller's name lengthens a link. Most email addresses fit.
+const ISSUER_SIZE_BYTES_MAX: usize = 64;
 
 #[derive(Serialize, Deserialize)]
 pub(super) struct Link {
@@ -36,12 +38,16 @@ pub(super) struct Link {
     expires_at_ms: i64,
     #[serde(rename = "t")]
     pub(super) correctable: BTreeSet<String>,
+    /// The name of the caller who created the link, for the audit log.
+    #[serde(rename = "i", default, skip_serializing_if = "String::is_empty")]
+    issuer: String,
 }
 
 pub(in crate::identity) async fn create_link(
     node: &Node,
     key: &CustomerKey,
     request: &wire::CreateLinkRequest,
+    issuer: &str,
 ) -> Result<wire::CreateLinkResponse, Status> {
     let valid_for = match request.valid_for.as_str() {
         "" => Some(LINK_VALID_FOR_DEFAULT),
@@ -76,6 +82,7 @@ pub(in crate::identity) async fn create_link(
         sequence: state.last_sequence.get(),
         expires_at_ms: expires_at.unix_ms(),
         correctable,
+        issuer: issuer[..issuer.floor_char_boundary(ISSUER_SIZE_BYTES_MAX)].to_owned(),
     };
     let encrypted = Secret::of(node)
         .await?
@@ -97,6 +104,19 @@ pub(in crate::identity) async fn create_link(
 }
 
 impl Link {
+    /// The subject of an audit entry. The expiry tells links apart without naming the customer.
+    pub(super) fn audit_subject(&self) -> String {
+        let issuer = match self.issuer.as_str() {
+            "" => String::new(),
+            name => format!(" from {name}"),
+        };
+        format!(
+            "a customer of workspace {}, through the privacy link{issuer} that expires at {}",
+            self.workspace,
+            journey_types::Timestamp::from_unix_ms(self.expires_at_ms)
+        )
+    }
+
     pub(super) async fn open(node: &Node, text: &str) -> Result<Self, Status> {
         let encrypted = BASE64URL_NOPAD
             .decode(text.as_bytes())

@@ -68,7 +68,7 @@ fn went_out(granted: &TimelineItem, later: &[TimelineItem]) -> bool {
     let effect = granted.sequence.to_string();
     later
         .iter()
-        .any(|it| it.tells_of_success() && it.field("effect") == effect)
+        .any(|it| it.is_success() && it.field("effect") == effect)
 }
 
 /// The triggering event. Once its timeline entry is gone, it is known only if the journey's version

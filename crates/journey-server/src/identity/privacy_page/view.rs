@@ -2,8 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use journey_analysis::customer::milestones::{eta_to_wire, milestones_to_wire};
 use journey_customer::{
-    ALL_JOURNEYS, ALSO_KNOWN_AS, CustomerState, DEFAULT_TRAIT_SET_AT, Instance, TimelineItem,
+    ALSO_KNOWN_AS, ConsentReader, CustomerState, DEFAULT_TRAIT_SET_AT, Instance, TimelineItem,
     TimerKind,
 };
 use journey_model::{
@@ -17,7 +18,6 @@ use journey_wire::timestamp_to_wire;
 use super::estimates::{self, is_inferred_event};
 use super::messages::{messages, offers};
 use super::titles::PublicJourney;
-use crate::milestones::{eta_to_wire, milestones_to_wire};
 
 pub(super) fn of(
     state: &CustomerState,
@@ -72,7 +72,6 @@ pub(super) fn of(
             .map(ToString::to_string)
             .collect(),
         traits: traits.collect(),
-        purposes: purposes(state, catalog),
         paused: state.contact.has_paused(),
         journeys: inside
             .filter_map(|it| journey(it, state, catalog))
@@ -94,42 +93,20 @@ fn plain(value: &Value) -> String {
         .map_or_else(|| value.to_string(), str::to_owned)
 }
 
-/// Every purpose that a policy, a journey or the customer has named, with whether it is allowed on some channel.
-pub(super) fn purposes(state: &CustomerState, catalog: &Catalog) -> BTreeMap<String, bool> {
-    let (contact, served) = (&state.contact, catalog.serving(&state.key.workspace));
-    let of_journeys = served
-        .journeys
-        .keys()
-        .filter_map(|it| served.newest_plan(it))
-        .filter(|plan| plan.sends_messages())
-        .map(|plan| &plan.policy.purpose);
-    let answered = contact
-        .consents
-        .keys()
-        .filter_map(|scope| scope.purpose.as_ref());
-    let named = catalog
-        .policies
-        .purposes
-        .keys()
-        .chain(of_journeys)
-        .chain(answered)
-        .map(String::as_str);
-    let is_allowed = |purpose: &str| {
-        let by_default = catalog.policies.grants_by_default(purpose);
-        let mut channels = contact
-            .consents
-            .keys()
-            .filter_map(|scope| scope.channel.as_ref());
-        contact
-            .answer(purpose, None)
-            .map_or(by_default, |it| it.is_granted)
-            || channels.any(|channel| contact.allows(purpose, channel, by_default))
-    };
-    named
-        .chain([SERVICE_PURPOSE])
-        .filter(|it| *it != ALL_JOURNEYS)
-        .map(|it| (it.to_owned(), is_allowed(it)))
-        .collect()
+/// Every purpose that a policy, a journey or the customer has named, with whether the customer has
+/// consent on one of its channels.
+pub(super) fn purposes(
+    state: &CustomerState,
+    consent: &ConsentReader<'_>,
+) -> BTreeMap<String, bool> {
+    let mut statuses = consent.statuses(state);
+    statuses.push(consent.status(state, SERVICE_PURPOSE, None));
+    let mut purposes = BTreeMap::new();
+    for status in statuses.into_iter().filter(|it| !it.purpose.is_empty()) {
+        let has_consent = status.has_consent();
+        *purposes.entry(status.purpose).or_insert(false) |= has_consent;
+    }
+    purposes
 }
 
 fn journey(
@@ -143,7 +120,7 @@ fn journey(
     let step = plan.step(step_idx);
     let paused = instance.parked.is_some()
         || catalog.is_paused(&instance.journey)
-        || state.steering.pauses.contains_key(&instance.number);
+        || state.overrides.pauses.contains_key(&instance.number);
     let timers = instance.wait.timers.iter();
     let by_time = timers.filter_map(|timer| {
         Some((

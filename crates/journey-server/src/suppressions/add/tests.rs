@@ -4,7 +4,8 @@ use super::{USUAL_CHANNELS, address_on, channel_named};
 
 fn check(address: &str, channel: &str) -> Result<String, String> {
     let channel = channel_named(channel, &USUAL_CHANNELS.map(str::to_owned).into())?;
-    address_on(address, channel.as_ref()).map(|it| it.as_str().to_owned())
+    let kind = channel.map(|it| journey_model::Policies::default().kind_of(it.as_str()));
+    address_on(address, kind).map(|it| it.as_str().to_owned())
 }
 
 #[test]

@@ -120,7 +120,7 @@ async fn an_earlier_outbox_row_never_gets_a_later_time() {
         overtaken: vec![row(102, 1)],
     };
     let mut pump = Pump::new(&options, &cluster, &progress);
-    let ended = Box::pin(pump.carry(&mut outbox)).await;
+    let ended = Box::pin(pump.run_loop(&mut outbox)).await;
     assert_eq!(ended, Err(SourceError::Changed));
     let accepted = cluster.accepted.lock();
     assert_eq!(Vec::from_iter(accepted.iter().map(|it| it.0)), [1, 2]);

@@ -22,7 +22,7 @@ struct Known {
 }
 
 impl BlockAddresses {
-    pub(super) fn known(&self, offset: u32) -> Option<ValueAddress> {
+    fn known(&self, offset: u32) -> Option<ValueAddress> {
         *self.0.lock().addresses.get(offset as usize)?
     }
 

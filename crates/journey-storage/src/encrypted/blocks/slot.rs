@@ -8,7 +8,7 @@ use super::block::{self, Change};
 use crate::customer_row::HASHED;
 use crate::encryption_key::{ENCRYPTION_OVERHEAD_BYTES, EncryptionKey};
 use crate::encryption_keys::{Bucket, EncryptionKeys};
-use crate::engine::{Put, Row, Tree, ValueAddress};
+use crate::engine::{Put, Row, Tree};
 use crate::error::StorageError;
 use crate::limits::{
     APPEND_COST_ROWS, INDEX_ROW_SIZE_BYTES_TARGET, SLOT_GARBAGE_PERCENT, SLOT_GARBAGE_ROWS_MIN,
@@ -124,10 +124,7 @@ impl SlotIndex {
         key: &[u8],
     ) -> Result<Option<Vec<u8>>, StorageError> {
         for offset in self.blocks_with(store.keys.fingerprint(key)) {
-            let stored_key = store.stored_key(BLOCK, self.first + u64::from(offset));
-            let stored = (self.addresses).read(store, (self.first, self.n_blocks), offset)?;
-            let stored = stored.ok_or_else(|| store.damaged("a block is missing"))?;
-            let plain = self.open_block(store, &stored_key, stored)?;
+            let plain = self.read_block(store, offset)?;
             let mut found = None;
             let read = block::read(&plain, |it| found = (it.key == key).then_some(it).or(found));
             read.ok_or_else(|| store.damaged("a block is malformed"))?;
@@ -138,10 +135,18 @@ impl SlotIndex {
         Ok(None)
     }
 
-    /// The known address of the block that [`Self::get`] reads first.
-    pub(super) fn address_of(&self, store: SlotStore<'_>, key: &[u8]) -> Option<ValueAddress> {
-        let offset = self.blocks_with(store.keys.fingerprint(key)).next()?;
-        self.addresses.known(offset)
+    /// Calls `visit` with the changes in the blocks that are intact.
+    pub(super) fn visit_readable(&self, store: SlotStore<'_>, mut visit: impl FnMut(Change<'_>)) {
+        for plain in (0..self.n_blocks).flat_map(|offset| self.read_block(store, offset)) {
+            block::read(&plain, &mut visit);
+        }
+    }
+
+    fn read_block(&self, store: SlotStore<'_>, offset: u32) -> Result<Vec<u8>, StorageError> {
+        let stored_key = store.stored_key(BLOCK, self.first + u64::from(offset));
+        let stored = (self.addresses).read(store, (self.first, self.n_blocks), offset)?;
+        let stored = stored.ok_or_else(|| store.damaged("a block is missing"))?;
+        self.open_block(store, &stored_key, stored)
     }
 
     /// The offsets of the blocks that have a row with this fingerprint, newest first.

@@ -222,6 +222,24 @@ fn a_changed_or_missing_block_is_reported_as_damage() {
 }
 
 #[test]
+fn a_damaged_block_hides_only_the_rows_that_are_newest_in_it() {
+    let (disk, engine, tree) = open();
+    for numbers in [[0, 1], [1, 2], [2, 3]] {
+        let puts = numbers.map(|number| Put::set(head(0, number), "value"));
+        tree.put_ordered(&puts).unwrap();
+    }
+    let middle_block = Put::remove(stored_rows(&disk)[4].0.clone());
+    disk.tree(TREE)
+        .unwrap()
+        .put_ordered(&[middle_block])
+        .unwrap();
+    let tree = engine.reopened(Arc::new(disk)).tree(TREE).unwrap();
+    let mut keys = tree.readable_heads(0);
+    keys.retain(|key| tree.get(key).is_ok());
+    assert_eq!(keys, [0, 2, 3].map(|number| head(0, number)).into());
+}
+
+#[test]
 fn a_removed_tree_starts_empty_also_for_its_earlier_handles() {
     let (_, engine, tree) = open();
     tree.put_ordered(&[Put::set(head(0, 0), "old")]).unwrap();

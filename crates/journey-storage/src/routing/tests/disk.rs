@@ -59,9 +59,10 @@ impl Disk {
         let copy = files.copy.take().map(|it| it.crash(CrashPoint::Flushed));
         files.copy = copy.filter(|_| files.is_committed);
         files.fault = None;
-        match files.is_committed {
-            true => self.keys.destroy_row_keys().unwrap(),
-            false => self.keys.destroy_block_keys().unwrap(),
+        if files.is_committed {
+            self.keys.destroy_row_keys().unwrap()
+        } else {
+            self.keys.destroy_block_keys().unwrap()
         }
         let customers = files.copy.clone().map(|copy| self.as_blocks(copy));
         let sled = self.as_rows(files.sled.clone());
@@ -88,9 +89,10 @@ impl Disk {
     }
 
     fn fail_at(&self, fault: CommitFault) -> Result<(), StorageError> {
-        match self.files.lock().fault == Some(fault) {
-            true => Err(StorageError::engine("committing", format!("{fault:?}"))),
-            false => Ok(()),
+        if self.files.lock().fault == Some(fault) {
+            Err(StorageError::engine("committing", format!("{fault:?}")))
+        } else {
+            Ok(())
         }
     }
 }

@@ -78,9 +78,10 @@ impl Run {
         let puts = random_puts(&mut self.random, N_CUSTOMERS, rows);
         let tree = self.handles.entry(name.to_owned());
         let tree = tree.or_insert_with(|| self.engine.tree(name).unwrap());
-        match self.random.random() {
-            true => tree.put_ordered(&puts).unwrap(),
-            false => tree.apply_atomic(&puts).unwrap(),
+        if self.random.random() {
+            tree.put_ordered(&puts).unwrap()
+        } else {
+            tree.apply_atomic(&puts).unwrap()
         }
         "write"
     }

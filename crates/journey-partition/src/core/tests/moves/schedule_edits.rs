@@ -21,6 +21,10 @@ fn today(time: &str) -> Timestamp {
 impl Partition {
     /// Offers these versions at the time when the last one is published.
     fn publish(&mut self, revision: u64, versions: &[Version<'_>]) {
+        self.publish_in(StoredFormat::SLOT_MOVES, revision, versions);
+    }
+
+    fn publish_in(&mut self, format: StoredFormat, revision: u64, versions: &[Version<'_>]) {
         let documents = versions.iter().map(|(version, at, schedule)| {
             self.now = today(at);
             version_with(&format!("schedule: '{schedule}'"), *version)
@@ -37,7 +41,7 @@ impl Partition {
         };
         let built = Catalog::build_dated(CatalogRevision::new(revision), &documents, &published_at);
         self.input(Input::CatalogOffered(Arc::new(Catalog {
-            stored_format: StoredFormat::SLOT_MOVES,
+            stored_format: format,
             ..built.unwrap()
         })));
     }
@@ -96,6 +100,36 @@ fn a_new_leader_catches_up_only_on_runs_that_were_published_in_time() {
         partition.publish(2, &[AT_NOON]);
         partition.input(Input::LeadershipLost);
         partition.publish(3, versions);
+        partition.now = today("13:00");
+        partition.input(Input::LeadershipGained);
+        partition.pass_two_minutes();
+        let expected = N_CUSTOMERS as u64 * n_runs;
+        assert_eq!(partition.counts().entered, expected, "{versions:?}");
+    }
+}
+
+#[test]
+fn an_edit_during_an_outage_neither_loses_nor_adds_a_run() {
+    const NEXT_YEAR: &str = "2027-01-01 12:00";
+    let cases: [(&[Version<'_>], u64); 6] = [
+        (&[AT_NOON, (2, "12:30", NEXT_YEAR)], 1),
+        (&[AT_NOON, (2, "11:30", NEXT_YEAR)], 0),
+        (
+            &[AT_NOON, (2, "12:30", NEXT_YEAR), (3, "12:40", "0 12 * * *")],
+            1,
+        ),
+        (
+            &[AT_NOON, (2, "09:30", "0 10 * * *"), (3, "11:00", NEXT_YEAR)],
+            1,
+        ),
+        (&[AT_NOON, (2, "12:30", "0 10 * * *")], 1),
+        (&[AT_NOON, AT_TEN, (3, "11:30", NEXT_YEAR)], 0),
+    ];
+    for (versions, n_runs) in cases {
+        let mut partition = Partition::with_idle(customers());
+        partition.publish_in(StoredFormat::SAFEGUARDS, 2, &[AT_NOON]);
+        partition.input(Input::LeadershipLost);
+        partition.publish_in(StoredFormat::SAFEGUARDS, 3, versions);
         partition.now = today("13:00");
         partition.input(Input::LeadershipGained);
         partition.pass_two_minutes();

@@ -118,7 +118,7 @@ fn enter(state: &mut CustomerState) {
         entry: EntrySource::Event(event()),
         goals: BTreeMap::new(),
         remembered_until: None,
-        is_beside: false,
+        is_secondary: false,
         n_endings: 0,
         paused_total: TimeSpan::ZERO,
         held_out_until: None,

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use journey_codec::{Batch, JournalEntry, Record, Turn};
-use journey_customer::{CustomerState, Fact, FactBody, IdentityFact, Remains};
+use journey_customer::{CustomerState, Fact, FactBody, IdentityFact, TombstoneData};
 use journey_storage::Engine;
 use journey_types::{BatchNumber, CustomerKey, Lsn, SessionId, TimeSpan};
 
@@ -72,7 +72,7 @@ impl<E: Engine + Clone> World<E> {
     /// Applies the fact that moves an erased customer to its pseudonym.
     pub(in crate::replica::tests) fn pseudonymize(&mut self, customer: CustomerKey) {
         let head = self.heads.remove(&customer).unwrap();
-        let fact = IdentityFact::Pseudonymized(Arc::new(Remains::of(&head)));
+        let fact = IdentityFact::Pseudonymized(Arc::new(TombstoneData::of(&head)));
         let events = vec![Fact {
             sequence: head.last_sequence.next(),
             stamp: self.stamp,

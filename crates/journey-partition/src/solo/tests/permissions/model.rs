@@ -71,6 +71,9 @@ pub(super) struct Model {
     answers: Vec<Answer>,
     /// Explicit opt-outs, with each address that the customer had then.
     opt_outs: Vec<(Name, usize, Answer)>,
+    /// Opt-outs that need not cover the address: the customer may have changed to it, and another
+    /// customer had it too.
+    contested_opt_outs: Vec<(Name, usize, Answer)>,
     addresses: Vec<(Name, Name, usize)>,
     suppressed: BTreeSet<(Name, usize)>,
     purchases: Vec<(Name, Timestamp)>,
@@ -91,7 +94,8 @@ impl Model {
         own.rfind(|it| it.1 == channel).unwrap().2
     }
 
-    fn has_consent(&self, person: Name, purpose: Name, channel: Name) -> bool {
+    /// `is_strict` also applies the contested opt-outs.
+    fn has_consent(&self, person: Name, purpose: Name, channel: Name, is_strict: bool) -> bool {
         let covers = |it: &Answer| {
             it.purpose.map_or(purpose != "service", |it| it == purpose)
                 && it.channel.is_none_or(|it| it == channel)
@@ -111,6 +115,7 @@ impl Model {
         let mut of_address = self
             .opt_outs
             .iter()
+            .chain(self.contested_opt_outs.iter().filter(|_| is_strict))
             .filter(|it| (it.0, it.1) == address && covers(&it.2));
         let banner = implicit.last();
         explicit
@@ -142,7 +147,7 @@ impl Model {
         for &number in &attempt.requests {
             let request = &self.requests[number];
             let is_digest = attempt.requests.len() > 1;
-            let lacks_consent = !self.has_consent(to, purpose_of(number), channel);
+            let lacks_consent = !self.has_consent(to, purpose_of(number), channel, false);
             let mut answers = self.answers.iter().filter(|it| self.person(it.id) == to);
             let newest = answers.rfind(|it| it.purpose.is_none_or(|it| it == purpose_of(number)));
             let follows_banner = newest.is_some_and(|it| it.is_implicit && it.is_granted);
@@ -194,7 +199,7 @@ impl Model {
         for number in 0..self.requests.len() {
             let request = &self.requests[number];
             let person = self.person(request.id);
-            let lacks_consent = |it: &Name| !self.has_consent(person, purpose_of(number), it);
+            let lacks_consent = |it: &Name| !self.has_consent(person, purpose_of(number), it, true);
             let is_unusable =
                 |it| !self.is_reachable(person, it) || request.failed_channels.contains(it);
             let is_obstructed =
@@ -221,8 +226,17 @@ impl Model {
             .into_iter()
             .filter(|_| !answer.is_granted && !answer.is_implicit)
         {
-            let address = self.address(self.person(answer.id), channel);
-            self.opt_outs.push((channel, address, answer));
+            let person = self.person(answer.id);
+            let address = self.address(person, channel);
+            let people = || self.addresses.iter().map(|it| self.person(it.0));
+            let has_changed =
+                self.has_split || people().filter(|it| *it == person).count() > CHANNELS.len();
+            let is_shared = people().any(|it| it != person && self.address(it, channel) == address);
+            if has_changed && is_shared {
+                self.contested_opt_outs.push((channel, address, answer));
+            } else {
+                self.opt_outs.push((channel, address, answer));
+            }
         }
     }
 

@@ -1,0 +1,315 @@
+//! `CountAudience`: scans the customers in slot order.
+//!
+//! A page ends at a slot. Each slot is therefore counted exactly once, also during a resize, and
+//! the slots so far are a uniform sample of all customers.
+
+use std::sync::Arc;
+
+use journey_customer::{CustomerState, Reach};
+use journey_model::{AggregateNeed, Catalog, Expression};
+use journey_node::error::{ServerError, internal};
+use journey_node::node::Node;
+use journey_node::paging::not_of_this_list;
+use journey_node::router::scope::{RequestScope, peer_request};
+use journey_node::routes::{Leader, Target};
+use journey_partition::{OperationPreview, PartitionHandle};
+use journey_proto::v1 as wire;
+use journey_proto::v1::audience_service_client::AudienceServiceClient;
+use journey_types::{AddressId, Channel, N_SLOTS, Slot, Value, WorkspaceId};
+use journey_wire::deduplicate_audience;
+use tokio::time::Instant;
+use tonic::{Code, Status};
+
+use super::archived_events::ArchivedEvents;
+use super::history::{Backfill, check_segments, is_backfilling, new_aggregates};
+use super::limits::{
+    ADDRESS_HASHES_MAX, CHANNELS_MAX, SAMPLE_CUSTOMERS_MAX, SAMPLE_TEXT_CHARS_MAX,
+};
+use crate::limits::SEARCH_PAGE_MAX;
+use crate::requests::{admitted_workspace, compile_condition, unrecorded_history};
+use crate::scan::next_batch;
+
+/// A page while it is counted.
+struct Count<'c> {
+    node: &'c Node,
+    request: &'c wire::CountAudienceRequest,
+    workspace: WorkspaceId,
+    catalog: Arc<Catalog>,
+    condition: Option<Expression>,
+    /// Set if the condition reads unpublished aggregates.
+    backfill: Option<Backfill>,
+    channels: Vec<Channel>,
+    deadline: Instant,
+    page: wire::CountAudienceResponse,
+}
+
+/// Counts the matching customers of one page.
+pub async fn page(
+    node: &Node,
+    archived: &ArchivedEvents,
+    scope: &RequestScope,
+    request: &wire::CountAudienceRequest,
+) -> Result<wire::CountAudienceResponse, Status> {
+    let workspace = admitted_workspace(scope, &request.workspace)?;
+    if request.sample_size > SAMPLE_CUSTOMERS_MAX {
+        let text = format!("is more than {SAMPLE_CUSTOMERS_MAX}");
+        return Err(ServerError::invalid("sample_size", text).into());
+    }
+    let (mut next, channels) = (
+        slot_of_token(&request.page_token)?,
+        channels(&request.channels)?,
+    );
+    let (condition, needs) = compile(node, request, &workspace)?;
+    let mut backfill = None;
+    if !needs.is_empty() {
+        let events = archived.collect(node, &workspace, &needs).await?;
+        backfill = Some(Backfill::new(&node.catalog(), &workspace, &needs, events));
+    }
+    let mut count = Count {
+        node,
+        request,
+        workspace,
+        catalog: node.catalog(),
+        condition,
+        backfill,
+        channels,
+        deadline: Instant::now() + SEARCH_PAGE_MAX,
+        page: wire::CountAudienceResponse::default(),
+    };
+    loop {
+        let partition = node.partition_of_slot(next);
+        let end = match node.reader_of(scope, partition).await? {
+            Target::Here(handle) => count.scan(&handle, next).await?,
+            Target::There(leader) => count.forward(leader, next).await?,
+        };
+        count.page.progress = f64::from(end) / f64::from(N_SLOTS);
+        deduplicate_audience(&mut count.page);
+        let Some(slot) = Slot::new(end) else {
+            return Ok(count.page);
+        };
+        if scope.is_forwarded || count.is_full() {
+            count.page.next_page_token = end.to_string();
+            return Ok(count.page);
+        }
+        next = slot;
+    }
+}
+
+fn slot_of_token(token: &str) -> Result<Slot, ServerError> {
+    let number = match token {
+        "" => Some(0),
+        token => token.parse().ok(),
+    };
+    number.and_then(Slot::new).ok_or_else(not_of_this_list)
+}
+
+fn channels(names: &[String]) -> Result<Vec<Channel>, ServerError> {
+    if names.len() > CHANNELS_MAX {
+        let text = format!("has more than {CHANNELS_MAX} entries");
+        return Err(ServerError::invalid("channels", text));
+    }
+    let default = names.is_empty().then_some("email");
+    let channels = names.iter().map(String::as_str).chain(default);
+    let channels: Result<_, _> = channels.map(Channel::new).collect();
+    channels.map_err(|error| ServerError::invalid("channels", error.to_string()))
+}
+
+/// The condition, and the aggregates that it needs beyond the published ones.
+fn compile(
+    node: &Node,
+    request: &wire::CountAudienceRequest,
+    workspace: &WorkspaceId,
+) -> Result<(Option<Expression>, Vec<AggregateNeed>), ServerError> {
+    let source = request.condition.trim();
+    if source.is_empty() {
+        return Ok((None, Vec::new()));
+    }
+    let catalog = node.catalog().within(workspace).serving(workspace);
+    let condition = compile_condition(source, &catalog)?;
+    // A purpose asks what a send would do, and a launch rejects such a filter.
+    if !request.purpose.is_empty()
+        && let Some(need) = unrecorded_history(&condition, &catalog)
+    {
+        let reason = format!(
+            "no published segment or journey counts `{}` events in this way; publish a segment \
+             with this condition, and send to that segment",
+            need.event
+        );
+        return Err(ServerError::Precondition { reason });
+    }
+    if !request.purpose.is_empty() {
+        check_segments(&condition, &catalog, |id| is_backfilling(node, id))?;
+    }
+    let needs = new_aggregates(node, &condition, &catalog)?;
+    Ok((Some(condition), needs))
+}
+
+impl Count<'_> {
+    /// Whether the page ends at the next slot.
+    fn is_full(&self) -> bool {
+        Instant::now() > self.deadline || self.page.address_hashes.len() >= ADDRESS_HASHES_MAX
+    }
+
+    /// Counts adjacent slots of one partition. Returns the first slot that is left.
+    async fn scan(&mut self, handle: &PartitionHandle, first: Slot) -> Result<u16, ServerError> {
+        let (node, partition) = (self.node, handle.partition());
+        let slots_before = move |end: u16| (first.get()..end).filter_map(Slot::new);
+        let other = slots_before(N_SLOTS).find(|it| node.partition_of_slot(*it) != partition);
+        let mut end = other.map_or(N_SLOTS, Slot::get);
+        let planned = self.backfill.as_ref().map(|it| Arc::clone(&it.catalog));
+        let preview = handle
+            .preview(planned.unwrap_or_else(|| node.catalog()))
+            .await;
+        let preview = Box::new(preview.map_err(|_| node.not_leader(partition))?);
+        let moves_before = handle.moves();
+        let (mut scan, mut current) = (handle.scan_from(first), first);
+        'scan: while let Some(batch) = next_batch(&mut scan).await? {
+            for customer in &batch {
+                let slot = customer.slot();
+                if slot.get() >= end || (slot != current && self.is_full()) {
+                    end = end.min(slot.get());
+                    break 'scan;
+                }
+                current = slot;
+                if customer.key().workspace == self.workspace
+                    && let Some(state) = customer.state().map_err(internal)?
+                    && state.is_person()
+                {
+                    self.add(&preview, &state);
+                }
+            }
+        }
+        // A scan skips the slots that are moving.
+        let moves = handle.moves();
+        let is_whole = slots_before(end).all(|it| moves_before.serves(it) && moves.serves(it));
+        if is_whole && end > first.get() {
+            Ok(end)
+        } else {
+            Err(ServerError::SlotMoving)
+        }
+    }
+
+    fn add(&mut self, preview: &OperationPreview, state: &CustomerState) {
+        let backfilled = self.backfill.as_ref().map(|it| it.apply(preview, state));
+        let (state, page) = (backfilled.as_ref().unwrap_or(state), &mut self.page);
+        page.scanned += 1;
+        let condition = self.condition.as_ref();
+        match condition.map_or(Ok(true), |it| preview.satisfies(state, it)) {
+            Ok(true) => page.matching += 1,
+            Ok(false) => return,
+            Err(error) => {
+                page.failed += 1;
+                if page.condition_error.is_empty() {
+                    page.condition_error = error.reason;
+                }
+                return;
+            }
+        }
+        if page.sample.len() < self.request.sample_size as usize {
+            page.sample.push(member(state));
+        }
+        if self.request.purpose.is_empty() {
+            return;
+        }
+        match preview.reach(state, &self.request.purpose, &self.channels) {
+            Reach::NoConsent => page.no_consent += 1,
+            Reach::NoAddress => page.no_address += 1,
+            Reach::Suppressed => page.suppressed += 1,
+            Reach::HeldOut => page.held_out += 1,
+            Reach::Paused => page.paused += 1,
+            Reach::Reachable => page.reachable += 1,
+            Reach::Unverified => {
+                page.reachable += 1;
+                page.unverified += 1;
+            }
+        }
+        if self.request.deduplicate {
+            let (catalog, key) = (&*self.catalog, self.node.cluster_key());
+            let address =
+                state.broadcast_address(&self.request.purpose, &self.channels, catalog, key);
+            page.address_hashes.extend(address.map(address_hash));
+        }
+    }
+
+    /// Adds a page from the leader of a slot. Returns the first slot that is left.
+    async fn forward(&mut self, leader: Leader, first: Slot) -> Result<u16, Status> {
+        let partition = self.node.partition_of_slot(first);
+        let request = wire::CountAudienceRequest {
+            page_token: first.get().to_string(),
+            ..self.request.clone()
+        };
+        let call = |channel| {
+            let request = peer_request(request.clone(), &[partition]);
+            async move {
+                let mut service = AudienceServiceClient::new(channel);
+                service.count_audience(request).await.map_err(of_old_node)
+            }
+        };
+        let other: wire::CountAudienceResponse = self.node.forward(partition, leader, call).await?;
+        let page = &mut self.page;
+        page.scanned += other.scanned;
+        page.matching += other.matching;
+        page.reachable += other.reachable;
+        page.no_consent += other.no_consent;
+        page.no_address += other.no_address;
+        page.suppressed += other.suppressed;
+        page.held_out += other.held_out;
+        page.paused += other.paused;
+        page.unverified += other.unverified;
+        page.failed += other.failed;
+        page.duplicates += other.duplicates;
+        page.address_hashes.extend(other.address_hashes);
+        if page.condition_error.is_empty() {
+            page.condition_error = other.condition_error;
+        }
+        page.sample.extend(other.sample);
+        page.sample.truncate(self.request.sample_size as usize);
+        Ok(match other.next_page_token.as_str() {
+            "" => N_SLOTS,
+            token => slot_of_token(token)?.get(),
+        })
+    }
+}
+
+/// The last eight bytes of an address id, which is itself a keyed hash.
+fn address_hash(address: AddressId) -> u64 {
+    u64::from_be_bytes(*address.bytes().last_chunk().expect("an id has ten bytes"))
+}
+
+/// An earlier release lacks the service. Without this, the call would look like an outage.
+fn of_old_node(status: Status) -> Status {
+    if status.code() != Code::Unimplemented {
+        return status;
+    }
+    let reason = "a node of an earlier release leads a partition, so the audience cannot be \
+                  counted; upgrade all nodes first";
+    let reason = reason.to_owned();
+    ServerError::Precondition { reason }.into()
+}
+
+fn member(state: &CustomerState) -> wire::AudienceMember {
+    let text = |name: &str| state.profile.traits.get(name).and_then(Value::as_text);
+    let parts: Vec<&str> = ["first_name", "last_name"]
+        .into_iter()
+        .filter_map(text)
+        .collect();
+    let short = |text: &str| text.chars().take(SAMPLE_TEXT_CHARS_MAX).collect::<String>();
+    wire::AudienceMember {
+        customer_id: state.key.customer.to_string(),
+        name: short(text("name").unwrap_or(&parts.join(" "))),
+        email: short(text("email").unwrap_or_default()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_node_without_the_service_fails_the_count_with_a_reason() {
+        let status = of_old_node(Status::unimplemented(""));
+        assert_eq!(status.code(), Code::FailedPrecondition);
+        assert!(status.message().contains("earlier release"), "{status}");
+        assert_eq!(of_old_node(Status::aborted("")).code(), Code::Aborted);
+    }
+}

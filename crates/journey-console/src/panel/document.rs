@@ -1,0 +1,73 @@
+//! The forms of the Settings pages, each of which edits one brand or policy.
+
+use journey_edit::Document;
+use maud::{Markup, html};
+
+use super::form::{Form, Surroundings};
+use super::{brand, others, policy};
+use crate::condition::Suggestions;
+use crate::fault::Fault;
+use crate::visit::Sent;
+
+/// A brand or a policy in a text, with the facts that its form depends on.
+pub(crate) struct DocumentForm<'d> {
+    pub(crate) text: &'d str,
+    pub(crate) kind: &'d str,
+    pub(crate) id: &'d str,
+    /// The public URL in the node's configuration.
+    pub(crate) configured_url: Option<&'d str>,
+    pub(crate) has_safe_defaults: bool,
+}
+
+impl DocumentForm<'_> {
+    /// The controls, without the form around them.
+    pub(crate) fn fields(&self, may_change: bool) -> Result<Markup, Fault> {
+        let suggestions = Suggestions::default();
+        let surroundings = self.surroundings(&suggestions, None)?;
+        let form = self.describe(&surroundings);
+        Ok(html! {
+            fieldset.fields.settings disabled[!may_change] { (form.markup) (others(&form)) }
+        })
+    }
+
+    /// The text after a submitted form. Controls that the user did not change have no effect.
+    pub(crate) fn apply(&self, sent: &Sent) -> Result<String, Fault> {
+        let suggestions = Suggestions::default();
+        let surroundings = self.surroundings(&suggestions, Some(sent))?;
+        let Form { fault, value, .. } = self.describe(&surroundings);
+        match fault {
+            Some(fault) => Err(fault),
+            None => Ok(journey_edit::replace(
+                self.text, self.kind, self.id, &value,
+            )?),
+        }
+    }
+
+    fn surroundings<'a>(
+        &self,
+        suggestions: &'a Suggestions,
+        sent: Option<&'a Sent>,
+    ) -> Result<Surroundings<'a>, Fault> {
+        Ok(Surroundings {
+            journey: journey_edit::document(self.text, self.kind, self.id)?,
+            documents: Vec::new(),
+            suggestions,
+            draft: None,
+            sent,
+        })
+    }
+
+    fn describe<'a>(&self, surroundings: &'a Surroundings<'a>) -> Form<'a> {
+        let Document { value, .. } = &surroundings.journey;
+        Form::describe(surroundings, value.clone(), |form| {
+            form.cover(&[self.kind, "workspace"]);
+            match self.kind {
+                "brand" => brand::controls(form, self.configured_url),
+                _ => policy::controls(form, self.has_safe_defaults),
+            }
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,239 @@
+//! Signing in with a password, and the pages that set one: setup, invitation and reset.
+
+use std::sync::Arc;
+
+use axum::Router;
+use axum::extract::{Form, Query, State};
+use axum::http::{HeaderMap, StatusCode};
+use axum::response::{IntoResponse as _, Response};
+use axum::routing::get;
+use journey_client::{ClientError, wire};
+use maud::{Markup, html};
+
+use super::pages::{
+    Attempt, SIGN_IN, alert, card, code_field, email_field, new_password_field, reason_of, sign_in,
+};
+use super::{Fields, begin, destination};
+use crate::access::{Session, now};
+use crate::links::HOME;
+use crate::pages::Pages;
+use crate::ui::{Icon, field};
+use crate::visit::origin_of;
+
+pub(crate) const SETUP: &str = "/console/setup";
+pub(super) const FORGOT: &str = "/console/forgot-password";
+/// The node writes this path into password links.
+const SET_PASSWORD: &str = "/console/password";
+pub(super) const PATHS: [&str; 3] = [SETUP, FORGOT, SET_PASSWORD];
+/// The purpose with which a password is encrypted while the user looks up the code.
+const PENDING: &str = "second factor";
+/// The time that a user has to enter the code.
+const CODE_SECONDS_MAX: i64 = 10 * 60;
+
+pub(super) fn routes() -> Router<Arc<Pages>> {
+    let show_link = async |Query(fields): Query<Fields>| password_page(&fields.token, None);
+    Router::new()
+        .route(SETUP, get(show_setup).post(set_up))
+        .route(FORGOT, get(async || forgot_page()).post(request_reset))
+        .route(SET_PASSWORD, get(show_link).post(set_password))
+}
+
+pub(super) async fn submit(
+    State(pages): State<Arc<Pages>>,
+    headers: HeaderMap,
+    Form(fields): Form<Fields>,
+) -> Response {
+    let pending = (pages.access()).decrypt::<(String, i64)>(PENDING, &fields.token);
+    let pending = pending.filter(|(_, until)| *until > now());
+    let request = wire::SignInRequest {
+        email: fields.email,
+        password: pending.map_or(fields.password, |(password, _)| password),
+        code: fields.code,
+    };
+    attempt(&pages, &headers, request, destination(&fields.next)).await
+}
+
+async fn attempt(
+    pages: &Pages,
+    headers: &HeaderMap,
+    request: wire::SignInRequest,
+    next: &str,
+) -> Response {
+    let page = match pages.client().sign_in(request.clone()).await {
+        Ok(started) if started.token.is_empty() => {
+            return code_page(pages, &request, next, None).into_response();
+        }
+        Ok(started) => return begin(pages, headers, &session_of(started), next),
+        Err(error) if request.code.is_empty() => {
+            let (email, reason) = (&request.email, &reason_of(&error));
+            sign_in(pages.access(), next, Attempt::Password { email, reason })
+        }
+        Err(error) => code_page(pages, &request, next, Some(&reason_of(&error))),
+    };
+    (StatusCode::UNAUTHORIZED, page).into_response()
+}
+
+pub(super) fn session_of(started: wire::UserSession) -> Session {
+    let user = started.user.unwrap_or_default();
+    Session::new(Some(started.token)).of(&wire::Caller {
+        name: user.name.clone(),
+        roles: user.roles.clone(),
+        user: Some(user),
+        ..Default::default()
+    })
+}
+
+fn code_page(pages: &Pages, sent: &wire::SignInRequest, next: &str, error: Option<&str>) -> Markup {
+    let pending = (&sent.password, now() + CODE_SECONDS_MAX);
+    let content = html! {
+        form.fields method="post" action=(SIGN_IN) {
+            (alert("Sign-in failed", error))
+            input type="hidden" name="next" value=(next);
+            input type="hidden" name="email" value=(sent.email);
+            input type="hidden" name="token" value=(pages.access().encrypt(PENDING, &pending));
+            (code_field())
+            button.first { "Sign in" }
+        }
+        a href=(SIGN_IN) { "Back to sign-in" }
+    };
+    card(Icon::Lock, "Enter your code", &content)
+}
+
+fn setup_page(fields: &Fields, error: Option<&str>) -> Markup {
+    let content = html! {
+        p.quiet { "Create the first administrator. From then on, the console needs a login." }
+        form.fields method="post" action=(SETUP) {
+            (alert("Not created", error))
+            input type="hidden" name="token" value=(fields.token);
+            (field("Name", "", &html! {
+                input name="name" value=(fields.name) autocomplete="name" maxlength="64" required;
+            }))
+            (email_field(&fields.email))
+            (new_password_field("Password"))
+            button.first { "Create administrator" }
+        }
+    };
+    card(Icon::Journey, "Welcome to journeyd", &content)
+}
+
+fn setup_over() -> Response {
+    let content = html! {
+        p.quiet { "This link was already used or is more than a day old. Until an administrator exists, each start of a new node prints a link." }
+        a.button.first href=(SIGN_IN) { "Sign in" }
+    };
+    let page = card(Icon::Lock, "The setup link has expired", &content);
+    (StatusCode::BAD_REQUEST, page).into_response()
+}
+
+async fn show_setup(State(pages): State<Arc<Pages>>, Query(fields): Query<Fields>) -> Response {
+    let is_valid = pages.access().setup_session(&fields.token).is_some();
+    if is_valid {
+        setup_page(&fields, None).into_response()
+    } else {
+        setup_over()
+    }
+}
+
+async fn set_up(
+    State(pages): State<Arc<Pages>>,
+    headers: HeaderMap,
+    Form(fields): Form<Fields>,
+) -> Response {
+    let Some(setup) = pages.access().setup_session(&fields.token) else {
+        return setup_over();
+    };
+    let created = async {
+        let admin = setup.caller.as_deref().map(|it| pages.client_of(it));
+        let admin = admin.transpose()?.unwrap_or_else(|| pages.client().clone());
+        let request = wire::InviteUserRequest {
+            email: fields.email.clone(),
+            name: fields.name.clone(),
+            roles: vec![wire::Role::Admin.into()],
+            ..Default::default()
+        };
+        let link = admin.invite_user(request).await?;
+        use_link(&pages, &headers, link.token, &fields.new_password).await
+    };
+    created.await.unwrap_or_else(|error| {
+        let page = setup_page(&fields, Some(&reason_of(&error)));
+        (StatusCode::BAD_REQUEST, page).into_response()
+    })
+}
+
+/// Sets the password, and signs in with it.
+async fn use_link(
+    pages: &Pages,
+    headers: &HeaderMap,
+    token: String,
+    password: &str,
+) -> Result<Response, ClientError> {
+    let request = wire::SetPasswordRequest {
+        token,
+        password: password.to_owned(),
+        console_origin: origin_of(headers),
+    };
+    let request = wire::SignInRequest {
+        email: pages.client().set_password(request).await?.email,
+        password: password.to_owned(),
+        code: String::new(),
+    };
+    Ok(attempt(pages, headers, request, HOME).await)
+}
+
+fn password_page(token: &str, error: Option<&str>) -> Markup {
+    let content = html! {
+        form.fields method="post" action=(SET_PASSWORD) {
+            (alert("Not saved", error))
+            input type="hidden" name="token" value=(token);
+            (new_password_field("Password"))
+            button.first { "Save and sign in" }
+        }
+        a href=(FORGOT) { "Get a new link" }
+    };
+    card(Icon::Lock, "Choose your password", &content)
+}
+
+async fn set_password(
+    State(pages): State<Arc<Pages>>,
+    headers: HeaderMap,
+    Form(fields): Form<Fields>,
+) -> Response {
+    let used = use_link(&pages, &headers, fields.token.clone(), &fields.new_password);
+    used.await.unwrap_or_else(|error| {
+        let page = password_page(&fields.token, Some(&reason_of(&error)));
+        (StatusCode::BAD_REQUEST, page).into_response()
+    })
+}
+
+fn forgot_page() -> Markup {
+    let content = html! {
+        form.fields method="post" action=(FORGOT) {
+            (email_field(""))
+            button.first { "Send link" }
+        }
+        a href=(SIGN_IN) { "Back to sign-in" }
+    };
+    card(Icon::Mail, "Reset your password", &content)
+}
+
+async fn request_reset(State(pages): State<Arc<Pages>>, Form(fields): Form<Fields>) -> Markup {
+    let request = wire::UserAddress {
+        email: fields.email,
+    };
+    let requested = pages.client().request_password_reset(request).await;
+    let (title, text) = match requested {
+        Ok(it) if it.can_send => (
+            "Check your email",
+            "If the address belongs to a user, it gets a link that works for an hour.".to_owned(),
+        ),
+        Ok(_) => (
+            "Ask an admin",
+            "This node cannot send email at the moment. An admin can create a link for you under \
+             Settings, Team, or with the command journeyctl user reset."
+                .to_owned(),
+        ),
+        Err(error) => ("Nothing was sent", reason_of(&error)),
+    };
+    let content = html! { p.quiet { (text) } a href=(SIGN_IN) { "Back to sign-in" } };
+    card(Icon::Mail, title, &content)
+}

@@ -1,0 +1,80 @@
+//! Finds the links in HTML and in plain text.
+
+use std::ops::Range;
+
+use crate::edits::Edits;
+use crate::html::{HtmlTag, Piece, decode_attribute, pieces};
+
+/// The attribute that exempts a link from tracking.
+pub(crate) const NO_TRACK: &str = "data-no-track";
+
+/// Replaces the `href` of each link with the result of `rewrite`, which gets the decoded URL and
+/// whether the link is exempt from tracking. All other bytes stay.
+pub fn rewrite_anchors(
+    html: &str,
+    mut rewrite: impl FnMut(&str, bool) -> Option<String>,
+) -> String {
+    let mut edits = Edits::default();
+    for tag in rendered_tags(html) {
+        // Outlook's buttons are VML shapes.
+        if (tag.is_one_of(&["a", "area"]) || tag.name.starts_with("v:"))
+            && let Some(href) = tag.attribute("href")
+            // Browsers ignore the line breaks in a URL.
+            && let url = decode_attribute(href.trim()).replace(['\t', '\n', '\r'], "")
+            && let Some(url) = rewrite(&url, tag.attribute(NO_TRACK).is_some())
+        {
+            let start = href.as_ptr().addr() - html.as_ptr().addr();
+            let is_quoted = html[..start].ends_with(['"', '\'']);
+            let quote = if is_quoted { "" } else { "\"" };
+            let url = url.replace('&', "&amp;").replace('"', "&quot;");
+            let url = url.replace('\'', "&#39;");
+            edits.replace(start..start + href.len(), [quote, &url, quote].concat());
+        }
+    }
+    edits.apply(html)
+}
+
+/// The tags of a document, with those in conditional comments, which Outlook renders.
+fn rendered_tags(html: &str) -> impl Iterator<Item = HtmlTag<'_>> {
+    let with_conditional = pieces(html).flat_map(|piece| {
+        let conditional = match piece {
+            Piece::Comment(comment) => comment.strip_prefix("<!--").map(str::trim_start),
+            Piece::Text(_) | Piece::Tag(_) => None,
+        };
+        let conditional = conditional.filter(|it| it.starts_with("[if"));
+        std::iter::once(piece).chain(pieces(conditional.unwrap_or_default()))
+    });
+    with_conditional.filter_map(|piece| match piece {
+        Piece::Tag(tag) => Some(tag),
+        Piece::Text(_) | Piece::Comment(_) => None,
+    })
+}
+
+/// The ranges of the http(s) URLs in plain text, without the punctuation of their sentences.
+pub fn urls_in(text: &str) -> impl Iterator<Item = Range<usize>> {
+    let mut end = 0;
+    text.match_indices("http").filter_map(move |(start, _)| {
+        let rest = &text[start..];
+        if start < end || !(rest.starts_with("https://") || rest.starts_with("http://")) {
+            return None;
+        }
+        end = start + url_at(rest).len();
+        Some(start..end)
+    })
+}
+
+fn url_at(text: &str) -> &str {
+    let mut depth = 0_usize;
+    let end = text.find(|it: char| {
+        match it {
+            '(' | '[' => depth += 1,
+            ')' | ']' if depth == 0 => return true,
+            ')' | ']' => depth -= 1,
+            _ => {}
+        }
+        // Chinese and Japanese sentences have no space after their punctuation.
+        it.is_whitespace() || "<>\"“”«»‹›。、，）」".contains(it)
+    });
+    let punctuation = ['.', ',', ';', ':', '!', '?', '\'', '‘', '’', '…'];
+    text[..end.unwrap_or(text.len())].trim_end_matches(punctuation)
+}

@@ -1,0 +1,13 @@
+//! Merges and splits of customers. Start at `join`, which selects the survivor. `unite` merges
+//! the traits, the history and the consent.
+
+mod assignments;
+mod backfill;
+mod duplicates;
+pub(crate) mod holdings;
+mod join;
+mod recent;
+mod renumber;
+pub(crate) mod share;
+mod transfer;
+mod unite;

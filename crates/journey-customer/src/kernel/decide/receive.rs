@@ -1,0 +1,153 @@
+//! `Receive`: handles a relay message from another customer, or a request about an identifier.
+
+use std::sync::Arc;
+
+use journey_types::{CustomerEvent, Sequence};
+
+use super::{enroll, ingest};
+use crate::identity::IdentityFact;
+use crate::kernel::command::Reply;
+use crate::kernel::rejection::Rejection;
+use crate::kernel::relay::message::{RelayBody, RelayMessage};
+use crate::kernel::turn::Turn;
+use crate::messaging::{record, settle};
+
+/// Duplicates change nothing. The sender keeps a rejected message and retries it.
+pub(super) fn decide(turn: &mut Turn<'_>, message: &RelayMessage) -> Result<Reply, Rejection> {
+    if let RelayBody::Delivered { numbers } = &message.body {
+        turn.record_delivered(numbers);
+        return Ok(Reply::Recorded);
+    }
+    if let RelayBody::FromAddress(status) = &message.body {
+        turn.apply_address_status(status);
+        return Ok(Reply::Recorded);
+    }
+    let to_address = match (&message.body, turn.state().key.is_address_record()) {
+        (RelayBody::ToAddress(request), true) => Some(request),
+        (_, false) => None,
+        (_, true) => {
+            let reason = "its workspace is reserved".to_owned();
+            return Err(Rejection::IdentityRejected { reason });
+        }
+    };
+    let can_store = to_address.is_none_or(|it| {
+        turn.stores_messaging() && (turn.stores_safeguards() || !it.change.needs_safeguards())
+    });
+    let is_known = turn.stores_identities() && can_store;
+    if !is_known || turn.context.catalog.revision < message.revision {
+        return Err(Rejection::not_now(
+            "its partition has not yet adopted the published documents",
+        ));
+    }
+    if message.number > Sequence::default() {
+        let (sender, last) = turn.last_received(message.from.as_str());
+        if message.number <= last {
+            let answer = to_address.map(|it| record::reply(turn, &message.from, it));
+            return Ok(answer.unwrap_or(Reply::Duplicate));
+        }
+        if last < message.after {
+            return Err(Rejection::not_now(
+                "an earlier cross-partition message is still pending",
+            ));
+        }
+        turn.record(IdentityFact::Received {
+            sender,
+            number: message.number,
+        });
+    }
+    if let Some(request) = to_address {
+        record::decide(turn, &message.from, request)?;
+        return Ok(record::reply(turn, &message.from, request));
+    }
+    turn.run_until_idle()?;
+    match turn
+        .state()
+        .identity
+        .link
+        .clone()
+        .filter(|_| message.body.is_for_person())
+    {
+        Some(link) if link.is_leaving && may_precede_return(turn, message) => {
+            open(turn, &message.body)?;
+        }
+        Some(link) if link.is_leaving => return Err(Rejection::not_now("it is being split")),
+        Some(link) => turn.forward(&link.to, message.body.clone())?,
+        None => open(turn, &message.body)?,
+    }
+    Ok(Reply::Recorded)
+}
+
+/// Whether an event may be queued ahead of the data that a split awaits, which comes from a stronger
+/// identifier. Delaying that event would block the split forever.
+fn may_precede_return(turn: &Turn<'_>, message: &RelayMessage) -> bool {
+    matches!(message.body, RelayBody::Event { .. })
+        && turn.state().key.customer.is_weaker_than(&message.from)
+}
+
+fn open(turn: &mut Turn<'_>, body: &RelayBody) -> Result<(), Rejection> {
+    match body {
+        RelayBody::Join(join) => turn.join(join),
+        RelayBody::Declined { named, reason } => turn.record_declined(named, reason),
+        RelayBody::Merge {
+            member,
+            via,
+            link,
+            transfer,
+        } => turn.merge_member(member, via, *link, transfer.as_deref()),
+        RelayBody::Event { event, mode, depth } => {
+            let member = &event.customer.customer;
+            let own = Arc::new(CustomerEvent {
+                customer: turn.state().key.clone(),
+                ..CustomerEvent::clone(event)
+            });
+            let taken = turn.attributed_to(member, |turn| {
+                ingest::take(turn, &own, event, *mode, *depth)
+            });
+            return ignore_permanent(taken);
+        }
+        RelayBody::Enroll { member, enrollment } => {
+            return ignore_permanent(
+                turn.attributed_to(member, |turn| enroll::decide(turn, enrollment)),
+            );
+        }
+        RelayBody::Settle {
+            emitter,
+            sequence,
+            attempt,
+            outcome,
+        } => {
+            return ignore_permanent(settle::of_emitter(
+                turn, emitter, *sequence, *attempt, outcome,
+            ));
+        }
+        RelayBody::Unlink { member, link } => turn.unlink(member, *link),
+        RelayBody::Split => return turn.begin_split(),
+        RelayBody::Leave(member) => turn.release_member(member),
+        RelayBody::Return(transfer) => turn.end_split(transfer),
+        RelayBody::Erase if turn.state().identity.erasure.is_tombstone => {}
+        RelayBody::Erase => turn.erase(),
+        RelayBody::Forget { link } => turn.forget(*link),
+        RelayBody::Expire { link, opt_outs } => turn.expire_member(*link, opt_outs.as_deref()),
+        RelayBody::Earlier {
+            member,
+            is_historical,
+            counted,
+        } => turn.apply_backfill(member, *is_historical, counted),
+        RelayBody::Redact { identifiers } => return turn.redact_erased(identifiers),
+        RelayBody::Readmit => return turn.readmit(),
+        RelayBody::Import { origin, share } => return turn.import(origin, share),
+        // These need no open journeys, and were handled before.
+        RelayBody::Delivered { .. } | RelayBody::ToAddress(_) | RelayBody::FromAddress(_) => {}
+    }
+    Ok(())
+}
+
+/// Ignores permanent rejections, which would block later relay messages.
+fn ignore_permanent(taken: Result<Reply, Rejection>) -> Result<(), Rejection> {
+    match taken {
+        Err(passing @ (Rejection::TooManyEventIds { .. } | Rejection::NotNow { .. })) => {
+            Err(passing)
+        }
+        Ok(_) | Err(_) => Ok(()),
+    }
+}

@@ -1,0 +1,73 @@
+//! Messages and other effects: consent, addresses, the arbiter, delivery and receipts.
+//!
+//! Other areas may call these functions of a turn: `call`, `cancel_work`,
+//! `catch_up_global_holdout`, `dissolve_digests`, `emit_scoring_call`, `exit_completed`,
+//! `match_receipt`, `reconsider_deferred`, `reconsider_excluded`, `recount_global_holdout`,
+//! `remove_addresses`, `request_message`, `resume_wait`, `select_ended_senders`, `sync_addresses`,
+//! `task`, `track`, `withdraw_all`, `withdraw_deleted`, `withdraw_ineligible`, `withdraw_launched`,
+//! `withdraw_since`.
+
+mod address;
+mod arbiter;
+mod contact;
+mod effect;
+pub mod engagement;
+mod global_holdout;
+mod inbound;
+pub mod inbox;
+mod incident;
+mod intent;
+pub(crate) mod message;
+mod receipts;
+mod scratch;
+mod suspension;
+mod transactional;
+
+pub use self::address::fact::AddressFact;
+pub use self::address::{
+    Address, AddressBook, AddressChange, AddressLookup, AddressRecord, AddressRequest,
+    AddressStatus, AddressSuppression, Addresses, AttachmentChunk, Holder, Restrictions, SendClaim,
+    SuppressionReason,
+};
+pub use self::arbiter::{CapUse, Reach, cap_uses, impersonal_reason, message_address};
+pub use self::contact::call::{
+    ContactAction, ContactCall, ContactReply, Denial, DenialReason, PlannedContact,
+};
+pub use self::contact::consent_status::{ConsentReader, ConsentSource, ConsentStatus};
+pub use self::contact::device_event::DeviceReader;
+pub use self::contact::fact::ContactFact;
+pub use self::contact::reservation::{
+    EXTERNAL_SENDER_PREFIX, Reservation, ReservationId, ReservationStatus,
+};
+pub use self::contact::{
+    ALL_JOURNEYS, ConsentAnswer, ConsentScope, ConsentStatement, ConsentWarning, Contact,
+    CountedMessage, DeviceEntry, Digest, LogEntry, SendRecord, Suppression, TrackedMessage,
+};
+pub use self::effect::fact::{EffectFact, MessageGranted, WorkEmitted};
+pub use self::effect::retry::{DeliverySettings, RetryBudget};
+pub use self::effect::{
+    Assignee, Attempt, BatchedMessage, DigestItems, EffectBody, EffectStatus, FallbackScope,
+    MessageBody, MessageRef, Outbox, OutboxRow, Outcome, Recipient, WorkBody, WorkKind,
+};
+pub use self::incident::fact::IncidentFact;
+pub use self::incident::{
+    Closing, DeadLetter, IncidentRef, Incidents, Parking, QuarantinedCommand,
+};
+pub use self::receipts::feedback::{Cohorts, Feedback};
+pub use self::transactional::SendRequest;
+pub use self::transactional::envelope::{AttachmentInfo, Envelope, NamedRecipient};
+
+// For the kernel and the areas above this one.
+pub(crate) use self::address::record;
+pub(crate) use self::arbiter::{claimed_address, reach};
+#[cfg(test)]
+pub(crate) use self::contact::DEVICES_MAX;
+pub(crate) use self::contact::reservation::sender_name;
+pub(crate) use self::contact::{CONSENT_EVENTS, external, reservation};
+pub(crate) use self::effect::apply::extend_deadlines;
+pub(crate) use self::effect::{ADDRESS_TRAITS, assign, claim, settle, work};
+pub(crate) use self::incident::{dead_letters, discard};
+pub(crate) use self::intent::{Intent, purpose_of_grant};
+pub(crate) use self::receipts::{feedback, outbox};
+pub(crate) use self::scratch::MessagingScratch;
+pub(crate) use self::transactional::send;

@@ -1,0 +1,258 @@
+//! The turn of an address record: applies a request, answers it, and notifies the other holders.
+
+use std::sync::Arc;
+
+use journey_types::{Channel, CustomerId, Timestamp};
+
+use super::fact::AddressFact;
+use super::{
+    AddressChange, AddressLookup, AddressRecord, AddressRequest, AddressStatus, AddressSuppression,
+    AttachmentChunk, Holder, Restrictions, SuppressionReason,
+};
+use crate::kernel::limits::{ADDRESS_CLAIMS_MAX, ADDRESS_HOLDERS_MAX};
+use crate::kernel::{Rejection, RelayBody, RelayMessage, Reply, Turn};
+
+/// Number of keyword messages whose repeats a record recognizes. A provider repeats a callback
+/// within minutes, in which a person sends few keywords.
+const KEYWORDS_MAX: usize = 8;
+
+/// Applies a request that the record has not seen before.
+pub(crate) fn decide(
+    turn: &mut Turn<'_>,
+    sender: &CustomerId,
+    request: &AddressRequest,
+) -> Result<(), Rejection> {
+    let before = record_of(turn, request);
+    // A report can quote the token of another workspace's message.
+    if before.workspace != request.workspace {
+        return Ok(());
+    }
+    let mut record = before.clone();
+    record.address = record.address.or_else(|| request.address.clone());
+    record.chunk.take_if(|_| ends_watch(turn, sender, request));
+    match &request.change {
+        AddressChange::Register => register(turn, sender),
+        AddressChange::Watch => add_holder(turn, sender, Holder::WATCHER),
+        AddressChange::Store(chunk) => store(&mut record, chunk)?,
+        AddressChange::RegisterDevice { at } => {
+            register(turn, sender);
+            let newest = &mut record.restrictions.registered_at;
+            *newest = Some(*at).max(*newest);
+        }
+        AddressChange::Release => release(turn, sender),
+        AddressChange::Erase | AddressChange::Expire => remove_erased(turn, sender)?,
+        AddressChange::Suppress(suppression) => record.restrictions.suppress(suppression),
+        AddressChange::Lift { channel, reason } => {
+            record.restrictions.lift(channel.as_ref(), *reason);
+        }
+        AddressChange::OptOut {
+            scopes,
+            at,
+            unless_shared,
+        } => {
+            let mut holders = turn.state().addresses.current_holders();
+            if !(*unless_shared && holders.any(|it| it != sender)) {
+                for scope in scopes {
+                    record.restrictions.opt_out(scope, *at);
+                }
+            }
+        }
+        AddressChange::Claim(claim) if record.claim_of(claim.send).is_some() => {}
+        AddressChange::Claim(claim) => push_bounded(&mut record.claims, *claim, ADDRESS_CLAIMS_MAX),
+        AddressChange::Keyword { message, .. } if record.keywords.contains(message) => {}
+        AddressChange::Keyword {
+            channel,
+            is_opt_out,
+            message,
+        } => {
+            push_bounded(&mut record.keywords, *message, KEYWORDS_MAX);
+            let since = is_opt_out.then_some(turn.stamp);
+            set_opt_out(&mut record.restrictions, channel, since);
+        }
+    }
+    let is_erasure = request.change == AddressChange::Erase;
+    let is_removal = is_erasure || request.change == AddressChange::Expire;
+    let is_in_use = turn.state().addresses.current_holders().next().is_some();
+    if !is_in_use && (is_removal || record.restrictions.suppressions.is_empty()) {
+        record.address = None;
+    }
+    let must_notify = record.restrictions != before.restrictions;
+    // Tokens and erasures find a holder through the record's workspace.
+    let addresses = &turn.state().addresses;
+    if record != before || (addresses.record.is_none() && !addresses.holders.is_empty()) {
+        turn.record(AddressFact::RecordSet(record));
+    }
+    if must_notify {
+        notify_holders(turn, sender, request)?;
+    }
+    if is_erasure {
+        turn.on_holder_erased(sender, request);
+    }
+    Ok(())
+}
+
+/// The reply to a customer's request. It doubles as the delivery receipt.
+pub(crate) fn reply(turn: &Turn<'_>, sender: &CustomerId, request: &AddressRequest) -> Reply {
+    let status = status_for(turn, sender, request);
+    Reply::Answered(Arc::new(RelayMessage::request(sender, status)))
+}
+
+fn record_of(turn: &Turn<'_>, request: &AddressRequest) -> AddressRecord {
+    let known = turn.state().addresses.record.as_deref().cloned();
+    known.unwrap_or_else(|| AddressRecord {
+        workspace: request.workspace.clone(),
+        address: None,
+        restrictions: Restrictions::default(),
+        keywords: Vec::new(),
+        claims: Vec::new(),
+        chunk: None,
+    })
+}
+
+/// Appends an item, and evicts the oldest ones beyond the limit.
+fn push_bounded<T>(items: &mut Vec<T>, item: T, n_max: usize) {
+    items.push(item);
+    let n_evicted = items.len().saturating_sub(n_max);
+    items.drain(..n_evicted);
+}
+
+/// Opts out from `since`, or lifts the opt-out.
+fn set_opt_out(restrictions: &mut Restrictions, channel: &Channel, since: Option<Timestamp>) {
+    let reason = SuppressionReason::OptedOut;
+    match since {
+        Some(since) => restrictions.suppress(&AddressSuppression {
+            channel: Some(channel.clone()),
+            reason,
+            since,
+        }),
+        None => restrictions.lift(Some(channel), Some(reason)),
+    }
+}
+
+/// Whether a watcher leaves. A former holder must not delete the chunk of a later message.
+fn ends_watch(turn: &Turn<'_>, sender: &CustomerId, request: &AddressRequest) -> bool {
+    let is_leaving = matches!(
+        request.change,
+        AddressChange::Release | AddressChange::Erase | AddressChange::Expire
+    );
+    is_leaving && turn.state().addresses.holders.get(sender) == Some(&Holder::WATCHER)
+}
+
+/// A repeated request stores the same chunk again, with its new expiry.
+fn store(record: &mut AddressRecord, chunk: &AttachmentChunk) -> Result<(), Rejection> {
+    let is_other = |it: &AttachmentChunk| (it.upload, it.index) != (chunk.upload, chunk.index);
+    if record.chunk.as_ref().is_some_and(is_other) {
+        let reason =
+            "too many attachments of this customer wait for delivery; retry later".to_owned();
+        return Err(Rejection::IdentityRejected { reason });
+    }
+    record.chunk = Some(chunk.clone());
+    Ok(())
+}
+
+/// Deletes a chunk that no customer has released in time.
+pub(crate) fn expire_chunk(turn: &mut Turn<'_>) {
+    let addresses = &turn.state().addresses;
+    if addresses
+        .chunk()
+        .is_some_and(|it| it.expires_at < turn.stamp)
+        && let Some(mut record) = addresses.record.as_deref().cloned()
+    {
+        record.chunk = None;
+        turn.record(AddressFact::RecordSet(record));
+    }
+}
+
+fn register(turn: &mut Turn<'_>, customer: &CustomerId) {
+    add_holder(turn, customer, Holder { released_at: None });
+}
+
+/// A full record evicts its oldest former holder. Without one, the customer stays untracked.
+fn add_holder(turn: &mut Turn<'_>, customer: &CustomerId, holder: Holder) {
+    let holders = &turn.state().addresses.holders;
+    if holders.len() >= ADDRESS_HOLDERS_MAX && !holders.contains_key(customer) {
+        let former = holders
+            .iter()
+            .filter_map(|(id, it)| Some((it.released_at?, id)));
+        let Some((_, oldest)) = former.min() else {
+            return;
+        };
+        set_holder(turn, &oldest.clone(), None);
+    }
+    set_holder(turn, customer, Some(holder));
+}
+
+fn release(turn: &mut Turn<'_>, customer: &CustomerId) {
+    if turn.state().addresses.holders.contains_key(customer) {
+        let released_at = Some(turn.stamp);
+        set_holder(turn, customer, Some(Holder { released_at }));
+    }
+}
+
+fn remove_erased(turn: &mut Turn<'_>, customer: &CustomerId) -> Result<(), Rejection> {
+    if turn
+        .state()
+        .identity
+        .outgoing
+        .iter()
+        .any(|it| it.to == *customer)
+    {
+        return Err(Rejection::not_now(
+            "a notification still names the erased customer",
+        ));
+    }
+    set_holder(turn, customer, None);
+    Ok(())
+}
+
+fn set_holder(turn: &mut Turn<'_>, customer: &CustomerId, holder: Option<Holder>) {
+    if turn.state().addresses.holders.get(customer) != holder.as_ref() {
+        let customer = customer.clone();
+        turn.record(AddressFact::HolderSet { customer, holder });
+    }
+}
+
+fn notify_holders(
+    turn: &mut Turn<'_>,
+    sender: &CustomerId,
+    request: &AddressRequest,
+) -> Result<(), Rejection> {
+    if turn.state().identity.outgoing.len() >= ADDRESS_HOLDERS_MAX {
+        return Err(Rejection::not_now(
+            "the address is still notifying its customers",
+        ));
+    }
+    let addresses = &turn.state().addresses;
+    let watchers = addresses.holders.iter();
+    let watchers = watchers.filter_map(|(id, it)| (*it == Holder::WATCHER).then_some(id));
+    let holders = addresses.current_holders().chain(watchers);
+    let others: Vec<CustomerId> = holders.filter(|it| *it != sender).cloned().collect();
+    for holder in others {
+        let status = status_for(turn, &holder, request);
+        turn.send(&holder, status);
+    }
+    Ok(())
+}
+
+fn status_for(turn: &Turn<'_>, customer: &CustomerId, request: &AddressRequest) -> RelayBody {
+    let record = record_of(turn, request);
+    let (_, acknowledges) = turn.last_received(customer.as_str());
+    let is_suppressed = !record.restrictions.suppressions.is_empty();
+    let claim = if let AddressChange::Claim(claim) = &request.change {
+        record.claim_of(claim.send)
+    } else {
+        None
+    };
+    RelayBody::FromAddress(Box::new(AddressStatus {
+        id: request.id,
+        workspace: record.workspace,
+        acknowledges,
+        lookup: AddressLookup {
+            version: turn.state().last_sequence,
+            is_untracked: !turn.state().addresses.holders.contains_key(customer),
+            address: record.address.filter(|_| is_suppressed),
+            restrictions: record.restrictions,
+            claim,
+        },
+    }))
+}

@@ -1,0 +1,150 @@
+//! The cross-partition messages between customers and address records.
+
+use std::sync::Arc;
+
+use journey_types::{
+    AddressId, Channel, ClusterKey, CustomerKey, Fingerprint, Sequence, Timestamp, WorkspaceId,
+};
+
+use super::{AddressLookup, AddressSuppression, SendClaim, SuppressionReason};
+use crate::kernel::{Measure, RECORD_SIZE_BYTES};
+use crate::messaging::contact::ConsentScope;
+
+/// A request to an address record, from a customer or an operator.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct AddressRequest {
+    /// The record.
+    pub id: AddressId,
+    /// The workspace of the address.
+    pub workspace: WorkspaceId,
+    /// The normalized address, if the sender knows it and the record needs it.
+    pub address: Option<String>,
+    /// The requested change.
+    pub change: AddressChange,
+}
+
+/// A change of an address record.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum AddressChange {
+    /// The sender has the address.
+    Register,
+    /// The sender has the push device that the record represents.
+    RegisterDevice {
+        /// The time of the sender's registration.
+        at: Timestamp,
+    },
+    /// A message of the sender needs the record, although the sender does not have the address.
+    Watch,
+    /// Stores a chunk of attachments. A record that has another chunk rejects it.
+    Store(AttachmentChunk),
+    /// The sender has stopped using the address.
+    Release,
+    /// The sender is erased. The record forgets the sender and keeps its restrictions.
+    Erase,
+    /// As [`Self::Erase`], for a sender that has expired. Backups of the record stay unchanged.
+    Expire,
+    /// Suppresses the address.
+    Suppress(AddressSuppression),
+    /// Removes suppressions.
+    Lift {
+        /// Only the suppression of this channel.
+        channel: Option<Channel>,
+        /// Only suppressions with this reason.
+        reason: Option<SuppressionReason>,
+    },
+    /// The owner of the address opted out.
+    OptOut {
+        /// The scopes of the opt-out.
+        scopes: Vec<ConsentScope>,
+        /// The time of the opt-out.
+        at: Timestamp,
+        /// Whether the record ignores the opt-out while another customer has the address.
+        unless_shared: bool,
+    },
+    /// The sender is about to send a message that the address must get only once.
+    Claim(SendClaim),
+    /// The owner of the address sent a keyword such as STOP or START.
+    Keyword {
+        /// The channel on which the keyword arrived.
+        channel: Channel,
+        /// Whether the keyword opts out.
+        is_opt_out: bool,
+        /// Identifies the inbound message, so that a repeat cannot undo a later keyword.
+        message: Fingerprint,
+    },
+}
+
+impl AddressChange {
+    /// Whether the change needs stored format 5.
+    pub(crate) const fn needs_safeguards(&self) -> bool {
+        matches!(
+            self,
+            Self::Claim(_)
+                | Self::Watch
+                | Self::Store(_)
+                | Self::OptOut {
+                    unless_shared: true,
+                    ..
+                }
+        )
+    }
+}
+
+/// The state of an address record, sent to one customer.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct AddressStatus {
+    /// The record.
+    pub id: AddressId,
+    /// The workspace of the customer.
+    pub workspace: WorkspaceId,
+    /// The newest request of that customer which the record has processed.
+    pub acknowledges: Sequence,
+    /// The state.
+    pub lookup: AddressLookup,
+}
+
+impl Measure for AddressRequest {
+    fn size_bytes(&self) -> usize {
+        let size_bytes = size_of::<Self>() + self.address.size_bytes();
+        if let AddressChange::Store(chunk) = &self.change {
+            return size_bytes + chunk.size_bytes();
+        }
+        size_bytes
+    }
+}
+
+impl Measure for AddressStatus {
+    fn size_bytes(&self) -> usize {
+        size_of::<Self>() + self.lookup.address.size_bytes() + self.lookup.restrictions.size_bytes()
+    }
+}
+
+/// A part of the bytes of one message's attachments.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct AttachmentChunk {
+    /// As [`crate::Envelope::upload`].
+    pub upload: Fingerprint,
+    /// The position in [`crate::Envelope::chunks`].
+    pub index: u32,
+    /// When the chunk is deleted if no customer has released it, as after a failed call.
+    pub expires_at: Timestamp,
+    /// The bytes.
+    pub content: Arc<[u8]>,
+}
+
+impl AttachmentChunk {
+    /// The id of a customer's record number `number`. Reusing the numbers keeps the customer's
+    /// records few, although an empty record is never deleted.
+    #[must_use]
+    pub fn record_id(key: &ClusterKey, customer: &CustomerKey, number: usize) -> AddressId {
+        // A normalized address never starts with a space.
+        let name = format!(" attachment {number} {}", customer.customer);
+        AddressId::of(key, &customer.workspace, &name)
+    }
+}
+
+impl Measure for AttachmentChunk {
+    fn size_bytes(&self) -> usize {
+        RECORD_SIZE_BYTES + self.content.len()
+    }
+}

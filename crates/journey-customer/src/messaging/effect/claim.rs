@@ -1,0 +1,149 @@
+//! `Claim`: dispatches an effect to a worker.
+
+use std::sync::Arc;
+
+use journey_types::{EffectKey, MessageStatus, Timestamp};
+
+use super::fact::EffectFact;
+use super::{EffectBody, EffectStatus, NO_ANSWER, OutboxRow, Recipient, work};
+use crate::insight::{Origin, UnscoredReason};
+use crate::kernel::limits::WORKER_NAME_SIZE_BYTES_MAX;
+use crate::kernel::{Rejection, Reply, Turn};
+use crate::messaging::arbiter;
+use crate::messaging::incident::dead_letters;
+use crate::messaging::message::{self, GateResult};
+
+/// Grants the claim if the effect is claimable and, on a channel, the oldest. An obsolete effect is
+/// withdrawn; if it expired, a step that awaits it fails.
+pub(crate) fn decide(
+    turn: &mut Turn<'_>,
+    effect: EffectKey,
+    until: Timestamp,
+    worker: &str,
+) -> Result<Reply, Rejection> {
+    let Some(row) = turn.state().outbox.get(&effect).cloned() else {
+        if turn.has_recorded() {
+            // A journey control removed the row in this turn. A rejection would discard that.
+            let reason = "its journey was stopped".to_owned();
+            return Ok(Reply::Withdrawn { reason });
+        }
+        return Err(not_claimable("it is gone"));
+    };
+    if turn.is_row_paused(&row) {
+        if turn.has_recorded() {
+            // The pause was applied in this turn. A rejection would discard it.
+            return Ok(Reply::Held { until: turn.stamp });
+        }
+        return Err(not_claimable("its journey is paused"));
+    }
+    let is_ordered = row.destination.is_ordered();
+    let mut rows = turn.state().outbox.values();
+    let oldest = rows.find(|other| {
+        is_ordered
+            && other.destination == row.destination
+            && other.is_held() == row.is_held()
+            && other.is_transactional() == row.is_transactional()
+            && !turn.is_row_paused(other)
+    });
+    if oldest.is_some_and(|oldest| oldest.effect != effect) {
+        return Err(not_claimable(
+            "an earlier effect of its channel comes first",
+        ));
+    }
+    if turn.stamp < row.claimable_from() && !turn.context.delivery.is_abandoned(&row) {
+        return Err(not_claimable(match &row.status {
+            EffectStatus::Claimed { .. } => "it is claimed by another worker",
+            EffectStatus::Retrying { .. } => "it is waiting for a retry",
+            EffectStatus::Held { .. } => "it is deferred",
+            EffectStatus::Open => "it was not emitted yet",
+        }));
+    }
+    if let Some(reason) = row.withdrawn.clone() {
+        message::complete_withdrawal(turn, effect);
+        return Ok(Reply::Withdrawn { reason });
+    }
+    if turn
+        .state()
+        .send_deadline(&row)
+        .is_some_and(|send_by| send_by < turn.stamp)
+    {
+        return Ok(expire(turn, &row));
+    }
+    let passage = match row.message().zip(row.destination.channel()) {
+        Some((body, channel)) => message::pass_gate(turn, &row, body, channel),
+        None => GateResult::Cleared(None),
+    };
+    match passage {
+        GateResult::Cleared(recipient) => {
+            Ok(grant(turn, effect, recipient.as_ref(), until, worker))
+        }
+        GateResult::Waiting(until) => Ok(Reply::Held { until }),
+        GateResult::Stopped(reason) => {
+            turn.advance();
+            let reason = reason.code();
+            Ok(Reply::Withdrawn { reason })
+        }
+    }
+}
+
+/// Records the claim of an effect that has passed the gate.
+fn grant(
+    turn: &mut Turn<'_>,
+    effect: EffectKey,
+    recipient: Option<&Recipient>,
+    until: Timestamp,
+    worker: &str,
+) -> Reply {
+    let row = Arc::clone(&turn.state().outbox[&effect]);
+    let is_unanswered = matches!(row.status, EffectStatus::Claimed { .. });
+    if is_unanswered && dead_letters::dead_letter_if_exhausted(turn, &row, NO_ANSWER) {
+        turn.advance();
+        let reason = format!("its retry budget is used up: {NO_ANSWER}");
+        return Reply::Withdrawn { reason };
+    }
+    let attempt = row.attempt + 1;
+    let end = worker.floor_char_boundary(WORKER_NAME_SIZE_BYTES_MAX);
+    turn.record(EffectFact::Claimed {
+        effect,
+        attempt,
+        until,
+        worker: worker[..end].to_owned(),
+    });
+    turn.count_for_caps(&row);
+    turn.track(&row, MessageStatus::Dispatched, "");
+    let mut row = Box::new(OutboxRow::clone(&turn.state().outbox[&effect]));
+    // Stored formats before 4 cannot record the new address, but the worker gets it all the same.
+    recipient.into_iter().for_each(|it| row.readdress(it));
+    arbiter::screen_copies(turn, &mut row);
+    row.send_by = turn.state().send_deadline(&row);
+    let may_track = turn.may_track(&row);
+    let channel = row.destination.channel();
+    let devices = channel.map_or_else(Vec::new, |it| turn.devices_on(it).cloned().collect());
+    let quiet_hours_at = arbiter::quiet_hours_at(turn, &row);
+    Reply::Claimed {
+        row,
+        may_track,
+        devices,
+        quiet_hours_at,
+    }
+}
+
+pub(in crate::messaging) fn expire(turn: &mut Turn<'_>, row: &OutboxRow) -> Reply {
+    let reason = "expired";
+    message::expire(turn, row, reason);
+    match &row.body {
+        _ if row.is_replay() => {}
+        EffectBody::Message(body) => message::fail_message(turn, row, body, reason),
+        EffectBody::Work(_) if row.is_text_scoring() => {
+            turn.record_unscored(&Origin::of(row), UnscoredReason::Expired, "");
+        }
+        EffectBody::Work(_) => work::fail(turn, row.effect, reason),
+    }
+    Reply::Withdrawn {
+        reason: reason.to_owned(),
+    }
+}
+
+const fn not_claimable(reason: &'static str) -> Rejection {
+    Rejection::NotClaimable { reason }
+}

@@ -1,0 +1,197 @@
+//! Applies events and `update` steps to the profile and history.
+
+use std::sync::Arc;
+
+use journey_model::{AggregateSpec, ZONE_TRAITS};
+use journey_types::{
+    ANONYMOUS_ID, CustomerEvent, DEFAULT_TRAITS, IDENTIFY, PLACEHOLDER_ID, StoredFormat, Timestamp,
+    Value,
+};
+
+use super::fact::ProfileFact;
+use super::{ALSO_KNOWN_AS, DEFAULT_TRAIT_SET_AT};
+use crate::kernel::limits::IDENTIFIERS_MAX;
+use crate::kernel::{EvaluationSubject, OWN_SOURCE, Turn};
+use crate::profile::history::fact::HistoryFact;
+use crate::profile::history::{self, Feed};
+
+impl Turn<'_> {
+    /// Drops aggregates that no published journey reads, because they would miss future events.
+    pub(crate) fn forget_aggregates(&mut self) {
+        let read = &self.context.catalog.aggregate_ids;
+        let unread = self.state.history.keys().filter(|id| !read.contains(id));
+        let aggregates: Vec<_> = unread.copied().collect();
+        if !aggregates.is_empty() {
+            self.record(HistoryFact::AggregatesForgotten { aggregates });
+        }
+    }
+
+    /// The aggregates an event feeds by the adopted catalog, each with its amount.
+    pub(crate) fn feeds(&self, event: &CustomerEvent) -> Vec<Feed> {
+        let Some(specs) = self.context.catalog.aggregates.get(&event.name) else {
+            return Vec::new();
+        };
+        let subject = EvaluationSubject {
+            event: Some(event),
+            ..EvaluationSubject::default()
+        };
+        // An event for which the filter fails is not counted.
+        let is_fed = |spec: &&AggregateSpec| self.passes(spec.filter.as_ref(), subject);
+        let feed = |spec: &AggregateSpec| {
+            let property = spec.property.as_deref();
+            let begins = self.context.stored_format >= StoredFormat::BACKFILLED_AGGREGATES
+                && !self.state.history.contains_key(&spec.id);
+            Feed {
+                aggregate: spec.id,
+                window_max: spec.window_max,
+                amount_nanos: property.map_or(0, |name| history::amount_nanos(event, name)),
+                since: begins.then(|| self.state.last_sequence.next()),
+                window_rank: None,
+            }
+        };
+        specs.iter().filter(is_fed).map(feed).collect()
+    }
+
+    /// Traits of stored format 1 have no timestamp. They get the stamp of the customer's previous
+    /// turn.
+    pub(crate) fn date_traits(&mut self) {
+        let profile = &self.state.profile;
+        if profile.has_undated() {
+            let is_undated = |name: &&String| !profile.set_at.contains_key(*name);
+            let names = profile.traits.keys().filter(is_undated).cloned().collect();
+            let set_at = self.state.stamp;
+            self.record(ProfileFact::TraitsSetAgain { names, set_at });
+        }
+    }
+
+    /// Returns the event without its default traits. With `may_set`, sets those that neither the
+    /// customer nor the event has.
+    pub(crate) fn apply_default_traits(
+        &mut self,
+        event: &Arc<CustomerEvent>,
+        may_set: bool,
+    ) -> Arc<CustomerEvent> {
+        let Some(defaults) = event.properties.get(DEFAULT_TRAITS) else {
+            return Arc::clone(event);
+        };
+        let is_identify = event.name.as_str() == IDENTIFY;
+        for (name, synonyms) in [("timezone", &ZONE_TRAITS[..]), ("locale", &["locale"][..])] {
+            let is_known = synonyms.iter().any(|it| {
+                self.state.profile.traits.contains_key(*it)
+                    || (is_identify && event.properties.contains_key(*it))
+            });
+            if let Some(value) = defaults.field(name).filter(|_| may_set && !is_known) {
+                self.write_traits([(&name.to_owned(), value)], DEFAULT_TRAIT_SET_AT);
+            }
+        }
+        let mut event = CustomerEvent::clone(event);
+        event.properties.remove(DEFAULT_TRAITS);
+        Arc::new(event)
+    }
+
+    /// `identify` merges its properties into the traits; null deletes. A trait that was set later
+    /// than the event occurred stays as it is.
+    ///
+    /// An identifier that `identify` or `alias` names but does not merge is stored as a trait.
+    pub(crate) fn merge_identified(&mut self, event: &CustomerEvent) {
+        if event.name.as_str() == IDENTIFY {
+            let traits = event
+                .properties
+                .iter()
+                .filter(|(name, _)| *name != ANONYMOUS_ID && *name != PLACEHOLDER_ID);
+            self.write_traits(traits, event.occurred_at.min(self.stamp));
+            self.record_source(event);
+        }
+        if let Some(other) = self.merge_candidate(event) {
+            self.record_candidate(&other);
+        }
+    }
+
+    /// Records the source of an event's traits. That uses space, so external sources are recorded
+    /// only with an identity document.
+    fn record_source(&mut self, event: &CustomerEvent) {
+        let is_asked =
+            !self.context.catalog.identity.is_empty() || event.source.as_str() == OWN_SOURCE;
+        if !is_asked || !self.stores_identities() {
+            return;
+        }
+        let profile = &self.state.profile;
+        let is_new = |(name, value): &(&String, &Value)| {
+            profile.traits.get(*name) == Some(value) && !profile.sources.contains_key(*name)
+        };
+        let names: Vec<String> = event
+            .properties
+            .iter()
+            .filter(is_new)
+            .map(|(name, _)| name.clone())
+            .collect();
+        if !names.is_empty() {
+            self.record(ProfileFact::TraitsSourceSet {
+                names,
+                source: event.source.clone(),
+            });
+        }
+    }
+
+    fn merge_candidate(&self, event: &CustomerEvent) -> Option<String> {
+        if self.stores_identities() {
+            self.context.catalog.identity.merge_candidate(event)
+        } else {
+            event.other_identifier().map(String::from)
+        }
+    }
+
+    /// Remembers an identifier that may be this person's.
+    pub(crate) fn record_candidate(&mut self, identifier: &str) {
+        let (mut known, other) = (self.state.profile.also_known_as(), Value::text(identifier));
+        if !known.contains(&other) && known.len() < IDENTIFIERS_MAX {
+            known.push(other);
+            self.write_trait(ALSO_KNOWN_AS, &Value::List(known));
+        }
+    }
+
+    /// Whether the event adds a candidate identifier beyond the limit.
+    pub(crate) fn has_too_many_identifiers(&self, event: &CustomerEvent) -> bool {
+        self.merge_candidate(event).is_some_and(|other| {
+            let known = self.state.profile.also_known_as();
+            known.len() >= IDENTIFIERS_MAX && !known.contains(&Value::Text(other))
+        })
+    }
+
+    /// Writes a trait now; null removes it.
+    pub(crate) fn write_trait(&mut self, name: &str, value: &Value) {
+        self.write_traits([(&name.to_owned(), value)], self.stamp);
+    }
+
+    /// Writes traits as of `set_at`, except those that were set later. Null removes a trait.
+    fn write_traits<'v>(
+        &mut self,
+        traits: impl IntoIterator<Item = (&'v String, &'v Value)>,
+        set_at: Timestamp,
+    ) {
+        let mut unchanged = Vec::new();
+        for (name, value) in traits {
+            let profile = &self.state.profile;
+            let last_set = profile.last_set(name, self.stamp);
+            if last_set.is_some_and(|last_set| last_set > set_at) {
+                continue;
+            }
+            let value = Some(value).filter(|value| **value != Value::Null);
+            if profile.traits.get(name) != value {
+                self.record(ProfileFact::TraitChanged {
+                    name: name.clone(),
+                    value: value.cloned(),
+                    set_at: Some(set_at),
+                });
+            } else if last_set != Some(set_at) {
+                unchanged.push(name.clone());
+            }
+        }
+        if !unchanged.is_empty() {
+            self.record(ProfileFact::TraitsSetAgain {
+                names: unchanged,
+                set_at,
+            });
+        }
+    }
+}

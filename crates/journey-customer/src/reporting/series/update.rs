@@ -1,0 +1,277 @@
+//! The counters that each fact increments.
+//!
+//! Merges, migrations and reverts move an instance with other facts, so they change no counter.
+
+use journey_types::report::{
+    Dimension, HOLDOUT_EXPERIMENT, Metric, TIMEOUT_REASON, UtcDay, branch_reason,
+};
+use journey_types::{Channel, JourneyId, StepId, TimeSpan, Timestamp};
+
+use super::{LABEL_SIZE_BYTES_MAX, Labels, SeriesDay};
+use crate::journeys::{
+    ArmRef, BranchFact, Departure, Ending, ExperimentFact, InstanceEntered, InstanceFact,
+};
+use crate::kernel::{Fact, FactBody};
+use crate::messaging::{ContactFact, TrackedMessage};
+
+/// The change that one fact makes to the counters of a journey.
+#[derive(Debug, Clone, Copy)]
+pub struct SeriesUpdate<'f> {
+    /// The journey.
+    pub journey: &'f JourneyId,
+    /// The time for which the fact counts: its stamp, or the earlier time of a goal's event.
+    pub at: Timestamp,
+    change: Change<'f>,
+}
+
+#[derive(Debug, Clone, Copy)]
+enum Change<'f> {
+    Entered(&'f InstanceEntered),
+    Drawn(&'f ArmRef),
+    Forked(&'f StepId),
+    Moved {
+        from: &'f StepId,
+        how: &'f Departure,
+        to: Option<&'f StepId>,
+        stayed: TimeSpan,
+    },
+    Ended {
+        left: Option<&'f StepId>,
+        ending: &'f Ending,
+        arms: &'f [ArmRef],
+    },
+    Goal {
+        goal: &'f str,
+        value_micros: i64,
+        arms: &'f [ArmRef],
+    },
+    Message {
+        message: &'f TrackedMessage,
+        metrics: u32,
+    },
+}
+
+impl<'f> SeriesUpdate<'f> {
+    /// Returns `None` for a fact that no report counts.
+    #[must_use]
+    #[expect(
+        clippy::wildcard_enum_match_arm,
+        reason = "reports count only a few kinds of facts"
+    )]
+    pub fn of(fact: &'f Fact) -> Option<Self> {
+        let (journey, change) = match &fact.body {
+            FactBody::Instance(body) => return Self::of_instance(body, fact.stamp),
+            FactBody::Contact(ContactFact::StatusChanged {
+                message,
+                new_metrics: metrics @ 1..,
+                ..
+            }) => {
+                let metrics = *metrics;
+                (&message.journey, Change::Message { message, metrics })
+            }
+            FactBody::Experiment(ExperimentFact::ArmDrawn {
+                instance,
+                arm,
+                is_first: true,
+                ..
+            }) => (&instance.journey, Change::Drawn(arm)),
+            FactBody::Branch(BranchFact::Forked { branch, step, .. }) => {
+                (&branch.journey, Change::Forked(step))
+            }
+            _ => return None,
+        };
+        Some(Self {
+            journey,
+            at: fact.stamp,
+            change,
+        })
+    }
+
+    #[expect(
+        clippy::wildcard_enum_match_arm,
+        reason = "reports count only a few kinds of facts"
+    )]
+    fn of_instance(fact: &'f InstanceFact, mut at: Timestamp) -> Option<Self> {
+        let (journey, change) = match fact {
+            InstanceFact::Entered(entered) => (&entered.journey, Change::Entered(entered)),
+            InstanceFact::StepMoved {
+                instance,
+                from,
+                how,
+                to,
+                stayed,
+                ..
+            } => {
+                let (to, stayed) = (to.as_ref(), *stayed);
+                let change = Change::Moved {
+                    from,
+                    how,
+                    to,
+                    stayed,
+                };
+                (&instance.journey, change)
+            }
+            // The person is still in the journey, with the instance that the merge kept.
+            InstanceFact::Ended {
+                ending: Ending::Exited(reason),
+                ..
+            } if reason == Ending::MERGED => return None,
+            InstanceFact::Ended {
+                instance,
+                left,
+                ending,
+                arms,
+                ..
+            } => {
+                let left = left.as_ref();
+                (&instance.journey, Change::Ended { left, ending, arms })
+            }
+            InstanceFact::GoalReached {
+                instance,
+                goal,
+                conversion,
+                arms,
+                ..
+            } => {
+                at = conversion.map_or(at, |it| it.occurred_at.min(at));
+                let change = Change::Goal {
+                    goal,
+                    value_micros: conversion.map_or(0, |it| it.value_micros),
+                    arms,
+                };
+                (&instance.journey, change)
+            }
+            _ => return None,
+        };
+        Some(Self {
+            journey,
+            at,
+            change,
+        })
+    }
+
+    /// Increments the counters of the day that contains [`Self::at`].
+    pub fn add_to(&self, day: &mut SeriesDay) {
+        let hour = UtcDay::hour_of(self.at);
+        let mut counter = Counter { day, hour };
+        match self.change {
+            Change::Entered(entered) => {
+                counter.add(Metric::Entered, &[], &[], 1);
+                match entered.held_out_until {
+                    Some(_) => counter.add(Metric::HeldOut, &[], &[], 1),
+                    None => counter.arrive(&entered.step),
+                }
+            }
+            Change::Drawn(arm) => counter.add_to_arm(Metric::Entered, Labels::default(), arm, 1),
+            Change::Forked(step) => counter.arrive(step),
+            Change::Moved {
+                from,
+                how,
+                to,
+                stayed,
+            } => {
+                let step = step_label(Some(from));
+                let reason = to.map_or_else(|| end_reason(how), |_| String::new());
+                let labels = [step, (Dimension::Reason, reason.as_str())];
+                counter.add(Metric::StepCompleted, &labels, &[], 1);
+                counter.add(Metric::StepTimeMs, &[step], &[], stayed.ms());
+                if let Some(to) = to {
+                    counter.arrive(to);
+                }
+            }
+            Change::Ended { left, ending, arms } => {
+                let (metric, cause) = match ending {
+                    Ending::Completed => (Metric::Completed, (Dimension::Goal, "")),
+                    Ending::Goal(goal) => (Metric::Completed, (Dimension::Goal, goal.as_str())),
+                    Ending::Exited(why) => (Metric::Exited, (Dimension::Reason, why.as_str())),
+                };
+                counter.add(metric, &[step_label(left), cause], arms, 1);
+            }
+            Change::Goal {
+                goal,
+                value_micros,
+                arms,
+            } => {
+                let labels = [(Dimension::Goal, goal)];
+                counter.add(Metric::Goals, &labels, arms, 1);
+                counter.add(Metric::Revenue, &labels, arms, value_micros);
+            }
+            Change::Message { message, metrics } => {
+                let channel = message.channel.as_ref().map_or("", Channel::as_str);
+                let labels = [
+                    step_label(message.step.as_ref()),
+                    (Dimension::Message, message.content.as_str()),
+                    (Dimension::Channel, channel),
+                ];
+                for metric in Metric::ALL.iter().filter(|it| metrics & it.bit() != 0) {
+                    counter.add(*metric, &labels, &message.arms, 1);
+                }
+            }
+        }
+    }
+}
+
+/// The counters of one hour.
+struct Counter<'d> {
+    day: &'d mut SeriesDay,
+    hour: usize,
+}
+
+impl Counter<'_> {
+    fn arrive(&mut self, step: &StepId) {
+        self.add(Metric::StepEntered, &[step_label(Some(step))], &[], 1);
+    }
+
+    /// Adds to the journey's counter, and to the counter of each arm.
+    fn add(&mut self, metric: Metric, named: &[(Dimension, &str)], arms: &[ArmRef], n: i64) {
+        if n == 0 {
+            return;
+        }
+        let mut labels = Labels::<&str>::default();
+        for (dimension, label) in named {
+            labels[*dimension as usize] = truncated(label);
+        }
+        self.day.add(metric, &labels, self.hour, n);
+        for arm in arms {
+            self.add_to_arm(metric, labels, arm, n);
+        }
+    }
+
+    fn add_to_arm<'l>(
+        &mut self,
+        metric: Metric,
+        mut labels: Labels<&'l str>,
+        arm: &'l ArmRef,
+        n: i64,
+    ) {
+        labels[Dimension::Experiment as usize] = if arm.is_of_holdout() {
+            HOLDOUT_EXPERIMENT
+        } else {
+            truncated(&arm.experiment)
+        };
+        labels[Dimension::Arm as usize] = truncated(&arm.arm);
+        self.day.add(metric, &labels, self.hour, n);
+    }
+}
+
+/// Names the path from a step to the end, to distinguish a drop-off from a normal completion.
+fn end_reason(how: &Departure) -> String {
+    match how {
+        Departure::TimedOut => TIMEOUT_REASON.to_owned(),
+        Departure::Branch(branch_idx) => branch_reason(*branch_idx),
+        Departure::AlreadyDue { branch_idx, .. } => {
+            branch_idx.map(branch_reason).unwrap_or_default()
+        }
+        Departure::Done | Departure::Skipped | Departure::Failed(_) | Departure::Refused(_) => {
+            String::new()
+        }
+    }
+}
+
+fn step_label(step: Option<&StepId>) -> (Dimension, &str) {
+    (Dimension::Step, step.map_or("", StepId::as_str))
+}
+
+fn truncated(label: &str) -> &str {
+    &label[..label.floor_char_boundary(LABEL_SIZE_BYTES_MAX)]
+}

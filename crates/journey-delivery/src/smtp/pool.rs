@@ -1,0 +1,40 @@
+//! The idle connections to one server.
+
+use std::sync::{Mutex, PoisonError};
+
+use tokio::time::Instant;
+
+use super::options::ServerAddress;
+use super::session::Session;
+use crate::limits::IDLE_CONNECTION_SPAN_MAX;
+
+pub(super) struct Pool {
+    pub(super) server: ServerAddress,
+    connections_max: usize,
+    /// Idle connections and the time of their last use.
+    idle: Mutex<Vec<(Session, Instant)>>,
+}
+
+impl Pool {
+    pub(super) const fn new(server: ServerAddress, connections_max: usize) -> Self {
+        Self {
+            server,
+            connections_max,
+            idle: Mutex::new(Vec::new()),
+        }
+    }
+
+    /// The connection that was used last.
+    pub(super) fn take(&self) -> Option<Session> {
+        let mut idle = self.idle.lock().unwrap_or_else(PoisonError::into_inner);
+        idle.retain(|(_, since)| since.elapsed() < IDLE_CONNECTION_SPAN_MAX);
+        idle.pop().map(|(session, _)| session)
+    }
+
+    pub(super) fn keep(&self, session: Session) {
+        let mut idle = self.idle.lock().unwrap_or_else(PoisonError::into_inner);
+        if idle.len() < self.connections_max {
+            idle.push((session, Instant::now()));
+        }
+    }
+}

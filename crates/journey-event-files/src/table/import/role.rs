@@ -1,0 +1,88 @@
+//! What the values of a column of a customer list mean.
+
+use super::values::ImportKind;
+
+/// What the values of a column mean.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum ImportRole {
+    /// The customer id, and nothing else.
+    Id,
+    /// A trait. Without a type, the values determine it.
+    Trait(String, Option<ImportKind>),
+    /// An opt-in or an opt-out.
+    Consent(ImportScope),
+    /// An opt-out, or no answer.
+    Unsubscribed(ImportScope),
+    /// An answer from a tool that has no purposes. No opts out of all purposes on the channel. Yes
+    /// opts in only if the scope names a purpose.
+    Subscription(ImportScope),
+    /// A status with any values, of which only one such as `unsubscribed` opts out.
+    Status(ImportScope),
+    /// A hard bounce: a flag, a date or a reason.
+    Bounced(ImportScope),
+    /// The time of the row's opt-ins.
+    OptedInAt,
+    /// The column is not imported.
+    Ignored,
+}
+
+/// The subject of a consent column. `None` means all.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ImportScope {
+    /// The purpose, such as `marketing`.
+    pub purpose: Option<String>,
+    /// The channel, such as `email`.
+    pub channel: Option<String>,
+}
+
+impl ImportRole {
+    /// The scope of a column that can opt a customer out.
+    #[must_use]
+    pub const fn scope(&self) -> Option<&ImportScope> {
+        match self {
+            Self::Consent(scope)
+            | Self::Unsubscribed(scope)
+            | Self::Subscription(scope)
+            | Self::Status(scope)
+            | Self::Bounced(scope) => Some(scope),
+            Self::Id | Self::Trait(..) | Self::OptedInAt | Self::Ignored => None,
+        }
+    }
+}
+
+impl ImportScope {
+    /// All purposes on a channel, or on all channels.
+    #[must_use]
+    pub fn on(channel: Option<&str>) -> Self {
+        Self {
+            purpose: None,
+            channel: channel.map(str::to_owned),
+        }
+    }
+
+    /// The scope for people, such as `marketing on sms`.
+    #[must_use]
+    pub fn words(&self) -> String {
+        let purpose = self.purpose.as_deref().unwrap_or("all purposes");
+        let channel = self.channel.as_ref();
+        channel.map_or_else(|| purpose.to_owned(), |it| format!("{purpose} on {it}"))
+    }
+}
+
+/// The words of a name in lower case. Punctuation and the capitals of camel case separate them.
+pub(super) fn words(name: &str) -> Vec<String> {
+    let (mut spaced, mut previous) = (String::new(), ' ');
+    for letter in name.chars() {
+        if letter.is_uppercase() && previous.is_lowercase() {
+            spaced.push(' ');
+        }
+        spaced.push(letter);
+        previous = letter;
+    }
+    // Scripts such as Devanagari have marks that are not alphanumeric.
+    let words = spaced.split(|it: char| it.is_whitespace() || it.is_ascii_punctuation());
+    words
+        .filter(|it| !it.is_empty())
+        .map(str::to_lowercase)
+        .collect()
+}

@@ -1,0 +1,214 @@
+//! Compiles and evaluates CEL expressions. Templates and documents share its [`Scope`], local times,
+//! name suggestions and memory [`Budget`].
+//!
+//! This crate never depends on documents or customer state, performs I/O or reads a clock.
+//!
+//! ```text
+//!   source + Site ──► parse (crate cel) ──► lower (names, limits, literals) ──► Expression, or every problem
+//!   Expression + Scope ──► Value
+//! ```
+#![expect(
+    clippy::wildcard_enum_match_arm,
+    reason = "values and the syntax of CEL are asked for the few kinds that fit"
+)]
+
+mod absent_value;
+mod aggregate;
+mod budget;
+mod calendar;
+mod care_field;
+mod clock;
+mod dependencies;
+mod evaluate;
+pub mod fixture;
+mod learned_field;
+mod limits;
+mod lints;
+mod lower;
+mod node;
+mod operand;
+mod parse;
+mod path;
+mod property_type;
+mod scope;
+mod site;
+mod suggestions;
+mod time_value;
+
+use std::fmt;
+use std::ops::Range;
+use std::sync::Arc;
+
+use journey_types::{TimeSpan, Timestamp, Value};
+
+use self::node::Node;
+
+pub use absent_value::AbsentValue;
+pub use aggregate::{AggregateNeed, aggregate_id};
+pub use budget::{
+    Budget, DIAGNOSTICS_PER_SOURCE_MAX, OverBudget, SOURCE_SIZE_BYTES_MAX, with_parser_stack,
+};
+pub use calendar::{
+    CalendarPeriod, DEFAULT_ZONE, DailyTime, WeekdaySet, Window, ZONE_TRAITS, ZoneChoice,
+    find_zone, instant_of, is_zone, local_hour_and_weekday, nearest_zone, resolve_zone,
+    unknown_zone_of_traits, until_local, zone_of_traits,
+};
+pub use care_field::{CareField, N_OLDER_STRUGGLE_REASONS, STRUGGLE_REASONS};
+pub use dependencies::Dependencies;
+pub use evaluate::zoned;
+pub use learned_field::LearnedField;
+pub use lints::{Absence, Lint, Lints, MAY_BE_ABSENT, Names, lint, may_be_absent};
+pub use path::{is_name, required_by};
+pub use property_type::PropertyType;
+pub use scope::{
+    CustomerScope, Derived, DerivedReader, HistoryReader, InstanceScope, JourneysReader, NoHistory,
+    Scope,
+};
+pub use site::{Position, Site, TriggerKinds};
+pub use suggestions::{nearest, one_of, shortened};
+pub use time_value::{TIME_FORMS, TimeValue, read_time};
+
+/// A compiled expression. Cheap to clone; equal when the sources are.
+#[derive(Clone)]
+pub struct Expression(Arc<Compiled>);
+
+struct Compiled {
+    source: Box<str>,
+    root: Node,
+    dependencies: Dependencies,
+    aggregates: Vec<AggregateNeed>,
+    has_is_true: bool,
+}
+
+/// Why an evaluation gave no value: a missing field, a type that does not fit, a division by zero.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("{reason}")]
+pub struct EvaluationError {
+    /// A readable message that names the field or operation.
+    pub reason: String,
+}
+
+impl Expression {
+    /// Compiles an expression for its position in a document.
+    ///
+    /// # Errors
+    /// Every problem found, in the order of the source: syntax, unknown or disallowed names and
+    /// functions, literals that do not fit, limits.
+    pub fn compile(source: &str, site: &Site<'_>) -> Result<Self, Vec<ExpressionProblem>> {
+        let own = Budget::default();
+        let site = &Site {
+            budget: site.budget.or(Some(&own)),
+            ..*site
+        };
+        let lowered = with_parser_stack(|| lower::lower(&parse::parse(source)?, site))?;
+        clock::check(&lowered.root, source, site)?;
+        Ok(Self(Arc::new(Compiled {
+            source: Box::from(source),
+            dependencies: Dependencies::of(&lowered.root),
+            aggregates: lowered.aggregates,
+            has_is_true: lowered.has_is_true,
+            root: lowered.root,
+        })))
+    }
+
+    /// The source text.
+    #[must_use]
+    pub fn source(&self) -> &str {
+        &self.0.source
+    }
+
+    /// The inputs that can change the expression's value.
+    #[must_use]
+    pub fn dependencies(&self) -> &Dependencies {
+        &self.0.dependencies
+    }
+
+    /// The aggregates that its `history` calls need, one per id, with the longest window read.
+    #[must_use]
+    pub fn aggregates(&self) -> &[AggregateNeed] {
+        &self.0.aggregates
+    }
+
+    /// Evaluates to a value. Deterministic: the same scope gives the same value on every node.
+    ///
+    /// Numbers follow the number rule: a result without fraction that fits an i64 is an int.
+    ///
+    /// # Errors
+    /// [`EvaluationError`] for a missing field, a wrong type, an arithmetic fault or too much work.
+    #[inline]
+    pub fn evaluate(&self, scope: &Scope<'_>) -> Result<Value, EvaluationError> {
+        evaluate::evaluate(&self.0.root, *scope)?.into_value()
+    }
+
+    /// Evaluates the end of a wait and adds `offset`. A time without a zone is in the customer's zone.
+    ///
+    /// # Errors
+    /// As [`Expression::evaluate`], and when the value is not a time.
+    pub fn instant(
+        &self,
+        scope: &Scope<'_>,
+        offset: TimeSpan,
+    ) -> Result<Timestamp, EvaluationError> {
+        evaluate::instant(&self.0.root, *scope, offset.ms()).map(Timestamp::from_unix_ms)
+    }
+
+    /// Syntax in the expression that releases before stored format 4 cannot compile.
+    #[must_use]
+    pub fn newer_syntax(&self) -> Option<&'static str> {
+        let reads = self.dependencies();
+        let own = reads.shift.then_some("instance.shift");
+        let own = own.or(reads.newer_struggle_name);
+        let own = own.or(reads
+            .date_literal
+            .then_some("timestamp(<text without a zone>)"));
+        let own = own.or(reads.unknown_emotion.then_some("emotion.unknown"));
+        let own = own.or(self.0.has_is_true.then_some("isTrue(…)"));
+        let own = own.or(reads.purchases);
+        let mut filters = self.aggregates().iter().filter_map(|it| it.filter.as_ref());
+        own.or_else(|| filters.find_map(Self::newer_syntax))
+    }
+
+    /// Evaluates a condition.
+    ///
+    /// # Errors
+    /// As [`Expression::evaluate`], and when the value is not a bool.
+    #[inline]
+    pub fn holds(&self, scope: &Scope<'_>) -> Result<bool, EvaluationError> {
+        evaluate::holds(&self.0.root, *scope)
+    }
+}
+
+impl PartialEq for Expression {
+    fn eq(&self, other: &Self) -> bool {
+        self.source() == other.source()
+    }
+}
+
+impl Eq for Expression {}
+
+impl fmt::Debug for Expression {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "Expression({:?})", self.source())
+    }
+}
+
+#[cfg(test)]
+mod tests;
+
+/// One problem, found when the expression is compiled.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ExpressionProblem {
+    /// Bytes of the expression's source to underline; within it and on character boundaries, empty
+    /// at its end.
+    pub range: Range<usize>,
+    /// Describes the problem and, if known, the fix. No full stop.
+    pub message: String,
+    /// The replacement for the text at `range`.
+    pub suggestion: Option<String>,
+}
+
+/// Reads an optional field. Returns `Some(None)` if the field is absent, and `None` if it is
+/// invalid. Apply `?` after the other fields are read, so that their errors are reported too.
+pub fn optional<F, T>(field: Option<F>, read: impl FnOnce(F) -> Option<T>) -> Option<Option<T>> {
+    field.map_or(Some(None), |field| read(field).map(Some))
+}

@@ -1,0 +1,112 @@
+//! The schedules of a journey, taken together.
+
+use journey_types::{StoredFormat, TimeSpan, Timestamp};
+use sha2::{Digest as _, Sha256};
+
+use super::{Schedule, Times};
+use crate::plan::{EntryRule, EntryTrigger, Plan};
+
+impl EntryRule {
+    /// The schedule of a `schedule` or `anniversary` trigger.
+    #[must_use]
+    pub const fn schedule(&self) -> Option<&Schedule> {
+        match &self.trigger {
+            EntryTrigger::Schedule(schedule) => Some(schedule),
+            EntryTrigger::Event { .. }
+            | EntryTrigger::Api
+            | EntryTrigger::Qualify
+            | EntryTrigger::AfterJourney { .. } => None,
+        }
+    }
+}
+
+impl Plan {
+    /// The schedules of all `schedule` and `anniversary` triggers.
+    pub fn schedules(&self) -> impl Iterator<Item = &Schedule> {
+        self.entry.iter().filter_map(EntryRule::schedule)
+    }
+
+    /// Whether the journey has a schedule whose runs are the same for all customers.
+    pub(crate) fn has_shared_schedule(&self) -> bool {
+        self.schedules().any(|it| !it.is_per_customer())
+    }
+
+    /// The journey's anniversary, or its schedule in the customer's time zone. It has at most one.
+    #[must_use]
+    pub fn customer_schedule(&self) -> Option<&Schedule> {
+        self.schedules().find(|it| it.is_per_customer())
+    }
+
+    /// Names a scheduled run in the same way for all customers who enter in it. `zone` is the
+    /// customer's time zone. Returns `None` for an anniversary, whose runs are personal.
+    #[must_use]
+    pub fn run_name(&self, run_at: Timestamp, zone: &str) -> Option<String> {
+        let zone = match self.customer_schedule() {
+            Some(schedule) if schedule.anniversary().is_some() => return None,
+            Some(_) => journey_expression::find_zone(zone)?,
+            None => jiff::tz::TimeZone::UTC,
+        };
+        let run_at = jiff::Timestamp::from_millisecond(run_at.unix_ms()).ok()?;
+        Some(zone.to_datetime(run_at).to_string())
+    }
+
+    /// A hash of everything in the document that determines the runs of that trigger.
+    pub(crate) fn customer_schedule_key(&self) -> Option<u64> {
+        let schedule = self.customer_schedule()?;
+        let timing = schedule.anniversary();
+        let timing = timing.map(|it| format!("{} {}", it.at, it.days_before));
+        let mut hash = Sha256::new();
+        for part in [Some(&schedule.text), timing.as_ref(), self.zone.as_ref()] {
+            hash.update(part.map_or("", String::as_str));
+            hash.update([0]);
+        }
+        Some(u64::from_be_bytes(*hash.finalize().first_chunk()?))
+    }
+
+    /// The trigger feature that requires stored format 4, if the journey uses one.
+    pub(crate) fn newer_schedule(&self) -> Option<&'static str> {
+        let schedule = self.schedules().find(|it| it.legacy.is_none())?;
+        Some(match schedule.anniversary() {
+            Some(_) => "anniversary",
+            None if schedule.is_per_customer() => "zone: customer",
+            None => "extended schedule syntax",
+        })
+    }
+
+    /// The first run after an instant, under the meaning that schedules have in a stored format.
+    #[must_use]
+    pub fn next_run_in(&self, format: StoredFormat, after: Timestamp) -> Option<Timestamp> {
+        let runs = self.schedules().filter_map(|schedule| {
+            let legacy = schedule.legacy.filter(|_| format < StoredFormat::SCHEDULES);
+            let zone = schedule.time_zone(self.zone.as_deref());
+            legacy.unwrap_or(schedule.times).next_after(after, &zone)
+        });
+        runs.min()
+    }
+
+    /// Translates the instant up to which a partition has run the schedules, when the partition
+    /// switches to the corrected meaning at `now`. A run that was pending stays pending. A run that
+    /// only the corrected meaning has in the past does not take place.
+    #[must_use]
+    pub fn corrected_cursor(&self, cursor: Timestamp, now: Timestamp) -> Timestamp {
+        let (mut done, mut first_pending) = (cursor, Timestamp::MAX);
+        for schedule in self.schedules() {
+            let zone = schedule.time_zone(self.zone.as_deref());
+            let pending = schedule
+                .legacy
+                .unwrap_or(schedule.times)
+                .next_after(cursor, &zone);
+            match (schedule.times, pending) {
+                (Times::Instant(at), Some(_)) => first_pending = first_pending.min(at),
+                (Times::Instant(at), None) => done = done.max(at),
+                (_, Some(at)) if at <= now => {
+                    (done, first_pending) = (done.max(now), first_pending.min(at))
+                }
+                (Times::Cron(_) | Times::Local(_) | Times::Anniversary(_), _) => {
+                    done = done.max(now)
+                }
+            }
+        }
+        done.min(first_pending.minus(TimeSpan::from_ms(1)))
+    }
+}

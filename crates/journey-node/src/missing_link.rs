@@ -1,0 +1,64 @@
+//! Detects marketing email without a working unsubscribe link.
+
+use std::fmt;
+
+use journey_types::StoredFormat;
+
+use crate::node::Node;
+
+/// The reason why an email has no working unsubscribe link. It is displayed as the cause.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum MissingLink {
+    /// The node has no public URL.
+    NoPublicUrl,
+    /// No listener of the node serves its public URL.
+    NoListener,
+    /// Messages have no token, which a link needs.
+    NotFinalized,
+    /// The email is an HTTP request, to which the node cannot add a link.
+    Request,
+}
+
+impl MissingLink {
+    /// The change that adds a working link.
+    #[must_use]
+    pub const fn advice(self) -> &'static str {
+        match self {
+            Self::NoPublicUrl => {
+                "set the public URL in the console's Settings, or start every node with --public-url and --public-listen"
+            }
+            Self::NoListener => "start every node with --public-url and --public-listen",
+            Self::NotFinalized => "run `journeyctl upgrade finalize`",
+            Self::Request => "put `{{ unsubscribe_url }}` in the request",
+        }
+    }
+}
+
+impl fmt::Display for MissingLink {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(match self {
+            Self::NoPublicUrl => "the node has no public URL, so journeyd adds no unsubscribe link",
+            Self::NoListener => "the node has no public listener that serves the unsubscribe link",
+            Self::NotFinalized => {
+                "the upgrade is not finalized, so journeyd adds no unsubscribe link"
+            }
+            Self::Request => "journeyd cannot add an unsubscribe link to an HTTP request",
+        })
+    }
+}
+
+impl Node {
+    /// Why a marketing email of this node has no working unsubscribe link; `None` if it has one.
+    #[must_use]
+    pub fn missing_link(&self, is_request_without_link: bool) -> Option<MissingLink> {
+        if self.public_url().is_none() {
+            Some(MissingLink::NoPublicUrl)
+        } else if !self.serves_public_url {
+            Some(MissingLink::NoListener)
+        } else if self.must_store(StoredFormat::MESSAGING).is_err() {
+            Some(MissingLink::NotFinalized)
+        } else {
+            is_request_without_link.then_some(MissingLink::Request)
+        }
+    }
+}

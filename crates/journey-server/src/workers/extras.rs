@@ -1,0 +1,77 @@
+//! Adds the copies, headers and attachments to a transactional email on its way to a worker.
+
+use std::sync::Arc;
+use std::time::Instant;
+
+use journey_customer::OutboxRow;
+use journey_node::node::Node;
+use journey_node::outgoing::ATTACHMENTS_LOAD_MAX;
+use journey_node::workers::unsent::Unsent;
+use journey_proto::v1 as wire;
+use journey_proto::v1::work_response::Response as WorkAnswer;
+use tokio::sync::Semaphore;
+use tokio::time::timeout_at;
+
+use super::response::{Answers, OutgoingResponse};
+
+/// Emails with attachments that one stream holds in memory: 40 MiB, however much credit it has.
+const LOADED_MAX: usize = 4;
+
+/// Loads attachments beside a stream, so that they delay no other effect.
+pub(super) struct ExtrasLoader {
+    node: Arc<Node>,
+    answers: Answers,
+    room: Arc<Semaphore>,
+}
+
+impl ExtrasLoader {
+    pub(super) fn new(node: &Arc<Node>, answers: &Answers) -> Self {
+        Self {
+            node: Arc::clone(node),
+            answers: answers.clone(),
+            room: Arc::new(Semaphore::new(LOADED_MAX)),
+        }
+    }
+
+    /// Completes the effect and queues it. An effect that finds no room in time is given back.
+    pub(super) fn dispatch(
+        &self,
+        row: Box<OutboxRow>,
+        effect: wire::Effect,
+        unsent: Unsent,
+        dispatch_by: Instant,
+    ) {
+        let (node, answers) = (Arc::clone(&self.node), self.answers.clone());
+        let room = Arc::clone(&self.room).acquire_owned();
+        let write_by = dispatch_by + ATTACHMENTS_LOAD_MAX;
+        tokio::spawn(async move {
+            let Ok(Ok(permit)) = timeout_at(write_by.into(), room).await else {
+                return;
+            };
+            let extras = match node.email_extras(&row).await {
+                Ok(extras) => extras,
+                Err(error) => return unsent.fail(error.to_string()),
+            };
+            let attachments = extras.attachments.into_iter().map(|it| wire::Attachment {
+                filename: it.filename,
+                content_type: it.content_type,
+                content: it.content,
+                content_id: it.content_id,
+            });
+            let response = Some(WorkAnswer::Effect(wire::Effect {
+                cc: extras.cc,
+                bcc: extras.bcc,
+                headers: extras.headers,
+                attachments: attachments.collect(),
+                ..effect
+            }));
+            let outgoing = OutgoingResponse {
+                response: Ok(wire::WorkResponse { response }),
+                write_by: Some(write_by),
+                unsent: Some(unsent),
+                _room: Some(permit),
+            };
+            drop(answers.send(outgoing).await);
+        });
+    }
+}

@@ -1,0 +1,117 @@
+//! Default suppression in new, upgraded and restored clusters, and missing unsubscribe links.
+
+use journey_client::Client;
+use journey_types::Value;
+use tests::{Ctl, http_get, wait_until};
+
+use super::{MARKETING_BY_DEFAULT, NEWS};
+use crate::restore::Original;
+use crate::world::{World, accept, event_with, programs, publish};
+
+/// Whether a complaint suppresses the address of a new customer.
+async fn suppresses(client: &Client, ctl: &Ctl, customer: &str) -> anyhow::Result<bool> {
+    let address = Value::text(format!("{customer}@home.example"));
+    let traits = [("email", address.clone())];
+    accept(client, event_with(customer, "1", "identify", &traits)).await?;
+    let report = [("address", address)];
+    accept(
+        client,
+        event_with(customer, "2", "message_complained", &report),
+    )
+    .await?;
+    let timeline = ctl.run(&["customer", "timeline", customer])?.stdout;
+    Ok(timeline.contains("suppressed"))
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_new_cluster_suppresses_without_a_policy_and_after_a_restore() -> anyhow::Result<()> {
+    let mut original = Original::start_as(|programs| programs).await?;
+    assert!(suppresses(&original.client, &original.ctl, "ann").await?);
+    original.back_up()?;
+    original.node.kill()?;
+    let (_node, client, ctl) = original.restored("restored", &["--no-hold"]).await?;
+    let published = publish(&client, NEWS).await?;
+    assert!(!format!("{published:?}").contains("safe_defaults"));
+    assert!(suppresses(&client, &ctl, "ben").await?);
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_upgraded_cluster_keeps_its_behavior_until_it_opts_in() -> anyhow::Result<()> {
+    const CHANGE: &str = "safe_defaults: true";
+    let earlier = |it: tests::Programs| it.with_environment("JOURNEY_TEST_FORMAT", "4");
+    let mut original = Original::start_as(earlier).await?;
+    let policy = format!("policy: p\n{CHANGE}");
+    let error = publish(&original.client, &policy).await.unwrap_err();
+    assert!(error.to_string().contains("stored format 5"), "{error}");
+
+    let node = &mut original.node;
+    node.terminate()?;
+    node.set_environment("JOURNEY_TEST_FORMAT", "5");
+    node.restart()?;
+    let client = Client::connect(node.address()).await?;
+    original.ctl = Ctl::new(&programs(), node.address());
+    let finalized = original.ctl.run(&["upgrade", "finalize"])?.stdout;
+    assert!(finalized.contains("format 5 is in effect") && finalized.contains(CHANGE));
+    assert!(!suppresses(&client, &original.ctl, "ann").await?);
+    original.back_up()?;
+    original.node.kill()?;
+
+    let (node, client, ctl) = original.restored("restored", &["--no-hold"]).await?;
+    assert!(!suppresses(&client, &ctl, "ben").await?);
+    assert!(format!("{:?}", publish(&client, NEWS).await?).contains(CHANGE));
+    let is_logged = || async { node.warnings().concat().contains(CHANGE).then_some(()) };
+    wait_until("the warning in the log", is_logged).await?;
+    publish(&client, &policy).await?;
+    assert!(suppresses(&client, &ctl, "cy").await?);
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn every_path_reports_marketing_email_without_an_unsubscribe_link() -> anyhow::Result<()> {
+    const CAUSE: &str = "no public listener that serves the unsubscribe link";
+    let arguments = ["--public-url", "https://events.shop.example"];
+    let world = World::start_in(tempfile::tempdir()?, &arguments).await?;
+    let news = NEWS.replace("event: published", "api: enroll");
+    let published = publish(&world.client, &news).await?;
+    assert!(!format!("{published:?}").contains(CAUSE), "a service email");
+    let traits = [("email", Value::text("ann@home.example"))];
+    accept(&world.client, event_with("ann", "1", "identify", &traits)).await?;
+
+    let policy = world.file(
+        "policy.yaml",
+        &MARKETING_BY_DEFAULT.replace("denied", "granted"),
+    )?;
+    let edited = world.file("news.yaml", &news.replace("tell:", "send:"))?;
+    for command in [
+        &*format!("journey publish {policy}"),
+        &format!("journey check --online {edited}"),
+        &format!("journey publish {edited} --canary 10%"),
+        "journey enroll news --customer ann",
+        "journey launch news --all --dry-run",
+        "journey launch news --all --now",
+        "message send news --customer ann --purpose marketing",
+        "broadcast send sale --all --content news --dry-run",
+    ] {
+        let ran = world.ctl.run(&Vec::from_iter(command.split(' ')))?;
+        let output = format!("{}{}", ran.stdout, ran.stderr);
+        assert!(
+            ran.code == 0 && output.contains(CAUSE),
+            "{command}: {ran:?}"
+        );
+    }
+    let page = http_get(world.node.http(), "/console/journeys/news")?.body;
+    assert!(page.contains(CAUSE), "{page}");
+    world
+        .ctl
+        .json(&["worker", "--limit", "1", "--wait", "60s"])?;
+    let is_logged = || async {
+        world
+            .node
+            .log_lines()
+            .concat()
+            .contains(CAUSE)
+            .then_some(())
+    };
+    wait_until("the warning in the log", is_logged).await
+}
