@@ -146,6 +146,16 @@ async fn a_stripe_invoice_reaches_the_linked_customer() -> anyhow::Result<()> {
     let alias = br#"{"userId":"ann","previousId":"cus_1"}"#;
     let linked = http_request(receiver.world.node.http(), "POST /v1/alias", &[], alias)?;
     assert_eq!(linked.code, 200, "{linked:?}");
+    // An event that overtakes the merge stays in the timeline of the anonymous id.
+    wait_until("the ids to be merged", || async {
+        let request = wire::GetCustomerRequest {
+            customer_id: "anonymous:cus_1".to_owned(),
+            ..Default::default()
+        };
+        let customer = client.get_customer(request).await.ok()?.customer?;
+        (customer.customer_id == "ann").then_some(())
+    })
+    .await?;
     let invoice = json!({ "id": "in_1", "customer": "cus_1", "amount_due": 5, "currency": "eur" });
     let send = |kind: &str| {
         let (id, created) = (
