@@ -206,8 +206,9 @@ pub(crate) const RESET_EMAILS_MAX: u32 = 3;
 /// The time for which attempts are counted. It is also the longest lockout.
 pub(crate) const SIGN_IN_WINDOW: TimeSpan = TimeSpan::from_secs(15 * 60);
 
-/// Number of counters that all unknown addresses share, which bounds their memory and CPU time.
-pub(crate) const UNKNOWN_ADDRESS_COUNTERS: u64 = 256;
+/// Number of addresses whose attempts are counted, in a few MiB. Beyond it, unknown addresses are
+/// forgotten, so only a flood of this size can tell them from users.
+pub(crate) const ATTEMPT_COUNTERS_MAX: usize = 200_000;
 
 /// Number of passwords that are hashed at once. Each takes a core and 19 MiB.
 pub(crate) const PASSWORD_HASHES_AT_ONCE: usize = 1;
