@@ -65,7 +65,7 @@ const KINDS: [(&str, &str, &[&str]); 5] = [
 
 /// What of it is asked for.
 struct Choice<'v> {
-    whom: (&'v str, &'v str),
+    customer: (&'v str, &'v str),
     journey: &'v str,
     /// The name of one of [`KINDS`]; empty: all.
     kinds: &'v str,
@@ -78,7 +78,7 @@ struct Choice<'v> {
 impl<'v> Choice<'v> {
     fn asked(visit: &'v Visit) -> Self {
         Self {
-            whom: (visit.part("workspace"), visit.part("id")),
+            customer: (visit.part("workspace"), visit.part("id")),
             journey: visit.asked("journey"),
             kinds: visit.asked("kinds"),
             before: visit.asked("before").parse().ok(),
@@ -90,8 +90,8 @@ impl<'v> Choice<'v> {
         let chosen = KINDS.iter().find(|(name, ..)| *name == self.kinds);
         let kinds = chosen.map_or(&[][..], |(_, _, kinds)| kinds);
         GetTimelineRequest {
-            workspace: self.whom.0.to_owned(),
-            customer_id: self.whom.1.to_owned(),
+            workspace: self.customer.0.to_owned(),
+            customer_id: self.customer.1.to_owned(),
             journey: self.journey.to_owned(),
             kinds: kinds.iter().map(|kind| (*kind).to_owned()).collect(),
             page_size: LISTED_AT_ONCE,
@@ -100,7 +100,7 @@ impl<'v> Choice<'v> {
     }
 
     fn address(&self, more: &str) -> String {
-        let address = links::customer_address(self.whom.0, self.whom.1);
+        let address = links::customer_address(self.customer.0, self.customer.1);
         let raw = if self.is_raw { "on" } else { "" };
         let chosen = [
             ("journey", self.journey),
@@ -166,9 +166,9 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     let (kept, journeys) = (kept?, journeys.ok());
     let page = page_of(&kept.entries);
     let earlier = page.first().filter(|_| page.len() < kept.entries.len());
-    let customer = identifier(choice.whom.1);
+    let customer = identifier(choice.customer.1);
     let main = html! {
-        p { a href=(links::customer_address(choice.whom.0, choice.whom.1)) { (customer) } }
+        p { a href=(links::customer_address(choice.customer.0, choice.customer.1)) { (customer) } }
         h1 { "Timeline" }
         (filter(&choice, journeys.as_deref(), &names))
         @if page.is_empty() { p { "No matching timeline entries are stored." } }
@@ -198,7 +198,7 @@ fn page_of(entries: &[TimelineEntry]) -> &[TimelineEntry] {
 }
 
 fn filter(choice: &Choice<'_>, journeys: Option<&[String]>, names: &Names) -> Markup {
-    let address = links::customer_address(choice.whom.0, choice.whom.1);
+    let address = links::customer_address(choice.customer.0, choice.customer.1);
     html! {
         form.inline action={ (address) "/timeline" } data-keep {
             label { "Journey " (journey_choice("journey", choice.journey, "all journeys", journeys, names)) }
@@ -224,7 +224,7 @@ pub(super) fn latest(
     names: &Names,
 ) -> Markup {
     let choice = Choice {
-        whom: (&customer.workspace, &customer.customer_id),
+        customer: (&customer.workspace, &customer.customer_id),
         journey: "",
         kinds: "",
         before: None,
@@ -255,5 +255,5 @@ pub(super) async fn download(
     let choice = Choice::asked(&visit);
     let kept = kept(&app.client, &choice).await?;
     kept.entries.iter().all(|entry| download.push(entry));
-    Ok(download.named(format!("timeline of {}", choice.whom.1)))
+    Ok(download.named(format!("timeline of {}", choice.customer.1)))
 }
