@@ -57,7 +57,7 @@ pub use care_field::{CareField, N_OLDER_STRUGGLE_REASONS, STRUGGLE_REASONS};
 pub use dependencies::Dependencies;
 pub use evaluate::zoned;
 pub use learned_field::LearnedField;
-pub use lints::{Absence, Lint, Lints, MAY_BE_ABSENT, Names, lint, may_be_absent};
+pub use lints::{Absence, Lint, Lints, Names, lint, may_be_absent};
 pub use path::{is_name, required_by};
 pub use property_type::PropertyType;
 pub use scope::{

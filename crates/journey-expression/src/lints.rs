@@ -473,10 +473,7 @@ fn is_time(expr: &IdedExpr) -> bool {
     }
 }
 
-/// The text that follows a possibly absent path in a message.
-pub const MAY_BE_ABSENT: &str = "` may be absent: ";
-
 /// The message for a possibly absent path and its consequence.
 pub fn may_be_absent(path: &str, consequence: &str) -> String {
-    format!("`{path}{MAY_BE_ABSENT}{consequence}")
+    format!("`{path}` may be absent: {consequence}")
 }

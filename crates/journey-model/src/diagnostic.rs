@@ -5,8 +5,6 @@ pub(crate) mod problems;
 use std::fmt::{self, Write as _};
 use std::ops::Range;
 
-use journey_expression::MAY_BE_ABSENT;
-
 use crate::limits::DIAGNOSTIC_TEXT_SIZE_BYTES_MAX;
 
 /// The severity of a diagnostic.
@@ -48,6 +46,8 @@ pub struct Diagnostic {
     pub line_text: String,
     /// The characters of `line_text` before the column.
     pub(crate) n_chars_before: usize,
+    /// The path that the diagnostic reports as possibly absent.
+    pub(crate) absent_path: Option<String>,
 }
 
 impl Diagnostic {
@@ -93,14 +93,15 @@ impl Diagnostic {
             suggestion: None,
             line_text,
             n_chars_before,
+            absent_path: None,
         }
     }
 
     /// The trait that this diagnostic reports as possibly absent.
     #[must_use]
     pub fn absent_trait(&self) -> Option<&str> {
-        let (path, _) = self.message.split_once(MAY_BE_ABSENT)?;
-        let traits = path.strip_prefix("`customer.traits.")?;
+        let path = self.absent_path.as_deref()?;
+        let traits = path.strip_prefix("customer.traits.")?;
         traits.split(['.', '[']).next()
     }
 

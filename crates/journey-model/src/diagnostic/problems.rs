@@ -3,7 +3,7 @@
 use std::ops::Range;
 use std::sync::Arc;
 
-use journey_expression::{Budget, DIAGNOSTICS_PER_SOURCE_MAX};
+use journey_expression::{Budget, DIAGNOSTICS_PER_SOURCE_MAX, Lint};
 
 use crate::diagnostic::{Diagnostic, Severity, Source, truncated};
 use crate::reader::notes::{FieldRules, Form, Notes};
@@ -108,6 +108,15 @@ impl<'s> Problems<'s> {
     ) {
         let suggestion = Some(suggestion.into());
         self.report(Severity::Warning, range, &message.into(), suggestion);
+    }
+
+    /// Reports a lint as a warning, with the path that it finds possibly absent.
+    pub(crate) fn lint(&mut self, lint: Lint) {
+        let n_before = self.diagnostics.len();
+        self.warning(lint.range, lint.message, lint.advice);
+        if let Some(reported) = self.diagnostics.get_mut(n_before) {
+            reported.absent_path = lint.path;
+        }
     }
 
     /// Spends memory from the budget. Reports an error and returns `None` if too little is left.

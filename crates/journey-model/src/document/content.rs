@@ -7,7 +7,7 @@ use journey_content::{
     Content, ContentProblem, ContentSite, Finding, HTML, LAYOUT, MARKDOWN, MJML, PLAIN, Variant,
     canonical_locale, has_include, invalid_address, is_request_field, relative_links,
 };
-use journey_expression::{Budget, may_be_absent, nearest};
+use journey_expression::{Budget, Lint, may_be_absent, nearest};
 use journey_types::sms::{TEMPLATE_ID, VARIABLE_PREFIX};
 use journey_types::{Channel, ContentId, ContentVersion, TemplateId, Value};
 
@@ -273,11 +273,12 @@ fn warn_of_bare_traits(reader: &mut Reader<'_, '_>, content: &Content, templates
         let place = templates
             .get(&key)
             .and_then(|template| place_in(reader, template, read.range.clone()));
-        let message = may_be_absent(&read.path, read.consequence());
-        let advice = format!("provide a default: `{}`", read.safe_form());
-        reader
-            .problems
-            .warning(place.unwrap_or_default(), message, advice);
+        reader.problems.lint(Lint {
+            range: place.unwrap_or_default(),
+            message: may_be_absent(&read.path, read.consequence()),
+            advice: format!("provide a default: `{}`", read.safe_form()),
+            path: Some(read.path.clone()),
+        });
     }
 }
 

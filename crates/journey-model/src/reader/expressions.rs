@@ -224,8 +224,7 @@ impl Reader<'_, '_> {
     pub(crate) fn report_lints(&mut self) {
         for doubt in std::mem::take(&mut self.doubts) {
             if !doubt.path.iter().any(|path| self.asked.contains(path)) {
-                self.problems
-                    .warning(doubt.range, doubt.message, doubt.advice);
+                self.problems.lint(doubt);
             }
         }
     }
