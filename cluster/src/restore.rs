@@ -307,7 +307,8 @@ impl Restoring {
             &cluster.former_incarnations,
         );
         former_incarnations.push(FormerIncarnation { number, last_stamp });
-        let settings = cluster.settings.iter().map(|setting| {
+        let settings = cluster.settings.iter().chain(&self.records.images);
+        let settings = settings.map(|setting| {
             let mut kinds = SettingKind::ALL.into_iter();
             let kind = kinds.find(|kind| kind.word() == setting.kind);
             let unknown = || {

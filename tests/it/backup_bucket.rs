@@ -277,6 +277,7 @@ async fn long_files_go_in_parts(address: &str, key: &BackupKey) -> anyhow::Resul
         state,
         documents,
         audit: Vec::new(),
+        images: Vec::new(),
     };
     let writer = BackupWriter::new(store.clone(), name.clone(), key, StoredFormat::new(2));
     let file = writer.write_cluster(&records).await?;

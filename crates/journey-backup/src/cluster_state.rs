@@ -11,6 +11,8 @@ pub struct ClusterRecords {
     pub documents: Vec<Document>,
     /// The audit log, oldest entry first.
     pub audit: Vec<AuditRecord>,
+    /// The uploaded images. Together with the other settings, they would not fit a frame.
+    pub images: Vec<NamedSetting>,
 }
 
 /// The cluster's identity and settings.

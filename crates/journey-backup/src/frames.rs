@@ -34,10 +34,12 @@ pub(crate) enum FrameKind {
     /// Never written. A reader returns it in place of a customer whose key was destroyed.
     Replaced = 9,
     Series = 10,
+    /// Since stored format 5.
+    Image = 11,
 }
 
 impl FrameKind {
-    const ALL: [Self; 9] = [
+    const ALL: [Self; 10] = [
         Self::Start,
         Self::Customer,
         Self::Counts,
@@ -47,6 +49,7 @@ impl FrameKind {
         Self::Audit,
         Self::Examples,
         Self::Series,
+        Self::Image,
     ];
 }
 

@@ -241,7 +241,7 @@ impl Layer {
                     return Err(self.file.damaged(reason.to_owned()));
                 }
             },
-            FrameKind::Cluster | FrameKind::Document | FrameKind::Audit => {
+            FrameKind::Cluster | FrameKind::Document | FrameKind::Audit | FrameKind::Image => {
                 return Err(self.file.damaged("contains no partition".to_owned()));
             }
         };

@@ -91,11 +91,13 @@ impl BackupReader {
     pub async fn cluster(&self) -> Result<ClusterRecords, BackupError> {
         let mut file = self.newest().open_file(&self.store, CLUSTER).await?;
         let (mut state, mut documents, mut audit) = (None, Vec::new(), Vec::new());
+        let mut images = Vec::new();
         while let Some((kind, value)) = file.next_frame().await? {
             let read = match kind {
                 FrameKind::Cluster => serde_json::from_slice(&value).map(|it| state = Some(it)),
                 FrameKind::Document => serde_json::from_slice(&value).map(|it| documents.push(it)),
                 FrameKind::Audit => serde_json::from_slice(&value).map(|it| audit.push(it)),
+                FrameKind::Image => serde_json::from_slice(&value).map(|it| images.push(it)),
                 FrameKind::End => Ok(()),
                 FrameKind::Start
                 | FrameKind::Customer
@@ -113,6 +115,7 @@ impl BackupReader {
             state,
             documents,
             audit,
+            images,
         })
     }
 

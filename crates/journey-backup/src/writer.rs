@@ -103,6 +103,10 @@ impl BackupWriter {
             file.write(FrameKind::Audit, &text(serde_json::to_vec(entry)));
             file.flush(WRITE_SIZE_BYTES).await?;
         }
+        for image in &records.images {
+            file.write(FrameKind::Image, &text(serde_json::to_vec(image)));
+            file.flush(WRITE_SIZE_BYTES).await?;
+        }
         file.write(FrameKind::End, &[]);
         file.finish().await
     }

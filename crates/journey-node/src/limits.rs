@@ -176,8 +176,8 @@ pub(crate) const fn reserved_settings(kind: SettingKind) -> usize {
         | SettingKind::Layout
         | SettingKind::User
         | SettingKind::WarmUp => 0,
-        // Drafts have limits of their own.
-        SettingKind::Draft => 0,
+        // Drafts and images have limits of their own.
+        SettingKind::Draft | SettingKind::Image => 0,
     }
 }
 

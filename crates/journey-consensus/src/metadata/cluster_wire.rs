@@ -504,6 +504,7 @@ const fn kind_number(kind: SettingKind) -> u32 {
         SettingKind::WarmUp => 11,
         SettingKind::User => 12,
         SettingKind::Connector => 13,
+        SettingKind::Image => 14,
     }
 }
 
@@ -522,6 +523,7 @@ fn kind_of(number: u32) -> Result<SettingKind, String> {
         11 => SettingKind::WarmUp,
         12 => SettingKind::User,
         13 => SettingKind::Connector,
+        14 => SettingKind::Image,
         _ => {
             return Err(format!(
                 "setting kind {number} is not known to this release"

@@ -9,6 +9,7 @@ use tokio::sync::watch;
 
 use super::cluster::ClusterChange;
 use super::command::Command;
+use super::large_settings::{DRAFTS, IMAGES};
 use super::publish::{self, Publication};
 use super::rows::{Checkpoint, Rows};
 use super::settings::SettingKind;
@@ -93,16 +94,20 @@ impl MetadataMachine {
                 }
             }
             Command::Change(ClusterChange::Setting {
-                kind: SettingKind::Draft,
+                kind: kind @ (SettingKind::Draft | SettingKind::Image),
                 name,
                 expected_version,
                 value,
             }) => {
-                let drafts = &mut state.drafts;
-                if !drafts.change(name, *expected_version, index, value.as_deref()) {
+                let (settings, capacity) = if *kind == SettingKind::Draft {
+                    (&mut state.drafts, DRAFTS)
+                } else {
+                    (&mut state.images, IMAGES)
+                };
+                if !settings.change(capacity, (name, *expected_version), index, value.as_deref()) {
                     return ApplyOutcome::Superseded;
                 }
-                // Readers see the new state, but no watcher needs to wake up for a draft.
+                // Readers see the new state, but no watcher needs to wake up for it.
                 self.watch.send_if_modified(|known| {
                     *known = Arc::new(self.current.state.clone());
                     false

@@ -9,7 +9,7 @@ use journey_types::{FormerIncarnation, NodeId, StoredFormat};
 
 use super::audit::{AuditEntry, AuditNote};
 use super::cluster::ClusterMap;
-use super::drafts::Drafts;
+use super::large_settings::LargeSettings;
 use super::node_identity::{NodeIdentity, NodeMembership};
 use super::nodes::{NewNode, NodeRecord, NodeState};
 use super::rows::{Checkpoint, Rows};
@@ -117,14 +117,17 @@ impl RestoredCluster {
             let version = index;
             ((kind, name), Setting { version, value })
         });
-        let (drafts, settings): (Vec<_>, Vec<_>) =
-            settings.partition(|((kind, _), _)| *kind == SettingKind::Draft);
-        let drafts = drafts.into_iter().map(|((_, id), it)| (id, Arc::new(it)));
-        let mut state = MetadataState::default();
-        state.drafts = Drafts {
-            version: index,
-            by_id: Arc::new(drafts.collect()),
+        let mut settings: Vec<_> = settings.collect();
+        let mut take = |wanted: SettingKind| {
+            let taken = settings.extract_if(.., |((kind, _), _)| *kind == wanted);
+            LargeSettings {
+                version: index,
+                by_id: Arc::new(taken.map(|((_, id), it)| (id, Arc::new(it))).collect()),
+            }
         };
+        let mut state = MetadataState::default();
+        state.drafts = take(SettingKind::Draft);
+        state.images = take(SettingKind::Image);
         state.set_identity(self.identity);
         state.set_former_incarnations(self.former_incarnations.into());
         state.restore(

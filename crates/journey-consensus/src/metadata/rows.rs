@@ -7,10 +7,10 @@
 //! in chunks; `5 | number u64 BE` an entry of the audit chain. They are written before the head
 //! that counts them; a crash between leaves rows that the same entries write again. Maps and lists
 //! before the head's are removed after it, and documents that its list does not name. Without a
-//! list, as earlier releases wrote it, the revision has every document up to it. Drafts have their
-//! own rows.
+//! list, as earlier releases wrote it, the revision has every document up to it. Drafts and images
+//! have their own rows.
 
-mod drafts;
+mod large_settings;
 
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
@@ -22,6 +22,7 @@ use journey_storage::{Engine, Put, Scan, StorageError, Tree, chunked};
 use journey_types::FormerIncarnation;
 use prost::Message;
 
+use self::large_settings::{DRAFTS, IMAGES};
 use super::audit::AuditEntry;
 use super::cluster_wire;
 use super::command::{self, IdentityRecord};
@@ -42,7 +43,7 @@ const AUDIT: u8 = 5;
 /// map, 0 for none, 6 whether there is a list of the revision's documents, 7 the last stamp of each
 /// former incarnation (UTC ms), 8 the first entry of the audit chain, 9 the last, 0 for none,
 /// 10 the numbers of the former incarnations, unless they are consecutive (stored format 4),
-/// 11 version of the drafts, 0 for none (stored format 4).
+/// 11 version of the drafts, 0 for none (stored format 4), 12 of the images (stored format 5).
 #[derive(Clone, PartialEq, Eq, Message)]
 struct HeadRecord {
     #[prost(uint64, tag = "1")]
@@ -67,6 +68,8 @@ struct HeadRecord {
     former_numbers: Vec<u32>,
     #[prost(uint64, tag = "11")]
     drafts_version: u64,
+    #[prost(uint64, tag = "12")]
+    images_version: u64,
 }
 
 /// Fields: 1 the location of each document.
@@ -100,6 +103,8 @@ pub(super) struct Rows {
     stored_audit: RangeInclusive<u64>,
     /// The version of the drafts on disk, 0 for none.
     stored_drafts: u64,
+    /// The version of the images on disk, 0 for none.
+    stored_images: u64,
 }
 
 /// What the last checkpoint holds.
@@ -122,6 +127,7 @@ impl Rows {
             stored_map: 0,
             stored_audit: NO_ENTRIES,
             stored_drafts: 0,
+            stored_images: 0,
         };
         let Some(head) = rows.tree.get(&[HEAD])? else {
             return Ok((rows, Checkpoint::default()));
@@ -159,10 +165,9 @@ impl Rows {
             state.set_map(cluster_wire::decode_map(value).map_err(damaged)?);
             rows.stored_map = head.map_version;
         }
-        if head.drafts_version > 0 {
-            state.drafts = rows.read_drafts(head.drafts_version)?;
-            rows.stored_drafts = head.drafts_version;
-        }
+        state.drafts = rows.read_large(DRAFTS, head.drafts_version)?;
+        state.images = rows.read_large(IMAGES, head.images_version)?;
+        (rows.stored_drafts, rows.stored_images) = (head.drafts_version, head.images_version);
         let checkpoint = Checkpoint {
             index: head.index,
             consensus: Some(head.consensus),
@@ -185,10 +190,9 @@ impl Rows {
                 &cluster_wire::encode_map(state.map()),
             )?;
         }
-        let has_new_drafts = state.drafts.version != self.stored_drafts;
-        if has_new_drafts {
-            self.write_drafts(&state.drafts)?;
-        }
+        let (old_drafts, old_images) = (self.stored_drafts, self.stored_images);
+        self.write_large(DRAFTS, &state.drafts, old_drafts)?;
+        self.write_large(IMAGES, &state.images, old_images)?;
         let audit = self.write_audit(state)?;
         let (former_incarnations, former_numbers) = state.stored_incarnations();
         let head = record::with_format(&HeadRecord {
@@ -203,12 +207,14 @@ impl Rows {
             audit_first: *audit.start(),
             audit_last: *audit.end(),
             drafts_version: state.drafts.version,
+            images_version: state.images.version,
         });
         self.tree.put_ordered(&[Put::set([HEAD], head)])?;
         self.engine.flush_durable()?;
         self.stored_revision = state.revision();
         self.is_listed = true;
         self.stored_drafts = state.drafts.version;
+        self.stored_images = state.images.version;
         let old = std::mem::replace(&mut self.stored_map, map_version);
         if old != map_version && old > 0 {
             let gone = chunked::removals(self.tree.as_ref(), &map_key(old))?;
@@ -217,9 +223,8 @@ impl Rows {
         if is_new_list {
             self.remove_unlisted(state)?;
         }
-        if has_new_drafts {
-            self.remove_old_drafts(&state.drafts)?;
-        }
+        self.remove_old_large(DRAFTS, &state.drafts, old_drafts)?;
+        self.remove_old_large(IMAGES, &state.images, old_images)?;
         let dropped = *self.stored_audit.start()..*audit.start();
         let dropped = dropped.map(|number| Put::remove(audit_key(number)));
         self.tree.put_ordered(&dropped.collect::<Vec<_>>())?;

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 
 use crate::MetadataError;
 use crate::limits::{
-    CONNECTOR_SIZE_BYTES_MAX, DRAFT_SIZE_BYTES_MAX, LAYOUT_SIZE_BYTES_MAX,
-    SETTING_NAME_SIZE_BYTES_MAX, SETTING_VALUE_SIZE_BYTES_MAX, SETTINGS_MAX,
+    CONNECTOR_SIZE_BYTES_MAX, DRAFT_SIZE_BYTES_MAX, IMAGE_RECORD_SIZE_BYTES_MAX,
+    LAYOUT_SIZE_BYTES_MAX, SETTING_NAME_SIZE_BYTES_MAX, SETTING_VALUE_SIZE_BYTES_MAX, SETTINGS_MAX,
     STREAM_CONSUMER_SIZE_BYTES_MAX,
 };
 
@@ -39,11 +39,13 @@ pub enum SettingKind {
     User,
     /// The encrypted settings of a connector, by its name. Needs stored format 5.
     Connector,
+    /// An uploaded image, by its id. Stored apart from the others. Needs stored format 5.
+    Image,
 }
 
 impl SettingKind {
     /// Every kind.
-    pub const ALL: [Self; 13] = [
+    pub const ALL: [Self; 14] = [
         Self::Quota,
         Self::FeatureGate,
         Self::Token,
@@ -57,6 +59,7 @@ impl SettingKind {
         Self::WarmUp,
         Self::User,
         Self::Connector,
+        Self::Image,
     ];
 
     /// The kinds that a restore must not bring back after they were revoked.
@@ -79,6 +82,7 @@ impl SettingKind {
             Self::Draft => "draft",
             Self::WarmUp => "warm-up",
             Self::Connector => "connector",
+            Self::Image => "image",
         }
     }
 }
@@ -120,6 +124,7 @@ pub(super) fn check(
         SettingKind::Connector => CONNECTOR_SIZE_BYTES_MAX,
         SettingKind::Layout => LAYOUT_SIZE_BYTES_MAX,
         SettingKind::Draft => DRAFT_SIZE_BYTES_MAX,
+        SettingKind::Image => IMAGE_RECORD_SIZE_BYTES_MAX,
         SettingKind::Quota
         | SettingKind::FeatureGate
         | SettingKind::Token

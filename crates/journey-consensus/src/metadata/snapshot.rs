@@ -12,15 +12,17 @@ use journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX;
 use journey_storage::{Engine as _, MemoryEngine, Put, StorageError};
 
 use super::rows::{Checkpoint, Rows, TREE};
-use crate::limits::{DRAFTS_SIZE_BYTES_MAX, METADATA_SIZE_BYTES_MAX};
+use crate::limits::{DRAFTS_SIZE_BYTES_MAX, IMAGES_SIZE_BYTES_MAX, METADATA_SIZE_BYTES_MAX};
 use crate::{SnapshotPiece, SnapshotSink, SnapshotSource};
 
 /// Bytes of one piece.
 const PIECE_SIZE_BYTES: usize = 256 * 1_024;
 /// Maximum size of a received snapshot: everything the group may hold, its map, and the rows'
 /// framing.
-const SNAPSHOT_SIZE_BYTES_MAX: usize =
-    METADATA_SIZE_BYTES_MAX + METADATA_SIZE_BYTES_MAX / 4 + DRAFTS_SIZE_BYTES_MAX;
+const SNAPSHOT_SIZE_BYTES_MAX: usize = METADATA_SIZE_BYTES_MAX
+    + METADATA_SIZE_BYTES_MAX / 4
+    + DRAFTS_SIZE_BYTES_MAX
+    + IMAGES_SIZE_BYTES_MAX;
 /// Rows read at a time.
 const ROWS_PER_READ: usize = 64;
 

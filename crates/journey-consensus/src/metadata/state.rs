@@ -10,7 +10,7 @@ use journey_types::{
 
 use super::audit::AuditChain;
 use super::cluster::ClusterMap;
-use super::drafts::Drafts;
+use super::large_settings::LargeSettings;
 use super::nodes::{JoinKey, NodeRecord};
 use super::publish::RetiredVersions;
 use super::settings::{Setting, SettingKind};
@@ -74,7 +74,8 @@ pub struct MetadataState {
     size_bytes: usize,
     map: ClusterMap,
     audit: AuditChain,
-    pub(super) drafts: Drafts,
+    pub(super) drafts: LargeSettings,
+    pub(super) images: LargeSettings,
 }
 
 impl MetadataState {
@@ -218,18 +219,25 @@ impl MetadataState {
     #[must_use]
     pub fn setting(&self, kind: SettingKind, name: &str) -> Option<&Setting> {
         if kind == SettingKind::Draft {
-            return self.drafts.by_id.get(name).map(Arc::as_ref);
+            return self.drafts.get(name);
+        }
+        if kind == SettingKind::Image {
+            return self.images.get(name);
         }
         self.map.settings.get(&(kind, name.to_owned()))
     }
 
     /// All drafts, ordered by id.
     pub fn drafts(&self) -> impl Iterator<Item = (&str, &Setting)> {
-        let drafts = self.drafts.by_id.iter();
-        drafts.map(|(id, draft)| (id.as_str(), draft.as_ref()))
+        self.drafts.iter()
     }
 
-    /// All settings except drafts, by kind and name.
+    /// All images, ordered by id.
+    pub fn images(&self) -> impl Iterator<Item = (&str, &Setting)> {
+        self.images.iter()
+    }
+
+    /// All settings except drafts and images, by kind and name.
     pub fn settings(&self) -> impl Iterator<Item = (SettingKind, &str, &Setting)> {
         let settings = self.map.settings.iter();
         settings.map(|((kind, name), setting)| (*kind, name.as_str(), setting))

@@ -2,7 +2,7 @@
 
 use data_encoding::HEXLOWER;
 use journey_backup::{AuditRecord, ClusterRecords, ClusterState, Document, NamedSetting};
-use journey_consensus::{MetadataState, SettingKind};
+use journey_consensus::{MetadataState, Setting, SettingKind};
 
 /// Everything but nodes and replicas: whoever restores it has others.
 pub(super) fn of(metadata: &MetadataState) -> ClusterRecords {
@@ -12,11 +12,9 @@ pub(super) fn of(metadata: &MetadataState) -> ClusterRecords {
     let settings = metadata
         .settings()
         .chain(drafts.map(|(id, draft)| (SettingKind::Draft, id, draft)))
-        .map(|(kind, name, setting)| NamedSetting {
-            kind: kind.word().to_owned(),
-            name: name.to_owned(),
-            value: setting.value.clone(),
-        });
+        .map(|(kind, name, setting)| named(kind, name, setting));
+    let images = metadata.images();
+    let images = images.map(|(id, image)| named(SettingKind::Image, id, image));
     let (former_lives_ms, former_incarnations) = metadata.stored_incarnations();
     let state = ClusterState {
         cluster_id: identity.origin.cluster_id,
@@ -53,5 +51,14 @@ pub(super) fn of(metadata: &MetadataState) -> ClusterRecords {
         state,
         documents: documents.collect(),
         audit: audit.collect(),
+        images: images.collect(),
+    }
+}
+
+fn named(kind: SettingKind, name: &str, setting: &Setting) -> NamedSetting {
+    NamedSetting {
+        kind: kind.word().to_owned(),
+        name: name.to_owned(),
+        value: setting.value.clone(),
     }
 }

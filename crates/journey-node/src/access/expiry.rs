@@ -45,6 +45,7 @@ fn has_expired(kind: SettingKind, name: &str, value: &str, now: Timestamp) -> bo
         | SettingKind::Backfill
         | SettingKind::Connector
         | SettingKind::Draft
+        | SettingKind::Image
         | SettingKind::Layout
         | SettingKind::Secret
         | SettingKind::User
