@@ -63,6 +63,7 @@ async fn health_and_reflection_answer() -> anyhow::Result<()> {
             "v1.DraftService",
             "v1.ForecastService",
             "v1.IdentityService",
+            "v1.ImageService",
             "v1.IngestService",
             "v1.JourneyService",
             "v1.MessageService",

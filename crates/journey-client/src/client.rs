@@ -57,6 +57,7 @@ mod documents;
 mod drafts;
 mod forecasts;
 mod identity;
+mod images;
 mod messages;
 pub(crate) mod partial;
 mod received_events;

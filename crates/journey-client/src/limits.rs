@@ -111,3 +111,6 @@ mod tests {
         assert!(!ends_sample(second, Duration::MAX, 0));
     }
 }
+
+/// Maximum size of an image file that a node accepts. Clients do not send a larger file.
+pub const IMAGE_FILE_SIZE_BYTES_MAX: usize = 15 * 1024 * 1024;

@@ -65,11 +65,7 @@ impl Header {
 
     /// Whether a caller with access to these workspaces may see the draft.
     pub fn is_visible_to(&self, caller: &Workspaces) -> bool {
-        let Workspaces::Only(only) = caller else {
-            return true;
-        };
-        let is_granted = |name: &String| only.iter().any(|it| it.as_str() == name);
-        !self.workspaces.is_empty() && self.workspaces.iter().all(is_granted)
+        caller.covers(self.workspaces.iter())
     }
 }
 

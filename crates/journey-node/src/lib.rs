@@ -36,6 +36,7 @@ pub mod former_incarnation;
 pub mod health;
 pub mod hosted;
 pub mod identity;
+pub mod images;
 pub mod ingest;
 pub mod ingest_budget;
 pub mod internal_client;

@@ -133,6 +133,7 @@ impl Node {
             links: links.as_ref(),
             needs_unsubscribe,
         });
+        crate::images::complete_urls(self, &mut rendered);
         if let (Some(token), Some(_)) = (&message_token, &links) {
             link_tracking::apply(self, dispatch, token, &mut rendered);
         }

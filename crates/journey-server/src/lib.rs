@@ -37,6 +37,7 @@ mod drafts;
 mod enroll;
 mod forecasts;
 mod identity;
+mod images;
 mod incidents;
 mod ingest;
 mod ingest_admission;

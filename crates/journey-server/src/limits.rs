@@ -197,6 +197,34 @@ pub(crate) const PASSWORD_CHARS_MAX: usize = 128;
 /// Maximum size of a console's scheme and host, so that a user fits in one setting.
 pub(crate) const CONSOLE_ORIGIN_SIZE_BYTES_MAX: usize = 200;
 
+/// Maximum size of an uploaded image file: a photo from a camera. It fits a large request. A larger
+/// file is rejected.
+pub(crate) const IMAGE_UPLOAD_SIZE_BYTES_MAX: usize = 15 * 1024 * 1024;
+
+/// Maximum size of an image's file name, as in most file systems. A longer name is rejected.
+pub(crate) const IMAGE_NAME_SIZE_BYTES_MAX: usize = 255;
+
+/// Maximum size of an image's decoded pixels, at four or more bytes each: a photo from a 50-megapixel
+/// phone. A larger image is rejected before it is decoded.
+pub(crate) const IMAGE_DECODED_SIZE_BYTES_MAX: u64 = 200 * 1024 * 1024;
+
+/// Number of images that a node decodes at once, which bounds their memory. Further uploads wait.
+pub(crate) const IMAGES_DECODED_AT_ONCE: usize = 1;
+
+/// Maximum width of a scaled image: twice the width of an email, for high-density screens.
+pub(crate) const IMAGE_WIDTH_MAX: u32 = 1_200;
+
+/// Maximum height of a scaled image, which bounds the memory for scaling.
+pub(crate) const IMAGE_HEIGHT_MAX: u32 = 3_600;
+
+/// Maximum size of a PNG that is stored unchanged, such as a logo. A larger PNG is scaled down, and
+/// becomes a JPEG if it is still larger and has no transparency.
+pub(crate) const SMALL_PNG_SIZE_BYTES_MAX: usize = 256 * 1024;
+
+/// Maximum size of a stored image, so that it fits one log entry in Base64. A larger GIF is
+/// rejected, and other images are scaled down further.
+pub(crate) const IMAGE_SIZE_BYTES_MAX: usize = 1_400 * 1024;
+
 /// Attempts to sign in per address and node within [`SIGN_IN_WINDOW`]. Typing errors need fewer.
 pub(crate) const SIGN_IN_ATTEMPTS_MAX: u32 = 10;
 

@@ -6,6 +6,7 @@ use journey_model::{
     SAFE_DEFAULTS_WARNING, SERVICE_PURPOSE, Source, StepKind,
 };
 use journey_node::convert::workspace_id;
+use journey_node::images::IMAGE_PATH;
 use journey_node::missing_link::MissingLink;
 use journey_node::node::Node;
 use journey_proto::v1 as wire;
@@ -46,6 +47,11 @@ pub(crate) fn warn(node: &Node, sources: &[Source], report: &mut CheckReport) {
                 has_named_defaults = true;
                 warnings.push((SAFE_DEFAULTS_WARNING.to_owned(), SAFE_DEFAULTS_ADVICE));
             }
+        }
+        if document.source.contains(IMAGE_PATH)
+            && let Some((cause, advice)) = crate::images::unreachable(node)
+        {
+            warnings.push((format!("{kind} `{id}` has an image, but {cause}"), advice));
         }
         if let Some(source) = sources.iter().find(|it| it.name == document.source_name) {
             // The warning points at the document's first key, not at its separator.

@@ -28,6 +28,7 @@ use journey_proto::v1::document_service_server::DocumentServiceServer;
 use journey_proto::v1::draft_service_server::DraftServiceServer;
 use journey_proto::v1::forecast_service_server::ForecastServiceServer;
 use journey_proto::v1::identity_service_server::IdentityServiceServer;
+use journey_proto::v1::image_service_server::ImageServiceServer;
 use journey_proto::v1::ingest_service_server::IngestServiceServer;
 use journey_proto::v1::journey_service_server::JourneyServiceServer;
 use journey_proto::v1::message_service_server::MessageServiceServer;
@@ -62,6 +63,7 @@ use crate::discovery::DiscoveryApi;
 use crate::drafts::DraftApi;
 use crate::forecasts::ForecastApi;
 use crate::identity::{IdentityApi, PrivacyPageApi};
+use crate::images::ImageApi;
 use crate::incidents::{DeadLetterApi, QuarantineApi};
 use crate::ingest::IngestApi;
 use crate::internal::InternalApi;
@@ -120,6 +122,7 @@ fn services(node: &Arc<Node>, inbox: Option<Arc<Inbox>>) -> Vec<Vec<Route>> {
         DraftServiceServer::new(DraftApi(node())).routes(),
         ForecastServiceServer::new(ForecastApi::new(node())).routes(),
         IdentityServiceServer::new(IdentityApi(node())).routes(),
+        ImageServiceServer::new(ImageApi::new(node())).routes(),
         IngestServiceServer::new(IngestApi::new(node())).routes(),
         JourneyServiceServer::new(JourneyApi::new(node())).routes(),
         MessageServiceServer::new(MessageApi {

@@ -360,6 +360,7 @@ async fn nothing_is_seen_or_changed_across_workspaces() -> anyhow::Result<()> {
         .filter(|name| !name.starts_with("AtlasService/"))
         .filter(|name| !name.starts_with("DocumentService/"))
         .filter(|name| !name.starts_with("DraftService/"))
+        .filter(|name| !name.starts_with("ImageService/"))
         .filter(|name| !name.starts_with("JourneyService/"))
         .filter(|name| !name.starts_with("OperationService/"))
         .filter(|name| !name.starts_with("ReportService/"))

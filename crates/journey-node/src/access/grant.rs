@@ -141,6 +141,15 @@ impl Workspaces {
         }
     }
 
+    /// Whether the call may access all of these workspaces. No name means all workspaces.
+    pub fn covers<'n>(&self, mut names: impl ExactSizeIterator<Item = &'n String>) -> bool {
+        let Self::Only(only) = self else {
+            return true;
+        };
+        let is_granted = |name: &String| only.iter().any(|it| it.as_str() == name);
+        names.len() > 0 && names.all(is_granted)
+    }
+
     /// The comma-separated workspace names. Empty for `All`.
     pub fn names(&self) -> String {
         self.list().join(",")

@@ -82,6 +82,7 @@ pub async fn finish(
     crate::stream::consumers::remove_workspace(node, workspace).await?;
     crate::connectors::stored::remove_workspace(node, workspace).await?;
     crate::drafts::remove_workspace(node, workspace).await?;
+    crate::images::remove_workspace(node, workspace).await?;
     node.quotas()
         .change(workspace, |_| Quota::default())
         .await?;

@@ -60,6 +60,10 @@ audited! {
         Some(with_reason(format!("{prune}{}{how}", names_of(&it.files)), &it.reason))
     };
     DraftRevision: it => Some(format!("draft {}", it.id));
+    HideImageRequest: it => {
+        Some(format!("image {}{}", it.id, if it.unhide { ", shown again" } else { "" }))
+    };
+    DeleteImageRequest: it => Some(format!("image {}", it.id));
     CancelOperationRequest: it => Some(format!("operation {}", it.number));
     ResumeSourceRequest: it => Some(format!("{} {}", it.name, it.from().as_str_name()));
     ForgetSourceRequest: it => Some(it.name.clone());

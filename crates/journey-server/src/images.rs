@@ -1,0 +1,203 @@
+//! `ImageService`: the image library, which is stored in the cluster's metadata.
+
+mod prepare;
+
+use std::cmp::Reverse;
+use std::sync::Arc;
+
+use data_encoding::{BASE64, HEXLOWER};
+use journey_consensus::limits::{IMAGES_MAX, IMAGES_SIZE_BYTES_MAX};
+use journey_consensus::{MetadataError, MetadataState, SettingKind};
+use journey_node::access::grant::Workspaces;
+use journey_node::error::ServerError;
+use journey_node::images::{IMAGE_PATH, read, to_record};
+use journey_node::missing_link::MissingLink;
+use journey_node::node::{Node, within};
+use journey_proto::v1 as wire;
+use journey_proto::v1::image_service_server::ImageService;
+use journey_types::StoredFormat;
+use journey_wire::timestamp_to_wire;
+use sha2::{Digest as _, Sha256};
+use tokio::sync::Semaphore;
+use tonic::codegen::Bytes;
+use tonic::{Request, Response, Status};
+
+use self::prepare::{Prepared, prepare};
+use crate::audit::audit_with;
+use crate::limits::{IMAGE_NAME_SIZE_BYTES_MAX, IMAGES_DECODED_AT_ONCE};
+
+/// Implements `ImageService`.
+#[derive(Debug, Clone)]
+pub(crate) struct ImageApi {
+    node: Arc<Node>,
+    decoders: Arc<Semaphore>,
+}
+
+impl ImageApi {
+    pub(crate) fn new(node: Arc<Node>) -> Self {
+        let decoders = Arc::new(Semaphore::new(IMAGES_DECODED_AT_ONCE));
+        Self { node, decoders }
+    }
+
+    /// The thread holds the permit, because it continues if the caller disconnects.
+    async fn prepare(&self, file: Bytes) -> Result<Prepared, ServerError> {
+        let permit = Arc::clone(&self.decoders).acquire_owned().await;
+        let prepared = tokio::task::spawn_blocking(move || {
+            let _permit = permit;
+            prepare(&file)
+        });
+        let prepared = prepared.await.map_err(|error| ServerError::Internal {
+            reason: format!("decoding the image: {error}"),
+        })?;
+        prepared.map_err(|reason| ServerError::invalid("content", reason))
+    }
+
+    async fn latest(&self) -> Result<Arc<MetadataState>, ServerError> {
+        Ok(self.node.metadata().latest().await?)
+    }
+
+    async fn set(&self, id: &str, version: u64, record: Option<String>) -> Result<(), ServerError> {
+        let set = (self.node.metadata()).set_setting(SettingKind::Image, id, version, record);
+        let set = within(self.node.answer_max(), set).await;
+        set.unwrap_or(Err(MetadataError::OutcomeUnknown))?;
+        Ok(())
+    }
+
+    fn with_url(&self, image: wire::Image) -> wire::Image {
+        let url = self.node.public_url().unwrap_or_default() + &image.path;
+        wire::Image { url, ..image }
+    }
+}
+
+#[tonic::async_trait]
+#[journey_macros::without_lifetime_bounds]
+impl ImageService for ImageApi {
+    async fn upload_image(
+        &self,
+        request: Request<wire::UploadImageRequest>,
+    ) -> Result<Response<wire::Image>, Status> {
+        let wire::UploadImageRequest { name, content } = request.get_ref();
+        if !(1..=IMAGE_NAME_SIZE_BYTES_MAX).contains(&name.len()) || name.contains(char::is_control)
+        {
+            let rule =
+                format!("the name must have 1 to {IMAGE_NAME_SIZE_BYTES_MAX} bytes on one line");
+            return Err(ServerError::invalid("name", rule).into());
+        }
+        let workspaces = Workspaces::of(request.metadata())?.list();
+        let prepared = self.prepare(content.clone()).await?;
+        let id = id_of(&prepared, &workspaces);
+        let image = wire::Image {
+            id: id.clone(),
+            name: name.clone(),
+            path: format!("{IMAGE_PATH}{id}"),
+            width: prepared.width,
+            height: prepared.height,
+            size_bytes: u32::try_from(prepared.file.len()).unwrap_or(u32::MAX),
+            workspaces,
+            created_at: Some(timestamp_to_wire(self.node.now())),
+            ..Default::default()
+        };
+        let record = to_record(&image, &BASE64.encode(&prepared.file));
+        let latest = self.latest().await?;
+        self.node.must_store(StoredFormat::SAFEGUARDS)?;
+        self.node.admit_documents()?;
+        let others = latest.images().filter(|it| it.0 != id);
+        check_room(others.map(|it| it.1.value.len()).chain([record.len()]))?;
+        audit_with(&self.node, &request, Some(format!("image {id}"))).await?;
+        let version = read(&latest, &id).map_or(0, |it| it.0);
+        let stored = self.set(&id, version, Some(record)).await;
+        // A concurrent upload of the same file has the same result.
+        if read(&self.node.metadata().current(), &id).is_none_or(|it| it.0 == version) {
+            stored?;
+        }
+        Ok(Response::new(self.with_url(image)))
+    }
+
+    async fn list_images(
+        &self,
+        request: Request<wire::ListImagesRequest>,
+    ) -> Result<Response<wire::ListImagesResponse>, Status> {
+        let (caller, latest) = (Workspaces::of(request.metadata())?, self.latest().await?);
+        let mut images: Vec<_> = (latest.images())
+            .filter_map(|(id, _)| Some(self.with_url(find(&latest, id, &caller).ok()?.1)))
+            .filter(|it| request.get_ref().include_hidden || !it.hidden)
+            .collect();
+        images.sort_by_key(|it| Reverse(it.created_at.map(|at| (at.seconds, at.nanos))));
+        let warning = unreachable(&self.node).map(|(cause, advice)| format!("{cause}; {advice}"));
+        let warning = warning.unwrap_or_default();
+        Ok(Response::new(wire::ListImagesResponse { images, warning }))
+    }
+
+    async fn hide_image(
+        &self,
+        request: Request<wire::HideImageRequest>,
+    ) -> Result<Response<wire::Image>, Status> {
+        let (caller, latest) = (Workspaces::of(request.metadata())?, self.latest().await?);
+        let wire::HideImageRequest { id, unhide } = request.get_ref();
+        let (version, mut image, base64) = find(&latest, id, &caller)?;
+        image.hidden = !unhide;
+        let record = to_record(&image, base64);
+        self.set(id, version, Some(record)).await?;
+        Ok(Response::new(self.with_url(image)))
+    }
+
+    async fn delete_image(
+        &self,
+        request: Request<wire::DeleteImageRequest>,
+    ) -> Result<Response<wire::DeleteImageResponse>, Status> {
+        let (id, latest) = (&request.get_ref().id, self.latest().await?);
+        let (version, ..) = find(&latest, id, &Workspaces::All)?;
+        self.set(id, version, None).await?;
+        Ok(Response::new(wire::DeleteImageResponse {}))
+    }
+}
+
+/// The reason why recipients cannot load this node's images, and the fix.
+pub(crate) fn unreachable(node: &Node) -> Option<(&'static str, &'static str)> {
+    let cause = "no public URL leads to this node, so recipients cannot load uploaded images";
+    let missing = node.missing_link(false);
+    let missing = missing.filter(|it| *it != MissingLink::NotFinalized)?;
+    Some((cause, missing.advice()))
+}
+
+/// The id depends on the workspaces, so that no tenant changes or detects another's copy of a file.
+fn id_of(image: &Prepared, workspaces: &[String]) -> String {
+    let mut hash = Sha256::new_with_prefix(Sha256::digest(&image.file));
+    for workspace in workspaces {
+        hash.update(Sha256::digest(workspace));
+    }
+    let hash = HEXLOWER.encode(&hash.finalize()[..16]);
+    format!("{hash}.{}", image.extension)
+}
+
+/// Reads an image that the caller can see.
+fn find<'m>(
+    metadata: &'m MetadataState,
+    id: &str,
+    caller: &Workspaces,
+) -> Result<(u64, wire::Image, &'m str), ServerError> {
+    let found = read(metadata, id).filter(|it| caller.covers(it.1.workspaces.iter()));
+    found.ok_or_else(|| ServerError::NotFound {
+        kind: "image",
+        name: id.chars().take(64).collect(),
+        hint: "`journeyctl image list` shows the images",
+    })
+}
+
+/// Checks the sizes of all records. The metadata group checks them again, for concurrent uploads.
+fn check_room(sizes: impl Iterator<Item = usize>) -> Result<(), ServerError> {
+    let (n, total) = sizes.fold((0, 0), |(n, total), it| (n + 1, total + it));
+    if n <= IMAGES_MAX && total <= IMAGES_SIZE_BYTES_MAX {
+        return Ok(());
+    }
+    // Base64 stores three bytes in four.
+    let size_mib = (IMAGES_SIZE_BYTES_MAX / 4 * 3) >> 20;
+    let reason = format!(
+        "the image library is full: it holds at most {IMAGES_MAX} images and {size_mib} MiB; ask an \
+         admin to delete unused images, including hidden ones"
+    );
+    Err(ServerError::Precondition { reason })
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,114 @@
+//! The checks and the scaling of uploaded images, and the limits of the library.
+
+use std::io::Cursor;
+
+use image::codecs::gif::GifEncoder;
+use image::codecs::jpeg::JpegEncoder;
+use image::codecs::png::PngEncoder;
+use image::{DynamicImage, Frame, ImageEncoder, ImageFormat, Rgb, RgbImage, Rgba, RgbaImage};
+use rand::{RngCore as _, SeedableRng as _};
+
+use super::*;
+use crate::limits::{IMAGE_SIZE_BYTES_MAX, IMAGE_UPLOAD_SIZE_BYTES_MAX};
+
+/// EXIF data that asks for a clockwise quarter turn, followed by a text.
+const EXIF: &[u8] = b"II*\0\x08\0\0\0\x01\0\x12\x01\x03\0\x01\0\0\0\x06\0\0\0\0\0\0\0home";
+
+fn file_of(pixels: impl Into<DynamicImage>, format: ImageFormat) -> Vec<u8> {
+    let mut file = Cursor::new(Vec::new());
+    pixels.into().write_to(&mut file, format).unwrap();
+    file.into_inner()
+}
+
+fn noise(side: u32) -> DynamicImage {
+    let mut pixels = RgbaImage::new(side, side);
+    rand::rngs::SmallRng::seed_from_u64(1).fill_bytes(&mut pixels);
+    pixels.into()
+}
+
+/// Also checks that the stored file has the reported size.
+fn summary(file: &[u8]) -> (&'static str, u32, u32) {
+    let it = prepare(file).unwrap();
+    let stored = image::load_from_memory(&it.file).unwrap();
+    assert_eq!((stored.width(), stored.height()), (it.width, it.height));
+    assert!(it.file.len() <= IMAGE_SIZE_BYTES_MAX);
+    (it.extension, it.width, it.height)
+}
+
+#[test]
+fn small_pngs_and_animations_are_unchanged() {
+    let mut gif = Vec::new();
+    let frames = [0, 255].map(|red| RgbaImage::from_pixel(4, 2, Rgba([red, 0, 0, 255])));
+    let encoded = GifEncoder::new(&mut gif).encode_frames(frames.map(Frame::new));
+    encoded.unwrap();
+    for file in [gif, file_of(RgbaImage::new(1_500, 2), ImageFormat::Png)] {
+        assert_eq!(prepare(&file).unwrap().file, file);
+    }
+}
+
+#[test]
+fn large_images_are_scaled_down_and_keep_their_transparency() {
+    let jpeg = |width, height| file_of(RgbImage::new(width, height), ImageFormat::Jpeg);
+    assert_eq!(summary(&jpeg(3_000, 50)), ("jpg", 1_200, 20));
+    assert_eq!(summary(&jpeg(1, 9_000)), ("jpg", 1, 3_600));
+    assert_eq!(summary(&jpeg(30, 20)), ("jpg", 30, 20));
+    let photo = file_of(noise(320).to_rgb8(), ImageFormat::Png);
+    assert_eq!(summary(&photo), ("jpg", 320, 320));
+    let transparent = file_of(noise(620), ImageFormat::Png);
+    assert_eq!(summary(&transparent), ("png", 466, 466));
+    let webp = file_of(noise(8), ImageFormat::WebP);
+    assert_eq!(summary(&webp), ("png", 8, 8));
+}
+
+#[test]
+fn photos_are_turned_upright_and_lose_their_metadata() {
+    fn write(mut encoder: impl ImageEncoder) {
+        let halves = RgbImage::from_fn(32, 16, |x, _| Rgb([if x < 16 { 255 } else { 0 }; 3]));
+        encoder.set_exif_metadata(EXIF.to_vec()).unwrap();
+        halves.write_with_encoder(encoder).unwrap();
+    }
+    let (mut jpeg, mut png) = (Vec::new(), Vec::new());
+    write(JpegEncoder::new(&mut jpeg));
+    write(PngEncoder::new(&mut png));
+    let has_text = |file: &[u8]| file.windows(4).any(|it| it == b"home");
+    for file in [jpeg, png] {
+        let stored = prepare(&file).unwrap().file;
+        assert!(has_text(&file) && !has_text(&stored));
+        let pixels = image::load_from_memory(&stored).unwrap().to_luma8();
+        assert_eq!(pixels.dimensions(), (16, 32));
+        assert!(pixels[(8, 4)][0] > 200 && pixels[(8, 28)][0] < 50);
+    }
+}
+
+#[test]
+fn unsupported_damaged_and_oversized_files_are_rejected() {
+    let png = file_of(noise(16), ImageFormat::Png);
+    let padded = |start: &[u8], size: usize| [start, &vec![0; size]].concat();
+    // A GIF of 10,000 by 10,000 pixels, whose only frame has one pixel.
+    let mut bomb = file_of(RgbaImage::new(1, 1), ImageFormat::Gif);
+    bomb[6..10].copy_from_slice(&[0x10, 0x27, 0x10, 0x27]);
+    for (file, reason) in [
+        (Vec::new(), "not a PNG"),
+        (b"<html><script>".to_vec(), "not a PNG"),
+        (b"BM, a bitmap".to_vec(), "not a PNG"),
+        (b"<?xml version='1.0'?><svg/>".to_vec(), "SVG is not"),
+        (png[..200].to_vec(), "is damaged"),
+        (b"GIF89a<script>".to_vec(), "is damaged"),
+        (padded(&png, IMAGE_UPLOAD_SIZE_BYTES_MAX), "than 15 MiB"),
+        (padded(b"GIF89a", IMAGE_SIZE_BYTES_MAX), "than 1400 KiB"),
+        (bomb, "52 megapixels"),
+    ] {
+        let error = prepare(&file).unwrap_err();
+        assert!(error.contains(reason), "{error}");
+    }
+}
+
+#[test]
+fn a_full_library_names_its_limits() {
+    let check = |n, size_bytes| check_room(std::iter::repeat_n(size_bytes, n));
+    assert_eq!(check(IMAGES_MAX, 1).and(check(128, 1 << 20)), Ok(()));
+    for full in [check(IMAGES_MAX + 1, 1), check(129, 1 << 20)] {
+        let error = full.unwrap_err().to_string();
+        assert!(error.contains("at most 2000 images and 96 MiB"), "{error}");
+    }
+}
