@@ -17,6 +17,7 @@ mod event;
 mod forecast;
 mod given;
 mod help;
+mod image;
 mod incidents;
 mod journey;
 mod mail;
@@ -74,6 +75,7 @@ pub(crate) use self::event::{
 };
 pub(crate) use self::forecast::ForecastArguments;
 pub(crate) use self::given::{Given, Said};
+pub(crate) use self::image::ImageCommand;
 pub(crate) use self::incidents::{
     DeadLetterCommand, DeadLetterFilter, IncidentArguments, QuarantineCommand,
 };
@@ -397,6 +399,9 @@ pub enum Command {
   journeyctl write-key create backend --scope server
   journeyctl write-key list")]
     WriteKey(WriteKeyCommand),
+    /// Upload and list images for emails.
+    #[command(subcommand)]
+    Image(ImageCommand),
     /// Track, cancel and revert bulk operations.
     #[command(subcommand)]
     #[command(after_help = "Examples:

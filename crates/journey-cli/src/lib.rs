@@ -37,6 +37,7 @@ mod event_files;
 mod export_file;
 mod forecast;
 mod help_pages;
+mod image;
 mod ingest;
 mod job;
 mod journey;

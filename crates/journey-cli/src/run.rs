@@ -11,7 +11,7 @@ use crate::output::{Output, remark};
 use crate::target::Target;
 use crate::{
     atlas, audit, backup, broadcast, cluster, config, connector, console, contact, context,
-    customer, deadletter, debug, decision, discover, document, event, ingest, job, journey,
+    customer, deadletter, debug, decision, discover, document, event, image, ingest, job, journey,
     log_level, mail, message, node, operation, partition, quarantine, queue, restore, retention,
     schema, segment, simulate, source, stream, suppression, token, top, upgrade, user, worker,
     workspace, write_key,
@@ -111,6 +111,7 @@ async fn carry_out(arguments: Arguments, given: Given) -> anyhow::Result<ExitCod
         Command::Audit(command) => audit::run(command, nodes, &output).await,
         Command::Token(command) => token::run(command, nodes, &output).await,
         Command::User(command) => user::run(command, nodes, &output).await,
+        Command::Image(command) => image::run(command, nodes, &output).await,
         Command::WriteKey(command) => write_key::run(command, nodes, workspace, &output).await,
         Command::Config(command) => config::run(&command, &arguments.target, given, output),
         Command::Completion { shell } => complete(shell, output),

@@ -39,6 +39,7 @@ pub(crate) static SCRIPT: Asset = Asset {
         include_str!("assets/scripts/live.js"),
         include_str!("assets/scripts/forms.js"),
         include_str!("assets/scripts/condition.js"),
+        include_str!("assets/scripts/images.js"),
     ),
 };
 pub(crate) static EDITOR: Asset = Asset {

@@ -1,6 +1,7 @@
 //! Why a page cannot be shown or a change cannot be made, as a page.
 
 use axum::http::StatusCode;
+use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse, Response};
 use journey_client::ClientError;
 use journey_edit::EditError;
@@ -74,6 +75,12 @@ impl Fault {
             link: None,
             help: "docs/journeys/console.md#sign-in",
         }
+    }
+
+    /// The response for a script, with the text in `error`.
+    pub(crate) fn into_json(self) -> Response {
+        let body = serde_json::json!({ "error": self.text }).to_string();
+        (self.status, [(CONTENT_TYPE, "application/json")], body).into_response()
     }
 
     /// For people.

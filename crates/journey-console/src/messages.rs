@@ -1,7 +1,8 @@
-//! Published messages with their previews and test sends, and the development inbox.
+//! Published messages with their previews and test sends, the image library, and the development inbox.
 
 mod content;
 pub(crate) mod headline;
+mod images;
 mod inbox;
 mod tabs;
 mod transactional;
@@ -18,7 +19,7 @@ use crate::visit::Visit;
 
 pub(crate) fn routes() -> Router<App> {
     let frame = async |State(app): State<App>, visit: Visit| app.frames.respond(visit.part("id"));
-    Router::new()
+    images::routes()
         .route(MESSAGES, view(content::list))
         .route("/console/messages/{id}", view(content::show))
         .route("/console/messages/{id}/test", change(content::send_test))

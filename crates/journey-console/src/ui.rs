@@ -34,6 +34,17 @@ pub(crate) fn select(name: &str, options: &[(&str, &str)], selected: &str) -> Ma
     } }
 }
 
+/// A drop zone and file chooser for images. The URL of the image goes into the form's control named
+/// `target`. Without a target, it accepts several files and then reloads the page.
+pub(crate) fn image_upload(label: &str, target: Option<&str>) -> Markup {
+    html! { label.image-upload.needs-script {
+        b { (label) }
+        span.hint { "Drop a PNG, JPEG, GIF or WebP file here, or choose one." }
+        input type="file" accept="image/png,image/jpeg,image/gif,image/webp" aria-label=(label)
+            data-image-upload=(target.unwrap_or_default()) multiple[target.is_none()];
+    } }
+}
+
 /// The content of a page or list that has nothing to show yet.
 pub(crate) fn empty(title: &str, text: &str, action: &Markup) -> Markup {
     html! { div.empty {

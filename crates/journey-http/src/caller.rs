@@ -144,7 +144,7 @@ async fn find_key(backend: &Backend, text: &str) -> Result<Arc<WriteKey>, HttpEr
 }
 
 /// Returns whether the metadata is up to date. Concurrent requests share one quorum read.
-async fn refresh_keys(backend: &Backend) -> bool {
+pub(crate) async fn refresh_keys(backend: &Backend) -> bool {
     let asked_at = Instant::now();
     let mut last = backend.key_refresh.lock().await;
     if let Some((started_at, has_succeeded)) = *last {

@@ -24,6 +24,7 @@ mod cors;
 mod devices;
 mod engagement;
 mod error;
+mod images;
 mod inbound;
 mod json_api;
 mod limits;

@@ -119,3 +119,7 @@ pub(crate) const RECEIPT_FIRST_LOOKUP_TIMEOUT: Duration = Duration::from_millis(
 
 /// Number of Mailgun signatures that an endpoint remembers, in about 3 MB.
 pub(crate) const MAILGUN_SIGNATURES_MAX: usize = 100_000;
+
+/// Base64 characters of an image that are decoded at a time, so that a slow client holds no copy of
+/// the whole file. It is a multiple of four.
+pub(crate) const IMAGE_CHUNK_SIZE_BYTES: usize = 64 * 1024;

@@ -13,7 +13,7 @@ use crate::backend::{Backend, Port};
 use crate::error::HttpError;
 use crate::me::{self, MeRoute};
 use crate::tracking::{self, cloud_events, settings};
-use crate::{body, callbacks, cors, links, webhooks};
+use crate::{body, callbacks, cors, images, links, webhooks};
 
 /// The types of Segment's calls. Each has its own path, and its first letter as a short path.
 const CALL_TYPES: [&str; 6] = ["track", "identify", "page", "screen", "group", "alias"];
@@ -31,6 +31,8 @@ pub(crate) enum Route<'p> {
     Callback,
     /// A signed link from a message.
     Link,
+    /// An uploaded image, with its id.
+    Image(&'p str),
     /// The settings of Segment's browser SDK, for this write key.
     SegmentSettings(&'p str),
     /// The settings of RudderStack's browser SDK.
@@ -63,6 +65,7 @@ impl<'p> Route<'p> {
             ["v1", "webhooks", name, secret] => Some(Self::Webhook(name, Some(secret))),
             ["v1", "projects", key, "settings"] => Some(Self::SegmentSettings(key)),
             ["v1", "connectors", _, ..] => Some(Self::Callback),
+            ["m", "i", id] => Some(Self::Image(id)),
             ["m", ..] => Some(Self::Link),
             ["sourceConfig"] => Some(Self::RudderSettings),
             ["readyz"] => Some(Self::Ready),
@@ -70,12 +73,18 @@ impl<'p> Route<'p> {
         }
     }
 
+    /// Whether a message leads here. Such a route needs no credential but its URL, and is requested
+    /// from other sites.
+    pub(crate) const fn is_in_messages(self) -> bool {
+        matches!(self, Self::Link | Self::Image(_))
+    }
+
     /// The label `op` in the request metrics, which count only the routes that receive events.
     const fn operation(self) -> Option<&'static str> {
         match self {
             Self::Events(_) | Self::CloudEvents => Some("HttpTracking"),
             Self::Webhook(..) | Self::Callback => Some("HttpWebhook"),
-            Self::Me(_) | Self::Script => None,
+            Self::Me(_) | Self::Script | Self::Image(_) => None,
             Self::Link | Self::SegmentSettings(_) | Self::RudderSettings | Self::Ready => None,
         }
     }
@@ -87,6 +96,7 @@ impl<'p> Route<'p> {
             Self::Link => "GET, HEAD, POST",
             Self::Me(route) => route.method(),
             Self::Script => "GET",
+            Self::Image(_) => "GET, HEAD",
         }
     }
 }
@@ -112,11 +122,18 @@ pub(crate) async fn respond(backend: Option<&Backend>, port: Port, request: Requ
         backend.node.metrics().answered(operation, code, took);
     }
     let allowed = route.filter(|_| response.status() == StatusCode::METHOD_NOT_ALLOWED);
+    let is_immutable =
+        matches!(route, Some(Route::Image(_))) && response.status() == StatusCode::OK;
+    let caching = if is_immutable {
+        "public, max-age=31536000, immutable"
+    } else {
+        "no-store"
+    };
     let headers = response.headers_mut();
     headers.extend(allowed.map(|it| (ALLOW, HeaderValue::from_static(it.method()))));
-    headers.insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
+    headers.insert(CACHE_CONTROL, HeaderValue::from_static(caching));
     headers.insert(X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
-    if port == Port::Public && route != Some(Route::Link) {
+    if port == Port::Public && !route.is_some_and(Route::is_in_messages) {
         cors::allow(&request.headers, headers);
     }
     response
@@ -129,8 +146,7 @@ async fn dispatch(
     body: &mut Body,
 ) -> Result<Response, HttpError> {
     let route = Route::of(request.uri.path());
-    // A link is its own credential, and is opened from other sites.
-    let is_link = route == Some(Route::Link);
+    let is_link = route.is_some_and(Route::is_in_messages);
     if port == Port::Console && !is_link {
         cors::reject_foreign(&request.headers)?;
     }
@@ -155,6 +171,7 @@ async fn dispatch(
     };
     match route {
         Route::Link => Ok(links::respond(backend, request, body).await),
+        Route::Image(id) => images::serve(backend, id).await,
         Route::Events(call_type) => {
             tracking::receive(backend, port, request, body, call_type).await
         }

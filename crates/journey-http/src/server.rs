@@ -185,8 +185,7 @@ impl ConsoleRoutes {
         if json_api::has(request.uri().path()) {
             return self.respond_json(request).await;
         }
-        // A link is its own credential.
-        let is_link = Route::of(request.uri().path()) == Some(Route::Link);
+        let is_link = Route::of(request.uri().path()).is_some_and(Route::is_in_messages);
         if !self.0.options.is_console_open && !is_link {
             let message = "the console's port accepts events only on a loopback node without \
                            [auth]; send them to the address of --public-listen";

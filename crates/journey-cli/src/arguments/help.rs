@@ -20,6 +20,7 @@ const GROUPS: &[(&str, &[&str])] = &[
             "segment",
             "context",
             "document",
+            "image",
             "console",
             "mcp",
         ],

@@ -6,12 +6,14 @@ use crate::ui::{heading, tabs};
 
 pub(super) const MESSAGES: &str = "/console/messages";
 pub(super) const TRANSACTIONAL: &str = "/console/transactional";
+pub(super) const IMAGES: &str = "/console/images";
 pub(super) const INBOX: &str = "/console/inbox";
 
 pub(super) fn head(current: &str, actions: &Markup) -> Markup {
     let lists = [
         ("Published", MESSAGES),
         ("Transactional", TRANSACTIONAL),
+        ("Images", IMAGES),
         ("Development inbox", INBOX),
     ];
     let lists = lists.map(|(name, address)| (name, address.to_owned(), address == current));

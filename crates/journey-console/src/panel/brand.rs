@@ -21,8 +21,9 @@ pub(super) fn controls(form: &mut Form<'_>, configured_url: Option<&str>) {
     let hint = "Appears in emails and on the unsubscribe page.";
     form.section("Brand", hint, |form| {
         form.text(field("name", "Brand name"));
-        let hint = "The address of a PNG image on your website, 80 pixels high.";
+        let hint = "The address of a PNG image, 80 pixels high. You can also upload one.";
         form.text(field("logo", "Logo URL").hint(hint));
+        form.show(&ui::image_upload("Upload logo", Some(&form.name("logo"))));
         color(form);
         address(form);
     });

@@ -51,6 +51,7 @@ fn the_public_routes_are_described() {
         Route::SegmentSettings(_) => "Tracking_SegmentSettings",
         Route::RudderSettings => "Tracking_RudderStackSettings",
         Route::Link => "Links_Submit",
+        Route::Image(_) => "Links_GetImage",
         Route::Callback => "Webhooks_ReceiveCallback",
         Route::Script => "Browser_GetScript",
         Route::Me(MeRoute::Inbox) => "Browser_ListInbox",

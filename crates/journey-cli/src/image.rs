@@ -1,0 +1,50 @@
+//! `journeyctl image`: uploads and lists the images for emails.
+
+use std::process::ExitCode;
+
+use anyhow::{Context as _, ensure};
+use journey_client::limits::IMAGE_FILE_SIZE_BYTES_MAX;
+use journey_client::wire;
+
+use crate::arguments::ImageCommand;
+use crate::nodes::Nodes;
+use crate::output::{Output, instant, warn};
+
+pub(crate) async fn run(
+    command: ImageCommand,
+    nodes: &Nodes,
+    output: &Output,
+) -> anyhow::Result<ExitCode> {
+    let client = nodes.connect().await?;
+    let list = || client.list_images(wire::ListImagesRequest::default());
+    let warning = match command {
+        ImageCommand::Upload { file } => {
+            let content = std::fs::read(&file).context(format!("reading {}", file.display()))?;
+            let size_mib = IMAGE_FILE_SIZE_BYTES_MAX >> 20;
+            let too_large =
+                format!("the file is larger than {size_mib} MiB; export a smaller image");
+            ensure!(content.len() <= IMAGE_FILE_SIZE_BYTES_MAX, too_large);
+            let name = file.file_name().unwrap_or_default().to_string_lossy();
+            let (name, content) = (name.into_owned(), content.into());
+            let request = wire::UploadImageRequest { name, content };
+            let image = client.upload_image(request).await?;
+            output.print(&image, &image.url)?;
+            list().await?.warning
+        }
+        ImageCommand::List => {
+            let wire::ListImagesResponse { images, warning } = list().await?;
+            let rows = images.iter().map(|it| {
+                let pixels = format!("{}x{}", it.width, it.height);
+                let uploaded = instant(it.created_at.as_ref());
+                vec![it.name.clone(), pixels, uploaded, it.url.clone()]
+            });
+            let empty = "there are no images; add one with `journeyctl image upload`";
+            output.print_list(&images, &["name", "pixels", "uploaded", "url"], rows, empty)?;
+            warning
+        }
+    };
+    if !warning.is_empty() {
+        warn(&[warning]);
+    }
+    Ok(ExitCode::SUCCESS)
+}

@@ -1,0 +1,137 @@
+//! The image library: its page, and the JSON routes through which scripts upload and list images.
+
+use axum::Router;
+use axum::body::{Body, to_bytes};
+use axum::extract::State;
+use axum::http::header::CONTENT_TYPE;
+use axum::response::{IntoResponse as _, Response};
+use axum::routing::{get, post};
+use journey_client::limits::IMAGE_FILE_SIZE_BYTES_MAX;
+use journey_client::wire::{self, Role};
+use maud::{Markup, html};
+use serde_json::{Value, json};
+
+use super::tabs::{IMAGES, head};
+use crate::app::App;
+use crate::fault::Fault;
+use crate::format::{size, with_capital};
+use crate::live::{Done, change, view};
+use crate::page::{Page, Section};
+use crate::ui;
+use crate::visit::{Sent, Visit};
+
+const HIDE: &str = "/console/images/hide";
+const DELETE: &str = "/console/images/delete";
+
+pub(super) fn routes() -> Router<App> {
+    let list = async |State(app): State<App>| respond(list(&app).await);
+    let upload = async |State(app): State<App>, visit: Visit, body: Body| {
+        respond(upload(&app, &visit, body).await)
+    };
+    Router::new()
+        .route(IMAGES, view(show))
+        .route("/console/images/list", get(list))
+        .route("/console/images/upload", post(upload))
+        .route(HIDE, change(hide))
+        .route(DELETE, change(delete))
+}
+
+fn respond(result: Result<Value, Fault>) -> Response {
+    result.map_or_else(Fault::into_json, |it| {
+        ([(CONTENT_TYPE, "application/json")], it.to_string()).into_response()
+    })
+}
+
+/// The console's pages load images only from their own origin, so they show `path`, not `url`.
+fn to_json(it: &wire::Image) -> Value {
+    json!({ "url": it.url, "path": it.path, "name": it.name, "width": it.width, "height": it.height })
+}
+
+async fn list(app: &App) -> Result<Value, Fault> {
+    let listed = app.client.list_images(wire::ListImagesRequest::default());
+    Ok(listed.await?.images.iter().map(to_json).collect())
+}
+
+async fn upload(app: &App, visit: &Visit, body: Body) -> Result<Value, Fault> {
+    if !visit.may_change() {
+        return Err(Fault::not_allowed());
+    }
+    let size_mib = IMAGE_FILE_SIZE_BYTES_MAX >> 20;
+    let too_large = format!("The file is larger than {size_mib} MiB. Export a smaller image.");
+    let content = to_bytes(body, IMAGE_FILE_SIZE_BYTES_MAX).await;
+    let content = content.map_err(|_| Fault::unusable(too_large))?;
+    let name = visit.asked("name").to_owned();
+    let request = wire::UploadImageRequest { name, content };
+    let uploaded = app.client.upload_image(request).await;
+    let uploaded = uploaded.map_err(|error| match error.violations().pop() {
+        Some((_, reason)) => Fault::unusable(format!("{}.", with_capital(&reason))),
+        None => error.into(),
+    });
+    Ok(to_json(&uploaded?))
+}
+
+async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
+    let request = wire::ListImagesRequest {
+        include_hidden: true,
+    };
+    let listed = app.client.list_images(request).await?;
+    let caller = app.client.get_caller(wire::GetCallerRequest {}).await?;
+    let has = |role| visit.may_change() && caller.roles().any(|it| it == role);
+    let (may_edit, may_delete) = (has(Role::Author) || has(Role::Admin), has(Role::Admin));
+    let (hidden, shown): (Vec<_>, Vec<_>) = listed.images.iter().partition(|it| it.hidden);
+    let grid = |images: &[&wire::Image]| {
+        html! { ul.images { @for image in images { (card(image, may_edit, may_delete)) } } }
+    };
+    let main = html! {
+        (head(IMAGES, &html! {}))
+        @if !listed.warning.is_empty() { p.callout.warn { (with_capital(&listed.warning)) "." } }
+        @if may_edit { (ui::image_upload("Upload images", None)) }
+        @if shown.is_empty() {
+            (ui::empty("No images", "Uploaded images get a permanent URL for your emails.", &html! {}))
+        } @else { (grid(&shown)) }
+        @if !hidden.is_empty() {
+            details #hidden-images { summary { "Hidden images (" (hidden.len()) ")" } (grid(&hidden)) }
+        }
+    };
+    Ok(Page::new(Section::Messages, "Images", main).help("docs/channels/email.md#images"))
+}
+
+fn card(image: &wire::Image, may_edit: bool, may_delete: bool) -> Markup {
+    let id = html! { input type="hidden" name="id" value=(image.id); };
+    html! { li.panel id={ "image-" (image.id) } {
+        img src=(image.path) alt="" loading="lazy";
+        b { (image.name) }
+        small.hint { (image.width) " × " (image.height) " · " (size(image.size_bytes.into())) }
+        input readonly value=(image.url) aria-label={ "URL of " (image.name) };
+        div.actions {
+            button.needs-script type="button" data-copy-url { "Copy URL" }
+            @if may_edit { form method="post" action=(HIDE) data-enhance {
+                (id)
+                @if image.hidden { button name="unhide" value="on" { "Unhide" } } @else { button { "Hide" } }
+            } }
+        }
+        @if may_delete { details.revoke {
+            summary { "Delete" span.visually-hidden { " " (image.name) } }
+            form method="post" action=(DELETE) data-enhance {
+                (id)
+                p { "The image also disappears from sent emails. You cannot undo this." }
+                button.danger { "Delete permanently" }
+            }
+        } }
+    } }
+}
+
+async fn hide(app: App, sent: Sent) -> Result<Done, Fault> {
+    let (id, unhide) = (sent.field("id").to_owned(), sent.field("unhide") == "on");
+    let request = wire::HideImageRequest { id, unhide };
+    let name = app.client.hide_image(request).await?.name;
+    let text = format!("{name} is hidden. Its URL keeps working.");
+    Ok(Done::well(IMAGES, if unhide { "" } else { &text }))
+}
+
+async fn delete(app: App, sent: Sent) -> Result<Done, Fault> {
+    let id = sent.field("id").to_owned();
+    let request = wire::DeleteImageRequest { id };
+    app.client.delete_image(request).await?;
+    Ok(Done::well(IMAGES, "The image is deleted."))
+}
