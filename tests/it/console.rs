@@ -16,6 +16,7 @@ mod events;
 mod first_email;
 mod help;
 mod home;
+mod images;
 mod insights;
 mod keys;
 mod message_editor;

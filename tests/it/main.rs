@@ -115,6 +115,8 @@ mod identities;
 #[cfg(long_tests)]
 mod idle;
 #[cfg(long_tests)]
+mod images;
+#[cfg(long_tests)]
 mod inbound_webhooks;
 #[cfg(long_tests)]
 mod jobs;

@@ -16,8 +16,10 @@ pub struct HttpAnswer {
     pub code: u16,
     /// Its headers, as they came.
     pub head: String,
-    /// Its body.
+    /// Its body as text.
     pub body: String,
+    /// Its body.
+    pub bytes: Vec<u8>,
 }
 
 /// Gets a path from `127.0.0.1:<port>`.
@@ -63,8 +65,9 @@ pub fn http_request(
         head.push_str(&format!("{name}: {value}\r\n"));
     }
     stream.write_all(&[head.as_bytes(), b"\r\n", body].concat())?;
-    let mut text = String::new();
-    stream.read_to_string(&mut text)?;
+    let mut bytes = Vec::new();
+    stream.read_to_end(&mut bytes)?;
+    let text = String::from_utf8_lossy(&bytes);
     let (head, body) = text
         .split_once("\r\n\r\n")
         .context("an answer without a body")?;
@@ -77,5 +80,6 @@ pub fn http_request(
         code,
         head: head.to_owned(),
         body: body.to_owned(),
+        bytes: bytes[head.len() + 4..].to_vec(),
     })
 }

@@ -1,0 +1,53 @@
+//! The image library, and the upload of a logo.
+
+use tests::Browser;
+
+use super::open;
+use crate::images::logo;
+use crate::world::World;
+
+const DROP_SVG: &str = "{
+    const dataTransfer = new DataTransfer();
+    dataTransfer.items.add(new File(['<svg/>'], '<b>.png'));
+    document.body.dispatchEvent(new DragEvent('drop', { dataTransfer, bubbles: true }));
+}";
+
+#[tokio::test]
+async fn an_image_is_uploaded_hidden_deleted_and_used_as_a_logo() -> anyhow::Result<()> {
+    let Some(browser) = Browser::start() else {
+        return Ok(());
+    };
+    let world = World::start_with("").await?;
+    let file = world.directory.path().join("logo.png");
+    std::fs::write(&file, logo())?;
+    let tab = open(&browser, &world).await?;
+    let console = format!("http://{}/console", world.node.http());
+    tab.visit(&format!("{console}/images")).await?;
+    tab.wait_for_text("No public URL").await?;
+    tab.upload("Upload images", &file).await?;
+    tab.wait_for("document.querySelector('.images img')?.naturalWidth === 301")
+        .await?;
+    tab.evaluate(DROP_SVG)?;
+    tab.wait_for_text("<b>.png: SVG is not supported").await?;
+    tab.check_accessibility().await?;
+    tab.click("Copy URL").await?;
+    tab.wait_for_text("The URL is copied.").await?;
+    tab.click("Hide").await?;
+    tab.click("Hidden images (1)").await?;
+    tab.click("Delete logo.png").await?;
+    tab.click("Delete permanently").await?;
+    tab.wait_for_text("The image is deleted.").await?;
+
+    tab.click("Home").await?;
+    tab.click("Set your sender and brand").await?;
+    tab.upload("Upload logo", &file).await?;
+    tab.wait_for_text("Enter the public URL").await?;
+    tab.fill("Public URL", "https://links.shop.example/")
+        .await?;
+    tab.upload("Upload logo", &file).await?;
+    let url = "document.querySelector('[name$=logo]').value";
+    tab.wait_for(&format!(
+        "{url}.startsWith('https://links.shop.example/m/i/')"
+    ))
+    .await
+}

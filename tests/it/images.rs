@@ -1,0 +1,134 @@
+//! Uploaded images: every node serves them, backups contain them, and emails link to them.
+
+use std::io::Cursor;
+use std::path::Path;
+
+use journey_client::{Client, wire};
+use journey_types::Value;
+use rand::{RngCore as _, SeedableRng as _};
+use tests::{
+    ClusterPlan, ClusterProcess, MailServer, free_address, http_get, http_post, wait_until,
+};
+
+use crate::cluster_world::{client_of, ctl_of};
+use crate::restore::Original;
+use crate::security::ClosedNode;
+use crate::world::{World, accept, event_with, programs, publish};
+
+/// A PNG that is stored unchanged, and is served in several chunks.
+pub(crate) fn logo() -> Vec<u8> {
+    let (mut pixels, mut file) = (image::RgbImage::new(301, 120), Cursor::new(Vec::new()));
+    rand::rngs::SmallRng::seed_from_u64(1).fill_bytes(&mut pixels);
+    pixels.write_to(&mut file, image::ImageFormat::Png).unwrap();
+    file.into_inner()
+}
+
+async fn upload(client: &Client) -> anyhow::Result<wire::Image> {
+    let (name, content) = ("logo.png".to_owned(), logo().into());
+    let request = wire::UploadImageRequest { name, content };
+    Ok(client.upload_image(request).await?)
+}
+
+async fn list(client: &Client) -> anyhow::Result<Vec<wire::Image>> {
+    Ok(client.list_images(Default::default()).await?.images)
+}
+
+fn expect_logo(address: &str, path: &str) -> anyhow::Result<()> {
+    let response = http_get(address, path)?;
+    for part in [" 200 ", "image/png", "31536000, immutable", "nosniff"] {
+        anyhow::ensure!(response.head.contains(part), response.head);
+    }
+    assert!(response.bytes == logo());
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn every_node_serves_an_image_even_without_a_quorum() -> anyhow::Result<()> {
+    let mut cluster = ClusterProcess::start_as(&programs(), ClusterPlan::of(3, 3)).await?;
+    let client = client_of(&cluster, 0).await?;
+    let image = wait_until("the upload", async || upload(&client).await.ok()).await?;
+    let ctl = ctl_of(&cluster);
+    let listed = wait_until("the list", async || ctl.json(&["image", "list"]).ok()).await?;
+    assert_eq!(listed[0]["path"], image.path);
+    let other = cluster.nodes()[2].http().to_owned();
+    let is_served = async || expect_logo(&other, &image.path).ok();
+    wait_until("the image on another node", is_served).await?;
+    cluster.node(0).kill()?;
+    cluster.node(1).kill()?;
+    expect_logo(&other, &image.path)
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_restored_cluster_serves_an_image() -> anyhow::Result<()> {
+    let mut original = Original::start_as(|programs| programs).await?;
+    let image = upload(&original.client).await?;
+    original.back_up()?;
+    original.node.terminate()?;
+    let (node, client, _) = original.restored("restored", &[]).await?;
+    expect_logo(node.http(), &image.path)?;
+    assert_eq!(list(&client).await?, [image]);
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_workspace_has_its_own_images_and_only_an_admin_deletes_them() -> anyhow::Result<()> {
+    let closed = ClosedNode::start().await?;
+    let (shop, _) = closed.caller(&[wire::Role::Author], &["shop"]).await?;
+    let (other, _) = closed.caller(&[wire::Role::Author], &["other"]).await?;
+    let wire::Image { id, path, .. } = upload(&shop).await?;
+    assert_eq!(list(&other).await?, []);
+    assert_ne!(upload(&other).await?.id, id);
+    let delete = wire::DeleteImageRequest { id: id.clone() };
+    let hide = wire::HideImageRequest { id, unhide: false };
+    let foreign = other.hide_image(hide.clone()).await;
+    assert!(foreign.unwrap_err().is_not_found());
+    shop.hide_image(hide).await?;
+    assert_eq!(list(&shop).await?, []);
+    expect_logo(closed.node.http(), &path)?;
+    assert_eq!([upload(&shop).await?], *list(&shop).await?);
+
+    let as_author = shop.delete_image(delete.clone()).await;
+    assert!(as_author.unwrap_err().is_permission_denied());
+    closed.admin.delete_image(delete).await?;
+    let gone = http_get(closed.node.http(), &path)?;
+    assert!(gone.code == 404 && gone.head.contains("no-store"));
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_image_gets_the_public_url_that_is_set_later() -> anyhow::Result<()> {
+    let (server, public) = (MailServer::start()?, free_address()?);
+    let world = World::start_with(&format!(
+        "[public]\nlisten = '{public}'\n[connectors.mail]\nkind = 'smtp'\nserver = '{}'\n\
+         tls = 'none'\nfrom = 'node@shop.example'",
+        server.address()
+    ))
+    .await?;
+    let file = world.directory.path().join("logo.png");
+    std::fs::write(&file, logo())?;
+    let run = |group, verb, file: &Path| world.ctl.run(&[group, verb, file.to_str().unwrap()]);
+    let uploaded = run("image", "upload", &file)?;
+    assert!(uploaded.stderr.contains("no public URL"), "{uploaded:?}");
+    let path = uploaded.stdout.trim();
+    expect_logo(&public, path)?;
+    let anonymous = http_post(world.node.http(), "/console/images/upload?name=a", "")?;
+    assert!(anonymous.code == 403 && anonymous.body.starts_with("{\"error\""));
+
+    let text = format!(
+        "journey: hi\nentry: [ {{ event: identify }} ]\npolicy: {{ purpose: service }}\n\
+         steps: {{ hi: {{ message: {{ content: hi, channels: [email] }} }} }}\n---\n\
+         content: hi\nvariants: [ {{ channel: email, subject: Hi, markdown: '![Logo]({path})' }} ]\n"
+    );
+    let file = file.with_extension("yaml");
+    std::fs::write(&file, text)?;
+    let published = format!("{:?}", run("journey", "publish", &file)?);
+    assert!(published.contains("has an image, but"), "{published}");
+    publish(&world.client, "brand: b\npublic_url: https://l.example").await?;
+    let email = [("email", Value::text("ann@shop.example"))];
+    accept(&world.client, event_with("ann", "1", "identify", &email)).await?;
+    let mail = wait_until("the email", async || server.received().pop()).await?;
+    let html = mail.content.replace("=\n", "");
+    let url = format!("\"https://l.example{path}\"");
+    assert!(html.contains(&url), "{html}");
+    Ok(())
+}
