@@ -98,6 +98,9 @@ pub const CREDIT_DEFAULT: u32 = 100;
 /// outcomes that it has received. After the timeout, the worker closes anyway.
 pub const STREAM_END_MAX: Duration = Duration::from_secs(5);
 
+/// Maximum size of an image file that a node accepts. Clients do not send a larger file.
+pub const IMAGE_FILE_SIZE_BYTES_MAX: usize = 15 * 1024 * 1024;
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -111,6 +114,3 @@ mod tests {
         assert!(!ends_sample(second, Duration::MAX, 0));
     }
 }
-
-/// Maximum size of an image file that a node accepts. Clients do not send a larger file.
-pub const IMAGE_FILE_SIZE_BYTES_MAX: usize = 15 * 1024 * 1024;
