@@ -278,3 +278,30 @@ async fn an_address_gets_one_copy_also_after_a_crash() -> anyhow::Result<()> {
     );
     Ok(())
 }
+
+#[tokio::test]
+async fn a_file_is_sent_only_in_its_own_format() -> anyhow::Result<()> {
+    let world = subscribers().await?;
+    let html = "<!DOCTYPE html>\n<html><body>\n\n    <p>Spring</p>\n</body></html>\n";
+    let mjml = "<mj-section><mj-column><mj-text><p>Spring</p></mj-text></mj-column></mj-section>";
+    for (format, text) in [("html", html), ("mjml", mjml)] {
+        let (file, flag) = (world.file(format, text)?, format!("--{format}"));
+        let words = |flag| {
+            send(
+                format,
+                &["--segment", "uk", "--subject", format, flag, &file],
+            )
+        };
+        assert_rejected(&world, &words("--markdown"), &format!("use {flag} instead"));
+        run(&world, &words(&flag))?;
+        let id = wait_until("the email", async || {
+            let listed = world.client.list_inbox_emails(Default::default()).await;
+            let mut emails = listed.ok()?.emails.into_iter();
+            Some(emails.find(|it| it.subject == format)?.id)
+        });
+        let request = wire::GetInboxEmailRequest { id: id.await? };
+        let email = world.client.get_inbox_email(request).await?.email.unwrap();
+        assert!(email.html.contains("<p>Spring</p>"), "{}", email.html);
+    }
+    Ok(())
+}

@@ -1,5 +1,6 @@
 //! Detects the kind of each document in a file and parses it.
 
+pub(crate) mod body_format;
 pub(crate) mod canonical;
 pub(crate) mod care;
 mod content;

@@ -35,6 +35,7 @@ pub use catalog::{
 };
 pub use check::{CheckReport, CheckedDocument, CheckedSchedule, Surroundings, check, check_within};
 pub use diagnostic::{Diagnostic, Severity, Source};
+pub use document::body_format::document_format;
 pub use document::care::{
     BAD_OUTCOMES, BadOutcome, CareField, CareRules, Contagion, Detector, DetectorRule, EMOTIONS,
     Failure, IntentRule, Restraint, SENTIMENT, STRUGGLE_BEGINS_AT, STRUGGLE_EVENTS, Scorer, Signal,

@@ -60,7 +60,7 @@ pub enum BroadcastCommand {
 /// `journeyctl broadcast send …`
 #[derive(Debug, Args)]
 #[command(group = ArgGroup::new("audience").required(true).multiple(true).args(["segments", "condition", "all"]))]
-#[command(group = ArgGroup::new("message").required(true).args(["content", "markdown"]))]
+#[command(group = ArgGroup::new("message").required(true).args(["content", "markdown", "html", "mjml"]))]
 pub struct SendArguments {
     /// Name of the new broadcast, such as `march`.
     #[arg(value_name = "NAME", value_parser = id_of)]
@@ -86,7 +86,13 @@ pub struct SendArguments {
     /// Send an email with the body in this Markdown file.
     #[arg(long, value_name = "FILE", requires = "subject")]
     pub markdown: Option<PathBuf>,
-    /// Subject of the email, with --markdown.
+    /// Send an email with the body in this HTML file.
+    #[arg(long, value_name = "FILE", requires = "subject")]
+    pub html: Option<PathBuf>,
+    /// Send an email with the body in this MJML file.
+    #[arg(long, value_name = "FILE", requires = "subject")]
+    pub mjml: Option<PathBuf>,
+    /// Subject of the email, with --markdown, --html or --mjml.
     #[arg(long, value_name = "TEXT", conflicts_with = "content")]
     pub subject: Option<String>,
     /// Send at this date and time, such as `2037-05-01 09:00` [default: now].

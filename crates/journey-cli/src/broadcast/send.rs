@@ -8,7 +8,7 @@ use journey_client::wire::diagnostic::Severity;
 use journey_client::{Client, wire};
 use journey_edit::broadcast::{Audience, Broadcast, Goal, Schedule, check_message, name_of};
 use journey_edit::{Value, document};
-use journey_model::SERVICE_PURPOSE;
+use journey_model::{SERVICE_PURPOSE, document_format};
 use serde_json::json;
 
 use super::{Status, settings_json};
@@ -117,7 +117,12 @@ fn settings(arguments: &SendArguments, workspace: &str) -> anyhow::Result<Broadc
 
 /// The content document to copy.
 async fn message(arguments: &SendArguments, client: &Client) -> anyhow::Result<Value> {
-    if let Some(path) = &arguments.markdown {
+    let files = [
+        ("markdown", &arguments.markdown),
+        ("html", &arguments.html),
+        ("mjml", &arguments.mjml),
+    ];
+    if let Some((format, Some(path))) = files.into_iter().find(|(_, path)| path.is_some()) {
         anyhow::ensure!(
             !path.is_dir(),
             "{} is a directory; specify a file",
@@ -126,6 +131,13 @@ async fn message(arguments: &SendArguments, client: &Client) -> anyhow::Result<V
         let body = document_files::read(std::slice::from_ref(path))?
             .remove(0)
             .text;
+        if let Some(actual) = document_format(&body).filter(|it| *it != format) {
+            anyhow::bail!(
+                "{} is an {} document; use --{actual} instead of --{format}",
+                path.display(),
+                actual.to_uppercase()
+            );
+        }
         let variant = Value::map([
             ("channel", "email".into()),
             (
@@ -133,7 +145,7 @@ async fn message(arguments: &SendArguments, client: &Client) -> anyhow::Result<V
                 arguments.subject.clone().unwrap_or_default().into(),
             ),
             (
-                "markdown",
+                format,
                 body.trim_start_matches('\u{feff}')
                     .replace("\r\n", "\n")
                     .into(),

@@ -11,6 +11,7 @@ use journey_expression::{Budget, Lint, may_be_absent, nearest};
 use journey_types::sms::{TEMPLATE_ID, VARIABLE_PREFIX};
 use journey_types::{Channel, ContentId, ContentVersion, TemplateId, Value};
 
+use crate::document::body_format::document_format;
 use crate::document::owners;
 use crate::document::request_template::read_request;
 use crate::reader::{Fields, Known, Reader, optional};
@@ -247,6 +248,14 @@ fn check_literals(reader: &mut Reader<'_, '_>, templates: &Templates<'_>) {
             reader.problems.error(node.span.clone(), message, fix);
         }
         let is_markup = [HTML, MARKDOWN, MJML].contains(&field.as_str());
+        if let Some(format) = document_format(source).filter(|it| is_markup && *it != field) {
+            let name = format.to_uppercase();
+            let message =
+                format!("`{field}` contains an {name} document, which will not display correctly");
+            let fix = format!("change the format to {name}: use `{format}` instead of `{field}`");
+            let place = reader.place_of(node, source, 0..0);
+            reader.problems.warning(place, message, fix);
+        }
         if is_markup
             && !source.contains("base-url")
             && let Some(link) = relative_links(source).next()

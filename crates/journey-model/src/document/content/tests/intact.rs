@@ -140,3 +140,19 @@ fn a_literal_that_can_never_be_sent_is_reported() {
         );
     }
 }
+
+#[test]
+fn a_document_in_the_field_of_another_format_is_a_warning() {
+    let page = "<!-- v2 -->\n<!DOCTYPE html>\n<html><body>Hi</body></html>";
+    for (field, source, advice) in [
+        ("markdown", page, Some("use `html` instead of `markdown`")),
+        ("html", &mjml(""), Some("use `mjml` instead of `html`")),
+        ("html", page, None),
+        ("markdown", "<b>Hi</b>, write `<html>` first", None),
+    ] {
+        let yaml = mail(&[(field, source)]);
+        let report = check(&[Source::new("a.yaml", &yaml)], &Catalog::default()).render();
+        assert_eq!(report.contains("document, which"), advice.is_some());
+        assert!(report.contains(advice.unwrap_or_default()), "{report}");
+    }
+}
