@@ -1,0 +1,51 @@
+// The controls for the condition of a block, which is an `{% if %}` around it.
+
+import { field, h, input, select } from "./controls.js";
+import { setCondition } from "./edits.js";
+
+const CUSTOM = "custom";
+const OPERATORS = [["==", "is"], ["!=", "is not"], ["set", "has a value"], ["unset", "has no value"]];
+const RULE = /^(customer\.traits(?:\.\w+|\[".*?"\])) \| default\(""\) \| string ([=!]=) ("(?:\\["\\]|[^"\\])*")$/;
+
+/** Compares as text, so that a missing trait or a number never fails the message. */
+function expressionOf({ trait, operator, value }) {
+  const [sign, text] = { set: ["!=", ""], unset: ["==", ""] }[operator] ?? [operator, value];
+  return `${trait} | default("") | string ${sign} ${JSON.stringify(text)}`;
+}
+
+function ruleOf(expression) {
+  const [, trait, sign, quoted] = RULE.exec(expression) ?? [];
+  if (!trait) return { trait: expression ? CUSTOM : "", operator: "==", value: "" };
+  const value = JSON.parse(quoted);
+  return { trait, operator: value ? sign : { "!=": "set", "==": "unset" }[sign], value };
+}
+
+export function conditionFields(store) {
+  const current = store.selected.condition?.expression ?? "";
+  const rule = ruleOf(current);
+  const controls = {
+    trait: select([["", "Everyone"], ...store.settings.traits, [CUSTOM, "Custom expression"]], rule.trait, update),
+    operator: select(OPERATORS, rule.operator, update),
+    value: input(rule.value, update),
+    custom: input(current, update, { placeholder: "entry.properties.total > 100" }),
+  };
+  const fields = [field("Operator", controls.operator), field("Value", controls.value), field("Expression", controls.custom)];
+  const problem = h("p.problem.bad", { role: "status" });
+
+  function showFields() {
+    const { trait, operator } = controls;
+    const isRule = trait.value && trait.value !== CUSTOM;
+    [isRule, isRule && operator.value.endsWith("="), trait.value === CUSTOM].forEach((isShown, idx) => { fields[idx].hidden = !isShown; });
+  }
+
+  function update() {
+    const [trait, operator, value] = ["trait", "operator", "value"].map((it) => controls[it].value);
+    if (trait !== CUSTOM) controls.custom.value = trait && expressionOf({ trait, operator, value });
+    const isValid = store.edit(setCondition(store.source, store.selected, controls.custom.value.trim()));
+    problem.textContent = isValid ? "" : "This expression is incomplete, and is not saved.";
+    showFields();
+  }
+
+  showFields();
+  return [field("Show to", controls.trait), ...fields, problem];
+}
