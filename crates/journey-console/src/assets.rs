@@ -26,6 +26,7 @@ pub(crate) static STYLE: Asset = Asset {
         include_str!("assets/styles/review.css"),
         include_str!("assets/styles/audience.css"),
         include_str!("assets/styles/message.css"),
+        include_str!("assets/styles/email-editor.css"),
         include_str!("assets/styles/operations.css"),
         include_str!("assets/styles/access.css"),
         include_str!("assets/styles/insights.css"),
@@ -63,6 +64,29 @@ pub(crate) static ICON: Asset = Asset {
     text: include_str!("assets/icon.svg"),
 };
 
+macro_rules! email_modules {
+    ($($name:literal)*) => { [$(Asset {
+        path: concat!("/console/assets/email/{version}/", $name, ".js"),
+        kind: "text/javascript",
+        text: include_str!(concat!("assets/scripts/email/", $name, ".js")),
+    }),*] };
+}
+
+/// The visual email editor. Its modules import each other, so the version is a directory.
+static EMAIL_MODULES: &[Asset] = &email_modules!(
+    "editor" "blocks" "canvas" "condition" "controls" "drag" "edits" "gallery" "images" "inspector"
+    "parse" "rich-text" "starters" "store"
+);
+
+/// The address of the first module of the visual email editor.
+pub(crate) fn email_editor() -> String {
+    let mut hasher = crc32fast::Hasher::new();
+    for module in EMAIL_MODULES {
+        hasher.update(module.text.as_bytes());
+    }
+    format!("/console/assets/email/{:08x}/editor.js", hasher.finalize())
+}
+
 impl Asset {
     /// Where it lies: another address for each release, so that nobody sees the last one's.
     pub(crate) fn address(&self) -> String {
@@ -76,7 +100,8 @@ impl Asset {
 
 pub(crate) fn routes() -> Router<App> {
     let mut routes = Router::new();
-    for asset in [&STYLE, &SCRIPT, &EDITOR, &CANVAS, &MESSAGE, &ICON] {
+    let assets = [&STYLE, &SCRIPT, &EDITOR, &CANVAS, &MESSAGE, &ICON];
+    for asset in assets.into_iter().chain(EMAIL_MODULES) {
         let answer = || async {
             let kept = "private, max-age=31536000, immutable";
             (

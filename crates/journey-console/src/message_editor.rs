@@ -3,14 +3,18 @@
 //! The whole page is one form, so every button also saves what was typed.
 
 mod controls;
+mod conversion;
+mod format;
 mod page;
 pub(crate) mod preview;
 mod save;
+mod templates;
 mod tools;
 pub(crate) mod variants;
+mod visual;
 
 use axum::Router;
-use axum::routing::post;
+use axum::routing::{get, post};
 
 use crate::address::{path, with_query};
 use crate::app::App;
@@ -24,6 +28,7 @@ pub(crate) fn routes() -> Router<App> {
     let editor = view(page::page).merge(change(save::save));
     Router::new()
         .route(NEW_MESSAGE, change(save::create))
+        .route(templates::ADDRESS, get(templates::list))
         .route("/console/drafts/{draft}/message", editor)
         .route(
             "/console/drafts/{draft}/message/preview",
@@ -38,6 +43,8 @@ struct Selection<'s> {
     content: &'s str,
     /// The index in the content's `variants`.
     variant: usize,
+    /// Whether MJML is shown as text instead of in the visual editor.
+    shows_source: bool,
 }
 
 impl<'s> Selection<'s> {
@@ -46,6 +53,7 @@ impl<'s> Selection<'s> {
             draft: visit.part("draft"),
             content: visit.asked("id"),
             variant: visit.asked("variant").parse().unwrap_or(0),
+            shows_source: visit.asked("view") == "source",
         }
     }
 
@@ -62,7 +70,11 @@ impl<'s> Selection<'s> {
     fn with_query(self, path: String) -> String {
         let variant = (self.variant > 0).then(|| self.variant.to_string());
         let variant = variant.unwrap_or_default();
-        with_query(path, &[("id", self.content), ("variant", &variant)])
+        let view = if self.shows_source { "source" } else { "" };
+        with_query(
+            path,
+            &[("id", self.content), ("variant", &variant), ("view", view)],
+        )
     }
 }
 

@@ -34,6 +34,7 @@ async fn write_newsletter(tab: &Tab<'_>) -> anyhow::Result<()> {
         .await?;
     tab.click("Edit message").await?;
     tab.fill("Subject", "Spring is here").await?;
+    tab.click("Markdown").await?;
     tab.fill("Body", "Our **spring range** has arrived.")
         .await?;
     tab.click("Continue").await?;

@@ -59,6 +59,7 @@ const BROADCAST: &[Action] = &[
     See("1 recipient"),
     Click("Continue"),
     Fill("Subject", "Spring is here"),
+    Click("Markdown"),
     Fill(
         "Body",
         "See our [spring range](https://shop.example/spring).",

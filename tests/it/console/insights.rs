@@ -119,6 +119,7 @@ async fn reviews(tab: &Tab<'_>) -> anyhow::Result<()> {
     tab.click("Create broadcast").await?;
     tab.click("Continue").await?;
     tab.fill("Subject", "Spring is here").await?;
+    tab.click("Markdown").await?;
     tab.fill("Body", "Our spring range has arrived.").await?;
     tab.click("Continue").await?;
     tab.click("Review").await?;

@@ -18,6 +18,7 @@ async fn write_a_message_and_send_a_test() -> anyhow::Result<()> {
     tab.click("Messages").await?;
     tab.fill("Name of the new message", "Thank you").await?;
     tab.click("New message").await?;
+    tab.click("Markdown").await?;
 
     tab.fill("Subject", "Thanks, {{ custmer.id }}").await?;
     tab.wait_for("document.getElementById('problems-subject').innerText.includes('custmer')")

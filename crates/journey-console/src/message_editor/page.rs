@@ -2,12 +2,14 @@
 
 use journey_edit::{Value, document};
 use journey_model::DocumentKind;
+use journey_types::ChannelKind;
 use maud::{Markup, html};
 
 use super::controls::{self, Control};
+use super::format::{self, Format};
 use super::preview::{Rendering, Subject};
 use super::variants::{self, channel_name, text_of};
-use super::{Selection, tools};
+use super::{Selection, templates, tools, visual};
 use crate::address::with_query;
 use crate::app::App;
 use crate::assets;
@@ -42,17 +44,22 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     // The change of a published broadcast is reviewed like that of any journey.
     let broadcast = wizard::sender_of(&draft.text, selection.content);
     let broadcast = broadcast.filter(|it| draft.bases.iter().all(|base| base.id != it.id));
-    let (form, may_change) = (Form { subject, rendering }, visit.may_change());
+    let (form, may_change) = (
+        Form::new(&app, &visit, subject, rendering),
+        visit.may_change(),
+    );
     let main = html! {
         @match &broadcast {
             Some(broadcast) => { (wizard::header(&draft, broadcast, Step::Message, may_change)) }
             None => { (drafts::toolbar(&draft, Editor::Message(selection.content), may_change)) }
         }
         div { (variant_tabs(&content, selection, &visit)) }
-        form.message-editor.halves id={ "message-" (selection.content) "-" (selection.variant) }
+        form.message-editor.halves.is-visual[form.is_visual()] id={ "message-" (selection.content) "-" (selection.variant) }
             method="post" action=(selection.address()) data-autosave
             data-preview=(selection.preview_address()) data-target="preview" {
             (drafts::revision_field(&draft))
+            // Enter in a field presses the first button, which must not be a format.
+            @if may_change { button hidden name="command" value="save" {} }
             fieldset.panel.fields disabled[!may_change] aria-label="Message" {
                 (form.fields(&suggestions, may_change))
                 @if may_change {
@@ -62,6 +69,7 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
                             button.first name="command" value="continue" { "Continue" }
                         }
                     }
+                    @if form.subject.variant.get("mjml").is_some() { (templates::command()) }
                     (form.variant_commands(&suggestions))
                     (form.import_command())
                 }
@@ -74,6 +82,7 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
             }
         }
         script src=(assets::MESSAGE.address()) type="module" {}
+        script src=(assets::email_editor()) type="module" {}
     };
     let section = broadcast.map_or(Section::Drafts, |_| Section::Broadcasts);
     Ok(Page::new(section, "Edit message", main)
@@ -102,19 +111,34 @@ fn variant_tabs(content: &Value, selection: Selection<'_>, visit: &Visit) -> Mar
 struct Form<'f> {
     subject: Subject<'f>,
     rendering: Rendering,
+    kind: ChannelKind,
+    format: Option<Format>,
+    /// The format that the user chose, if the body cannot be converted to it.
+    unconfirmed_format: Option<Format>,
+    has_public_url: bool,
 }
 
-impl Form<'_> {
+impl<'f> Form<'f> {
+    fn new(app: &App, visit: &Visit, subject: Subject<'f>, rendering: Rendering) -> Self {
+        let catalog = &subject.compiled.catalog;
+        let workspace = text_of(subject.content, "workspace");
+        let shows_source = Selection::of(visit).shows_source || !visit.may_change();
+        Self {
+            subject,
+            rendering,
+            kind: kind_of(catalog, &workspace, &text_of(subject.variant, "channel")),
+            format: Format::of(subject.variant, shows_source),
+            unconfirmed_format: Format::named(visit.asked("switch")),
+            has_public_url: app.public_url.is_some() || catalog.brand.public_url.is_some(),
+        }
+    }
+
+    fn is_visual(&self) -> bool {
+        self.format == Some(format::VISUAL)
+    }
+
     fn fields(&self, suggestions: &Suggestions, may_change: bool) -> Markup {
-        let variant = self.subject.variant;
-        let Subject {
-            compiled, content, ..
-        } = self.subject;
-        let kind = kind_of(
-            &compiled.catalog,
-            &text_of(content, "workspace"),
-            &text_of(variant, "channel"),
-        );
+        let (variant, kind) = (self.subject.variant, self.kind);
         let (body, advanced) = (
             controls::body_key(variant),
             controls::advanced(variant, kind),
@@ -132,11 +156,25 @@ impl Form<'_> {
             }
             @for control in controls::main(variant, kind).into_iter().filter(|it| !is_used("request") || is_used(it.key)) {
                 @let has_tools = control.key == body && may_change;
-                div.with-tools {
-                    @if has_tools { (tools::formatting(body)) }
-                    (self.control(control))
+                @if has_tools && self.is_visual() {
+                    details.needs-script {
+                        summary { "Personalize the subject" }
+                        (tools::variable_picker(&traits))
+                    }
                 }
-                @if has_tools { (tools::variable_picker(&traits)) }
+                @if has_tools && kind == ChannelKind::Email {
+                    (format::choice(self.format, self.unconfirmed_format))
+                }
+                @if has_tools && self.is_visual() {
+                    @let brand = visual::brand_of(&self.subject.compiled.catalog, self.subject.content);
+                    (visual::editor(&self.control(control), brand, &traits, self.has_public_url))
+                } @else {
+                    div.with-tools {
+                        @if has_tools { (tools::formatting(body)) }
+                        (self.control(control))
+                    }
+                    @if has_tools { (tools::variable_picker(&traits)) }
+                }
             }
             @if !advanced.is_empty() {
                 details open[is_used("layout") || advanced.iter().any(|it| is_used(it.key))] {

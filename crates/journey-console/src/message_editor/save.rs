@@ -3,11 +3,13 @@
 use axum::extract::State;
 use journey_client::wire::GetDocumentRequest;
 use journey_edit::{Value, append, document, id_from_title, replace};
+use journey_model::Catalog;
 use maud::{Markup, html};
 
 use super::controls::{self, EDITABLE};
+use super::format::{self, Format};
 use super::preview::{Rendering, Subject};
-use super::{Selection, variants};
+use super::{Selection, templates, variants, visual};
 use crate::address::with_query;
 use crate::app::App;
 use crate::broadcasts::wizard::{self, Step};
@@ -42,26 +44,20 @@ pub(super) async fn save(app: App, sent: Sent) -> Result<Done, Fault> {
         _ => None,
     };
     let catalog = app.published.compiled(&app.client).await?.catalog;
+    let clear_for = Format::named(sent.field("clear_for"));
+    let (format, mut unconfirmed) = (clear_for.or(Format::named(sent.field("format"))), "");
     let edit = |text: &str| {
         let mut content = typed(text, &sent)?;
-        let (current, locale) = (selection.variant, sent.field("new_locale"));
-        selection.variant = match command {
-            "add" => {
-                let (workspace, channel) = (
-                    variants::text_of(&content, "workspace"),
-                    sent.field("new_channel"),
-                );
-                let kind = crate::published::kind_of(&catalog, &workspace, channel);
-                variants::add(&mut content, variants::blank(channel, kind), locale)?
+        if let Some(format) = format {
+            let brand = visual::brand_of(&catalog, &content);
+            let variant = variants::get_mut(&mut content, selection.variant)?;
+            if format.apply(variant, brand, clear_for.is_some()) {
+                selection.shows_source = format == format::MJML;
+            } else {
+                unconfirmed = format.label;
             }
-            "copy" => {
-                let copy = variants::get(&content, current)?.clone();
-                variants::add(&mut content, copy, locale)?
-            }
-            "remove" => variants::remove(&mut content, current).map(|()| 0)?,
-            "import" => 0,
-            _ => current,
-        };
+        }
+        selection.variant = change_variants(&mut content, &sent, &catalog)?;
         if source.is_some() {
             // The list names tones of the variants that are replaced.
             content.remove("learn_tones");
@@ -81,16 +77,51 @@ pub(super) async fn save(app: App, sent: Sent) -> Result<Done, Fault> {
     let draft = drafts::change(&app, &sent, edit).await?;
     let example = Example::read(|name| sent.field(name));
     let next = with_query(selection.address(), &example.pairs());
-    let next = with_query(next, &[("to", sent.field("to"))]);
-    Ok(match command {
-        "continue" => Done::quiet(Step::Schedule.address(&draft.id, selection.content)),
-        "test" => match send_test(&app, &draft, &sent).await? {
-            Ok(confirmation) => Done::well(next, confirmation),
-            Err(reason) => Done::badly(next, reason),
-        },
-        "save" => Done::well(next, "Message saved."),
-        _ => Done::quiet(next),
+    let next = with_query(next, &[("to", sent.field("to")), ("switch", unconfirmed)]);
+    let outcome = match command {
+        "continue" => {
+            return Ok(Done::quiet(
+                Step::Schedule.address(&draft.id, selection.content),
+            ));
+        }
+        "test" => send_test(&app, &draft, &sent).await?,
+        "template" => {
+            let (name, content) = (
+                sent.field("template_name").trim(),
+                typed(&draft.text, &sent)?,
+            );
+            let variant = variants::get(&content, selection.variant)?;
+            templates::save(&app, name, &content, variant).await?
+        }
+        "save" => Ok("Message saved.".to_owned()),
+        _ => return Ok(Done::quiet(next)),
+    };
+    Ok(match outcome {
+        Ok(confirmation) => Done::well(next, confirmation),
+        Err(reason) => Done::badly(next, reason),
     })
+}
+
+/// Adds, copies or removes a variant if the form asks for it. Returns the variant to show.
+fn change_variants(content: &mut Value, sent: &Sent, catalog: &Catalog) -> Result<usize, Fault> {
+    let (current, locale) = (Selection::of(&sent.visit).variant, sent.field("new_locale"));
+    match sent.field("command") {
+        "add" => {
+            let (workspace, channel) = (
+                variants::text_of(content, "workspace"),
+                sent.field("new_channel"),
+            );
+            let kind = crate::published::kind_of(catalog, &workspace, channel);
+            variants::add(content, variants::blank(channel, kind), locale)
+        }
+        "copy" => {
+            let copy = variants::get(content, current)?.clone();
+            variants::add(content, copy, locale)
+        }
+        "remove" => variants::remove(content, current).map(|()| 0),
+        "import" => Ok(0),
+        _ => Ok(current),
+    }
 }
 
 /// Renders the form without saving it.
@@ -139,11 +170,8 @@ async fn render(app: &App, draft: &OpenDraft, sent: &Sent) -> Result<Rendering, 
 fn typed(text: &str, sent: &Sent) -> Result<Value, Fault> {
     let selection = Selection::of(&sent.visit);
     let mut content = document(text, "content", selection.content)?.value;
-    variants::get(&content, selection.variant)?;
-    if let Some(variants) = content.get_mut("variants") {
-        let variant = &mut variants.items_mut()[selection.variant];
-        controls::apply(variant, |key| sent.all(key).next());
-    }
+    let variant = variants::get_mut(&mut content, selection.variant)?;
+    controls::apply(variant, |key| sent.all(key).next());
     Ok(content)
 }
 

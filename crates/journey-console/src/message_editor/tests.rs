@@ -2,8 +2,10 @@
 
 use journey_dry_run::{Compiled, PreviewReader};
 use journey_edit::{Value, document, replace};
+use journey_model::Brand;
 use journey_types::{ChannelKind, Timestamp};
 
+use super::format::Format;
 use super::preview::{Rendering, Subject};
 use super::variants::{self, text_of};
 use super::{controls, tools};
@@ -37,6 +39,7 @@ fn submit(fields: &[(&str, &'static str)]) -> String {
 fn render(subject: &str, markdown: &str) -> Rendering {
     let mut variant = variants::blank("email", ChannelKind::Email);
     variant.set("subject", subject.into());
+    variant.remove("mjml");
     variant.set("markdown", markdown.into());
     let subject = Subject {
         compiled: &Compiled::default(),
@@ -109,5 +112,47 @@ fn the_picker_can_insert_any_trait() {
             rendering.preview.unwrap().composed.unwrap()["subject"],
             "you"
         );
+    }
+}
+
+/// The variant after a switch of its format, or `None` if the switch needs a confirmation.
+fn switched(key: &str, body: &str, format: &str) -> Option<Value> {
+    let mut variant = Value::map([("channel", "email".into()), (key, body.into())]);
+    let (before, format) = (variant.clone(), Format::named(format).unwrap());
+    let is_switched = format.apply(&mut variant, &Brand::default(), false);
+    assert!(is_switched || variant == before);
+    is_switched.then_some(variant)
+}
+
+#[test]
+fn markdown_becomes_blocks_with_its_template_tags_intact() {
+    let name = "{{ customer.traits.a_b_c | default(\"<*you*>\") }}";
+    let url = "https://shop.example/?a={{ customer.id | d(\"x y\") }}";
+    let markdown = format!("# Hi {name}\n\n**New**\n\n---\n\n[Shop]({url} \"button\")");
+    let variant = switched("markdown", &markdown, "Visual").unwrap();
+    let mjml = text_of(&variant, "mjml");
+    for expected in [
+        &format!("<mj-text><h1>Hi {name}</h1></mj-text>"),
+        "<mj-text><strong>New</strong></mj-text>",
+        "<mj-divider />",
+        &format!("<mj-button href=\"{url}\""),
+    ] {
+        assert!(mjml.contains(expected), "{mjml}");
+    }
+    assert!(variant.get("markdown").is_none());
+}
+
+#[test]
+fn a_switch_of_the_format_never_loses_the_body() {
+    let page = "<!DOCTYPE html>\n<html>\n\n    <table></table></html>";
+    let pasted = switched("markdown", page, "HTML").unwrap();
+    assert_eq!(text_of(&pasted, "html"), page);
+    for (key, body, format) in [
+        ("html", page, "Visual"),
+        ("html", page, "Markdown"),
+        ("mjml", "<mjml></mjml>", "HTML"),
+        ("markdown", "{% for a in b %}\n- a\n{% endfor %}", "Visual"),
+    ] {
+        assert_eq!(switched(key, body, format), None, "{body}");
     }
 }

@@ -15,14 +15,22 @@ pub(crate) fn all(content: &Value) -> &[Value] {
 }
 
 pub(super) fn get(content: &Value, idx: usize) -> Result<&Value, Fault> {
-    let missing = || Fault::not_found("This variant does not exist. Open the message again.");
     all(content).get(idx).ok_or_else(missing)
 }
 
-/// A variant without text. An email is written in Markdown.
+pub(super) fn get_mut(content: &mut Value, idx: usize) -> Result<&mut Value, Fault> {
+    let variants = content.get_mut("variants").ok_or_else(missing)?;
+    variants.items_mut().get_mut(idx).ok_or_else(missing)
+}
+
+fn missing() -> Fault {
+    Fault::not_found("This variant does not exist. Open the message again.")
+}
+
+/// A variant without text. An email starts in the visual editor.
 pub(crate) fn blank(channel: &str, kind: ChannelKind) -> Value {
     let keys: &[&str] = if kind == ChannelKind::Email {
-        &["subject", "markdown"]
+        &["subject", "mjml"]
     } else {
         &["body"]
     };
@@ -67,7 +75,7 @@ pub(super) fn add(content: &mut Value, mut variant: Value, locale: &str) -> Resu
     match locale.trim() {
         "" => drop(variant.remove("locale")),
         locale => {
-            let later = ["subject", "title", "markdown", "body"];
+            let later = ["subject", "title", "markdown", "mjml", "html", "body"];
             variant.set_before("locale", language_tag(locale)?.into(), &later);
         }
     }

@@ -85,6 +85,8 @@ async function load(url, options) {
   document.title = page.title;
   main.className = next.className;
   notice.replaceChildren(...page.getElementById("notice").childNodes);
+  // The parser drops a line break at the start of a text area, and this page is parsed a second time.
+  for (const area of next.querySelectorAll("textarea")) area.prepend("\n");
   show(main, next.innerHTML, reset);
   const target = main.querySelector("[autofocus]");
   if (hasMoved && target) target.focus();

@@ -38,7 +38,7 @@ function insertVariable({ form }) {
   const [option] = document.getElementById("variable").selectedOptions;
   const fallback = JSON.stringify(document.getElementById("fallback").value);
   const filter = option.hasAttribute("data-fallback") ? ` | default(${fallback})` : "";
-  const control = lastTemplate?.isConnected ? lastTemplate : form.querySelector("textarea[data-template]");
+  const control = lastTemplate?.isConnected ? lastTemplate : form.querySelector(".with-tools textarea[data-template]:not(.is-visual *), .is-visual [name=subject]");
   type(control, `{{ ${option.value}${filter} }}`);
 }
 
