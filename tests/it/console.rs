@@ -29,6 +29,7 @@ mod single_sign_on;
 mod standing;
 mod tasks;
 mod team;
+mod visual_editor;
 mod write_keys;
 
 use journey_client::wire;
