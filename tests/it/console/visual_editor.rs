@@ -71,10 +71,10 @@ async fn build_email(tab: &Tab<'_>, world: &World) -> anyhow::Result<()> {
     settings.fill("Fallback", "friend").await?;
     settings.click("Insert variable").await?;
     tab.click("Add Text").await?;
-    tab.type_text("Only for gold")?;
+    tab.type_text("Only for Ann")?;
     settings.click("Condition").await?;
-    settings.select("Show to", "plan").await?;
-    settings.fill("Value", "gold").await?;
+    settings.select("Show to", "first_name").await?;
+    settings.fill("Value", "Ann").await?;
     drag(
         tab,
         "[data-kind=button]",
@@ -126,11 +126,7 @@ async fn two_columns_with_a_logo_arrive_and_stack_on_a_phone() -> anyhow::Result
     let config = crate::engagement::config(&server, &public);
     let world = World::start_with(&format!("{config}listen = '{public}'\n")).await?;
     publish(&world.client, DOCUMENTS).await?;
-    let traits = [
-        ("email", "bo@mail.example"),
-        ("first_name", "Bo"),
-        ("plan", "free"),
-    ];
+    let traits = [("email", "bo@mail.example"), ("first_name", "Bo")];
     let traits = traits.map(|(name, text)| (name, journey_types::Value::text(text)));
     accept(&world.client, event_with("bo", "1", "identify", &traits)).await?;
     let tab = open(&browser, &world).await?;
@@ -203,7 +199,7 @@ async fn an_edit_changes_only_its_block() -> anyhow::Result<()> {
     tab.press("Alt+ArrowDown")?;
     let moved = source(&tab)?;
     assert!(moved.contains("{% endfor %}\n  {%- if "), "{moved}");
-    tab.press("Delete")?;
+    tab.press("Backspace")?;
     assert!(!source(&tab)?.contains("if "));
     tab.press("Control+z")?;
     tab.click("Undo edit").await?;

@@ -75,6 +75,7 @@ pub(super) fn choice(current: Option<Format>, unconfirmed: Option<Format>) -> Ma
                     (format.label)
                 }
             }
+            @if current == Some(VISUAL) { a href="#preview" { "Go to preview" } }
         }
         @if let Some(format) = unconfirmed { div.callout.warn role="alert" {
             p { "This body cannot be converted to the format " (format.label) ", so nothing has changed." }

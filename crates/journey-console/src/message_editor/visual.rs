@@ -24,6 +24,12 @@ pub(super) fn editor(
     traits: &[&str],
     has_public_url: bool,
 ) -> Markup {
+    // An email can be written before the first customer arrives.
+    let traits = if traits.is_empty() {
+        &["first_name"]
+    } else {
+        traits
+    };
     let traits = traits.iter().map(|it| json!([tools::trait_path(it), it]));
     let settings = json!({
         "brand": {

@@ -38,7 +38,9 @@ function insertVariable({ form }) {
   const [option] = document.getElementById("variable").selectedOptions;
   const fallback = JSON.stringify(document.getElementById("fallback").value);
   const filter = option.hasAttribute("data-fallback") ? ` | default(${fallback})` : "";
-  const control = lastTemplate?.isConnected ? lastTemplate : form.querySelector(".with-tools textarea[data-template]:not(.is-visual *), .is-visual [name=subject]");
+  // The visual editor hides the field of the body, and has its own picker.
+  const candidates = [lastTemplate, form.querySelector("textarea[data-template]"), form.elements.subject];
+  const control = candidates.find((it) => it?.isConnected && !it.closest("#visual"));
   type(control, `{{ ${option.value}${filter} }}`);
 }
 

@@ -195,7 +195,7 @@ document.addEventListener("selectionchange", () => {
 
 export function variableTools({ traits, hasPublicUrl }) {
   const first = traits.find(([, name]) => name === "first_name") ?? traits[0];
-  const variable = select([...traits, ["customer.id", "Customer id"], ...(hasPublicUrl ? LINK_VARIABLES : [])], first?.[0]);
+  const variable = select([...traits, ["customer.id", "Customer id"], ...(hasPublicUrl ? LINK_VARIABLES : [])], first[0]);
   const insert = () => {
     const filter = variable.value.startsWith("customer.traits") ? ` | default(${JSON.stringify(fallback.value)})` : "";
     replaceSelection(focusText(), chip(`{{ ${variable.value}${filter} }}`));
