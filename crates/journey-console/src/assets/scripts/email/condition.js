@@ -5,12 +5,12 @@ import { setCondition } from "./edits.js";
 
 const CUSTOM = "custom";
 const OPERATORS = [["==", "is"], ["!=", "is not"], ["set", "has a value"], ["unset", "has no value"]];
-const RULE = /^(customer\.traits(?:\.\w+|\[".*?"\])) \| default\(""\) \| string ([=!]=) ("(?:\\["\\]|[^"\\])*")$/;
+const RULE = /^(customer\.traits(?:\.\w+|\[".*?"\])) \| default\(""\) \| string \| lower ([=!]=) ("(?:\\["\\]|[^"\\])*")$/;
 
-/** Compares as text, so that a missing trait or a number never fails the message. */
+/** Compares as text, so that a missing trait or a number never fails the message. A boolean prints as `True`. */
 function expressionOf({ trait, operator, value }) {
   const [sign, text] = { set: ["!=", ""], unset: ["==", ""] }[operator] ?? [operator, value];
-  return `${trait} | default("") | string ${sign} ${JSON.stringify(text)}`;
+  return `${trait} | default("") | string | lower ${sign} ${JSON.stringify(text.toLowerCase())}`;
 }
 
 function ruleOf(expression) {
@@ -29,7 +29,7 @@ export function conditionFields(store) {
     value: input(rule.value, update),
     custom: input(current, update, { placeholder: "entry.properties.total > 100" }),
   };
-  const fields = [field("Operator", controls.operator), field("Value", controls.value), field("Expression", controls.custom)];
+  const fields = [field("Operator", controls.operator), field("Value", controls.value, "Letter case is ignored."), field("Expression", controls.custom)];
   const problem = h("p.problem.bad", { role: "status" });
 
   function showFields() {
