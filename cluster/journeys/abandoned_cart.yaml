@@ -40,7 +40,7 @@ variants:
       We have kept your cart for you. It is worth **{{ entry.properties.value | money('EUR') }}**, and returns are
       free for 30 days.
 
-      [Return to your cart](https://example.com/cart "button")
+      [Return to your cart](https://shop.example/cart "button")
 ---
 # yaml-language-server: $schema=journeyd.schema.json
 content: cart_offer
@@ -52,4 +52,4 @@ variants:
 
       You get free delivery on the cart you left, because you have bought with us before.
 
-      [Return to your cart](https://example.com/cart "button")
+      [Return to your cart](https://shop.example/cart "button")

@@ -34,7 +34,7 @@ variants:
 
       We will see you on **{{ entry.properties.at | date }} at {{ entry.properties.at | time }}**.
 
-      [Change the appointment](https://example.com/appointments "button")
+      [Change the appointment](https://shop.example/appointments "button")
 ---
 # yaml-language-server: $schema=journeyd.schema.json
 content: appointment_tomorrow
@@ -47,4 +47,4 @@ variants:
 
       We expect you at **{{ entry.properties.at | time }}**.
 
-      [Get directions](https://example.com/stores "button")
+      [Get directions](https://shop.example/stores "button")

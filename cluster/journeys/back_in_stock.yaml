@@ -34,4 +34,4 @@ variants:
 
       You asked for **{{ instance.key }}**. It is in stock again.
 
-      [Order now](https://example.com/products "button")
+      [Order now](https://shop.example/products "button")

@@ -33,5 +33,5 @@ variants:
 
       Delivery is on us today.
 
-      [Choose a present](https://example.com/gifts "button")
+      [Choose a present](https://shop.example/gifts "button")
   - { channel: push, body: "Happy birthday! Delivery is on us today." }

@@ -59,7 +59,7 @@ variants:
 
       Invoice **{{ instance.key }}** is due. If you have just paid it, thank you.
 
-      [Pay the invoice](https://example.com/invoices "button")
+      [Pay the invoice](https://shop.example/invoices "button")
 ---
 # yaml-language-server: $schema=journeyd.schema.json
 content: invoice_last_reminder
@@ -71,5 +71,5 @@ variants:
 
       Please pay invoice **{{ instance.key }}**, or tell us what is wrong with it.
 
-      [Pay the invoice](https://example.com/invoices "button")
+      [Pay the invoice](https://shop.example/invoices "button")
   - { channel: sms, body: "Invoice {{ instance.key }} is overdue. Need help? Just answer." }

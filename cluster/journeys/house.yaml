@@ -14,7 +14,7 @@ exclusive:
 tracking:
   consent: tracking
   purposes: [marketing, service]
-  domains: [example.com]
+  domains: [shop.example]
   utm: { medium: email, campaign: "{journey}" }
 message_log: { keep_for: 30d, purposes: [marketing, service] }
 # Turns on struggle detection, which holds back marketing while a customer has a problem.

@@ -26,7 +26,7 @@ variants:
 
       Our terms change next month.
 
-      [Read the terms](https://example.com/terms "button")
+      [Read the terms](https://shop.example/terms "button")
   - channel: email
     locale: de
     subject: "Neue Bedingungen"
@@ -35,7 +35,7 @@ variants:
 
       Unsere Bedingungen ändern sich nächsten Monat.
 
-      [Bedingungen lesen](https://example.com/terms "button")
+      [Bedingungen lesen](https://shop.example/terms "button")
   - channel: email
     locale: fr
     subject: "Nouvelles conditions"
@@ -44,4 +44,4 @@ variants:
 
       Nos conditions changent le mois prochain.
 
-      [Lire les conditions](https://example.com/terms "button")
+      [Lire les conditions](https://shop.example/terms "button")

@@ -32,4 +32,4 @@ variants:
 
       Only the **black digits** count. Reply with a photo, and we will do the rest.
 
-      [Enter the reading](https://example.com/meter "button")
+      [Enter the reading](https://shop.example/meter "button")

@@ -54,4 +54,4 @@ variants:
 
       We would like to put things right. Tell us when we can reach you.
 
-      [Choose a time](https://example.com/callback "button")
+      [Choose a time](https://shop.example/callback "button")

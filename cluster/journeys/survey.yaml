@@ -45,7 +45,7 @@ variants:
 
       On a scale from 0 to 10, how likely are you to recommend us?
 
-      [Give your answer](https://example.com/survey "button")
+      [Give your answer](https://shop.example/survey "button")
 ---
 # yaml-language-server: $schema=journeyd.schema.json
 content: tell_others
@@ -57,4 +57,4 @@ variants:
 
       We are glad that you liked it. A review helps others to choose.
 
-      [Write a review](https://example.com/reviews "button")
+      [Write a review](https://shop.example/reviews "button")

@@ -39,7 +39,7 @@ variants:
 
       Your first project takes five minutes. Reply to this email, and we will do it together.
 
-      [Start a project](https://example.com/projects "button")
+      [Start a project](https://shop.example/projects "button")
 ---
 # yaml-language-server: $schema=journeyd.schema.json
 content: trial_ends
@@ -51,5 +51,5 @@ variants:
 
       Keep everything as it is, or take your data with you.
 
-      [Choose a plan](https://example.com/plans "button")
+      [Choose a plan](https://shop.example/plans "button")
   - { channel: push, body: "Your trial ends in two days." }

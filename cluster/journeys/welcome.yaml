@@ -56,7 +56,7 @@ variants:
       - **Your sizes**, so that you see only what is in stock
       - **Your favorite brands**, so that you hear about new arrivals first
 
-      [Complete your profile](https://example.com/profile "button")
+      [Complete your profile](https://shop.example/profile "button")
   - channel: push
     body: "Welcome! Complete your profile to get started."
 ---
@@ -71,7 +71,7 @@ variants:
       Complete your profile, and take **10% off** your first order. It takes two answers: your sizes and your
       favorite brands.
 
-      [Get 10% off](https://example.com/profile "button")
+      [Get 10% off](https://shop.example/profile "button")
   - channel: push
     body: "Welcome! Complete your profile and get 10% off."
 ---
@@ -87,4 +87,4 @@ variants:
 
       Two more answers and your shop knows you.
 
-      [Complete your profile](https://example.com/profile "button")
+      [Complete your profile](https://shop.example/profile "button")

@@ -33,4 +33,4 @@ variants:
       New things have arrived since your last order. Is there anything that we could do better? Reply to this
       email and tell us.
 
-      [See what is new](https://example.com/new "button")
+      [See what is new](https://shop.example/new "button")

@@ -103,7 +103,11 @@ pub(crate) fn environment<'s>() -> Environment<'s> {
 }
 
 /// Writes the value of a `{{ … }}`. In HTML, it is escaped and enclosed in marks.
-fn write_value(out: &mut Output<'_>, state: &mut State, value: &Value) -> Result<(), Error> {
+pub(crate) fn write_value(
+    out: &mut Output<'_>,
+    state: &mut State,
+    value: &Value,
+) -> Result<(), Error> {
     variables::charge_output(state, value)?;
     if state.name().ends_with(REQUEST_SUFFIX) {
         return write_typed(out, value);

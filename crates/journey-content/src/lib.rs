@@ -18,6 +18,7 @@
 
 mod anchors;
 mod bare_reads;
+mod bounded;
 mod brand;
 mod check;
 mod check_tag;
@@ -33,6 +34,7 @@ mod finding;
 pub mod fixture;
 mod footer;
 mod foreign_syntax;
+mod foreign_tags;
 mod formats;
 mod growth;
 mod html;
@@ -50,6 +52,8 @@ mod mjml_size;
 mod mjml_verbatim;
 mod partials;
 mod plain_text;
+mod postal_address;
+mod proofread;
 mod request;
 mod requirements;
 mod tags;
@@ -61,13 +65,14 @@ mod variables;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error as _;
+use std::fmt;
 use std::sync::{Arc, OnceLock};
-use std::{fmt, io};
 
 use journey_expression::{EvaluationError, Scope};
 use journey_types::{Channel, ChannelKind, ContentId, ContentVersion, TemplateId, Value};
 use minijinja::Environment;
 
+use self::bounded::Bounded;
 use self::escaping::{BODY, is_html, protect_text_body, unescape};
 use self::filters::{HTML_SUFFIX, Skipped};
 use self::footer::Labels;
@@ -89,10 +94,13 @@ pub use escaping::{DIGEST_BODY_HTML, escape};
 pub use field_names::{HTML, LAYOUT, MARKDOWN, MJML, PUBLIC_REASON, TEXT};
 pub use finding::Finding;
 pub use layout::{DEFAULT_LAYOUT, Layout, NO_LAYOUT};
+pub use limits::GMAIL_CLIP_SIZE_BYTES;
 pub use links::{MessageLinks, has_link_placeholders};
-pub use literals::{invalid_address, relative_links};
+pub use literals::{invalid_address, leftovers, relative_links};
 pub use locale::{LocaleChoice, LocaleFit, canonical_locale};
 pub use partials::{Partials, has_include};
+pub use postal_address::has_postal_address;
+pub use proofread::{CopyProblem, empty_link};
 pub use request::{
     Body, CallRequest, JSON, Json, MissingRecipient, Parameter, REQUEST_TEMPLATES_MAX,
     RequestShape, checked_method, fill_recipient, has_request, is_one_expression, is_request_field,
@@ -561,38 +569,6 @@ fn reason(error: &minijinja::Error) -> String {
         None => part().unwrap_or_else(|| error.kind().to_string()),
     };
     format!("{line}: {words}")
-}
-
-/// A buffer that rejects writes beyond a size limit.
-struct Bounded {
-    bytes: Vec<u8>,
-    size_bytes_max: usize,
-    is_full: bool,
-}
-
-impl Bounded {
-    const fn new(size_bytes_max: usize) -> Self {
-        Self {
-            bytes: Vec::new(),
-            size_bytes_max,
-            is_full: false,
-        }
-    }
-}
-
-impl io::Write for Bounded {
-    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        if self.bytes.len() + bytes.len() > self.size_bytes_max {
-            self.is_full = true;
-            return Err(io::Error::other("the text is larger than its bound"));
-        }
-        self.bytes.extend_from_slice(bytes);
-        Ok(bytes.len())
-    }
-
-    fn flush(&mut self) -> io::Result<()> {
-        Ok(())
-    }
 }
 
 #[cfg(test)]

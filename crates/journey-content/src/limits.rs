@@ -69,6 +69,15 @@ pub(crate) const REPEATED_VALUES_SIZE_BYTES_MAX: usize = 512 * 1024;
 pub(crate) const MARKDOWN_CELLS_MAX: usize = 100_000;
 /// Maximum size of one cache of compiled MJML: about a hundred typical emails. A full cache is emptied.
 pub(crate) const MJML_CACHE_SIZE_BYTES_MAX: usize = 2 * 1024 * 1024;
+/// Size of an email's HTML above which Gmail hides the rest, with the unsubscribe link, behind "View
+/// entire message". A larger email gets a warning.
+pub const GMAIL_CLIP_SIZE_BYTES: usize = 102_000;
+/// Maximum size of another tool's merge tag, without its delimiters. A longer match is ordinary text.
+pub(crate) const FOREIGN_TAG_SIZE_BYTES_MAX: usize = 80;
+/// Maximum number of merge tags that are reported for one template. A pasted email can have hundreds.
+pub(crate) const FOREIGN_TAGS_MAX: usize = 5;
+/// Number of characters on each side of a blank value that its excerpt shows: a few words.
+pub(crate) const EXCERPT_CHARS: usize = 24;
 
 const _: () = assert!(
     MESSAGE_SIZE_BYTES_MAX * 2 <= TURN_SIZE_BYTES_MAX,

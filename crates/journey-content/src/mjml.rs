@@ -77,18 +77,27 @@ pub(crate) fn is_document(mjml: &str) -> bool {
 /// Compiles a template with all its branches at once, at publish. Each tag is replaced with filler
 /// of the same length, so that an error points to the right place.
 pub(crate) fn check(source: &str) -> Option<Finding> {
-    let mut mjml = source.to_owned();
-    let scan = scan(source);
-    if let Some(found) = element_in_set_block(source, &scan.tags) {
+    if let Some(found) = element_in_set_block(source, &scan(source).tags) {
         return Some(found);
     }
+    let mjml = with_filler(source);
+    unknown_element(&mjml).or_else(|| compile(&mjml).err())
+}
+
+/// The size of a template's HTML with all its branches. `None` if the template is invalid.
+pub(crate) fn html_size_bytes(source: &str) -> Option<usize> {
+    compile(&with_filler(source)).ok().map(|html| html.len())
+}
+
+fn with_filler(source: &str) -> String {
+    let (mut mjml, scan) = (source.to_owned(), scan(source));
     let comments = scan.comments.into_iter().map(|it| (it, true));
     let tags = scan.tags.into_iter();
     for (range, is_blank) in tags.map(|it| (it.range, it.is_statement)).chain(comments) {
         let filler = if is_blank { " " } else { "x" };
         mjml.replace_range(range.clone(), &filler.repeat(range.len()));
     }
-    unknown_element(&mjml).or_else(|| compile(&mjml).err())
+    mjml
 }
 
 /// The value of a variable is inserted after the compilation, so it cannot contain MJML.

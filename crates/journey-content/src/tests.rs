@@ -3,6 +3,7 @@
 mod escaping;
 mod foreign_syntax;
 mod locale_filters;
+mod proofread;
 mod statements;
 
 use std::collections::BTreeSet;

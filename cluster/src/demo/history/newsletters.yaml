@@ -8,7 +8,7 @@ variants:
 
       The **merino sweater** is back in five colors, and the **day pack** has a new size.
 
-      [See what is new](https://example.com/new "button")
+      [See what is new](https://shop.example/new "button")
 ---
 content: care_guide
 variants:
@@ -21,7 +21,7 @@ variants:
       2. Leave out the fabric softener.
       3. Dry it on low heat.
 
-      [Read the guide](https://example.com/care "button")
+      [Read the guide](https://shop.example/care "button")
 ---
 content: members_sale
 variants:
@@ -32,7 +32,7 @@ variants:
 
       Thank you for shopping with us, {{ customer.traits.first_name | default('friend') }}. The sale is open to you now.
 
-      [Shop the sale](https://example.com/sale "button")
+      [Shop the sale](https://shop.example/sale "button")
 ---
 content: weekend_picks
 variants:
@@ -43,4 +43,4 @@ variants:
 
       Trail shoes, wool socks and a steel bottle: all you need for a day outside.
 
-      [See the picks](https://example.com/picks "button")
+      [See the picks](https://shop.example/picks "button")

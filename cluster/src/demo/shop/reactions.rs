@@ -80,7 +80,7 @@ impl Shop {
             let mut link = json!({ "effect_id": message.effect_id });
             self.plan_in_mailbox(opened_at, message, OPENED, &link);
             if clicks {
-                link["url"] = "https://example.com/".into();
+                link["url"] = "https://shop.example/".into();
                 self.plan_in_mailbox(clicked_at, message, CLICKED, &link);
             } else if self.happens(2) {
                 link["purpose"] = "marketing".into();
