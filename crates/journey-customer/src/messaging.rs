@@ -53,6 +53,7 @@ pub use self::incident::fact::IncidentFact;
 pub use self::incident::{
     Closing, DeadLetter, IncidentRef, Incidents, Parking, QuarantinedCommand,
 };
+pub use self::message::proofread::ProofreadCopy;
 pub use self::receipts::feedback::{Cohorts, Feedback};
 pub use self::transactional::SendRequest;
 pub use self::transactional::envelope::{AttachmentInfo, Envelope, NamedRecipient};

@@ -15,7 +15,7 @@ use journey_types::{
 use serde::Serialize;
 
 use crate::compile::Compiled;
-use crate::compose::{compose_sample, purpose_of, sms_length};
+use crate::compose::{compose_sample, purpose_of};
 
 /// The customer and the journey context that previews are rendered for.
 #[derive(Debug, Clone)]
@@ -162,7 +162,9 @@ impl PreviewReader {
                     |it: &&Rendered| kind == ChannelKind::Sms && !it.contains_key(TEMPLATE_ID);
                 let sms = stored.as_ref().filter(is_sms).map(|it| {
                     let (plan, url) = (sender.map(|it| it.plan), self.public_url.as_deref());
-                    sms_length(catalog.within(workspace), (channel, it), plan, url)
+                    catalog
+                        .within(workspace)
+                        .sms_length((channel, it), plan, url)
                 });
                 previews.push(Preview {
                     sms,

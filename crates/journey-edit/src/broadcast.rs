@@ -8,6 +8,7 @@
 //! | Audience | The `where` of the trigger |
 //! | Time | A `schedule` trigger, or an `api` trigger for a launch |
 //! | At most once | `reentry: { again: never }` |
+//! | Excluded copies | The `skip_if` of the message |
 //! | Spread | An `experiment` step that assigns each customer to a delayed batch |
 
 mod audience;
@@ -16,6 +17,7 @@ mod schedule;
 mod steps;
 
 use jiff::Timestamp;
+use journey_model::CopyProblem;
 use journey_types::limits::AUTHORED_ID_SIZE_BYTES_MAX;
 use journey_types::{ChannelKind, JourneyId, TimeSpan};
 
@@ -68,6 +70,8 @@ pub struct Broadcast {
     pub spread: TimeSpan,
     /// The conversion goal.
     pub goal: Option<Goal>,
+    /// A copy with one of these problems is not sent.
+    pub excluded: Vec<CopyProblem>,
 }
 
 /// Returns the id of the broadcast with this name. The name can have the prefix already.
@@ -160,6 +164,7 @@ impl Broadcast {
             schedule: None,
             spread: TimeSpan::ZERO,
             goal: None,
+            excluded: Vec::new(),
         }
     }
 
@@ -180,6 +185,7 @@ impl Broadcast {
             schedule: Schedule::of(trigger, &text_at(journey, "zone")),
             spread: steps::spread(steps),
             goal: first("goals").map(Goal::of),
+            excluded: steps::excluded(steps),
         }
     }
 
@@ -260,7 +266,12 @@ impl Broadcast {
             Some(vec![trigger].into()),
             Some(Value::map([("again", "never".into())])),
             self.goal.as_ref().map(|goal| vec![goal.value()].into()),
-            Some(steps::build(&self.id, &self.channels, self.spread)),
+            Some(steps::build(
+                &self.id,
+                &self.channels,
+                self.spread,
+                &self.excluded,
+            )),
         ];
         for (idx, value) in values.into_iter().enumerate() {
             match value {

@@ -207,7 +207,9 @@ impl Document {
         } else if let Self::Journey(plan) = self {
             let omits_inputs = plan.tests.iter().any(|it| it.given.is_empty());
             let syntax = || plan.requests().find_map(|it| it.safeguards_syntax());
-            omits_inputs.then_some("given: []").or_else(syntax)
+            let skips = plan.messages().any(|(_, it)| !it.skip_if.is_empty());
+            let key = omits_inputs.then_some("given: []");
+            key.or(skips.then_some("skip_if")).or_else(syntax)
         } else {
             None
         }

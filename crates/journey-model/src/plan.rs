@@ -417,6 +417,8 @@ pub struct MessageStep {
     pub keep: bool,
     /// Whether the customer's habits determine the channel and the send time.
     pub is_placed_best: bool,
+    /// `skip_if`: a copy with one of these problems is skipped. Sorted.
+    pub skip_if: Vec<journey_content::CopyProblem>,
     /// The question settings of an `ask` step.
     pub ask: Option<Ask>,
 }

@@ -1,5 +1,4 @@
-//! Warns of valid documents that cannot work: conditions that never become true, and the
-//! placeholder links of the templates.
+//! Warns of valid documents that cannot work: conditions that never become true.
 
 use std::collections::BTreeSet;
 
@@ -7,7 +6,7 @@ use journey_customer::engagement::{CLICKED, MACHINE_CLICKED, MACHINE_OPENED, OPE
 use journey_edit::condition::{message_name, past_events, selected_message};
 use journey_edit::{Document, Location, Value};
 use journey_model::{
-    Catalog, DECISION_CLOSED, OUTCOME_IGNORED, STRUGGLE_EVENTS, StepKind, TEXT_SCORED, urls_in,
+    Catalog, DECISION_CLOSED, OUTCOME_IGNORED, STRUGGLE_EVENTS, StepKind, TEXT_SCORED,
 };
 use journey_types::{JourneyId, WorkspaceId};
 use maud::{Markup, html};
@@ -44,8 +43,6 @@ const SPECIAL_EVENTS: [&str; 9] = [
 ];
 /// The keys whose values are conditions.
 const CONDITION_KEYS: [&str; 4] = ["when", "qualify", "only_if", "where"];
-/// The host of the links in the gallery's templates.
-const PLACEHOLDER_HOST: &str = "example.com";
 
 #[derive(Debug)]
 pub(crate) struct Warning {
@@ -149,7 +146,6 @@ impl Check<'_> {
         let path: Vec<&str> = path.iter().map(String::as_str).collect();
         let is_trigger = path.first() == Some(&"entry");
         let events = match (self.document.kind.as_str(), &path[..]) {
-            ("content", ["variants", ..]) => return Vec::from_iter(placeholder_link(text)),
             (
                 "journey",
                 ["entry" | "exit" | "goals", _, "event"] | ["steps", _, "wait_until", _, "event"],
@@ -251,16 +247,6 @@ impl Check<'_> {
             || published
                 .any(|it| matches!(&it.kind, StepKind::Emit(emit) if emit.event.as_str() == event))
     }
-}
-
-fn placeholder_link(text: &str) -> Option<Finding> {
-    let mut urls = urls_in(text).map(|at| &text[at]);
-    let url = urls.find(|it| it.split('/').nth(2) == Some(PLACEHOLDER_HOST))?;
-    let message = format!("The message links to the placeholder `{url}`.");
-    Some((
-        message,
-        html! { "Replace it with a link to your own site." },
-    ))
 }
 
 #[cfg(test)]

@@ -27,6 +27,11 @@ fn every_template_is_valid_alone_and_has_no_warning_beside_the_demo_policy() {
         let draft = source("draft", &template.instantiate("", &none, &none).unwrap());
         let alone = check(std::slice::from_ref(&draft), &Catalog::default());
         assert!(alone.is_publishable(), "{}", alone.render());
+        // The only warnings are for the links that the user has to replace.
+        let is_warned = alone.render().contains("links to the placeholder");
+        assert_eq!(is_warned, draft.text.contains("//example.com/"));
+        let text = draft.text.replace("//example.com/", "//shop.example/");
+        let draft = source("draft", &text);
         let both = check(&[draft, source("house", DEMO_POLICY)], &Catalog::default());
         let mut sources = both.diagnostics.iter().map(|it| &it.source_name);
         assert!(

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use journey_model::{Catalog, EvaluationError, Expression};
+use journey_model::{Catalog, EvaluationError, Expression, Plan};
 use journey_types::{AddressId, Channel, ClusterKey, JourneyId};
 
 use super::command::Command;
@@ -12,7 +12,8 @@ use super::fact::{Fact, FactBody};
 use super::state::CustomerState;
 use super::turn::{EvaluationSubject, Turn};
 use crate::journeys::{OperationCounts, OverrideFact, may_apply};
-use crate::messaging::{Reach, claimed_address, reach};
+use crate::messaging::message::proofread::proofread;
+use crate::messaging::{ProofreadCopy, Reach, claimed_address, reach};
 
 impl CustomerState {
     /// Evaluates a condition on the customer as a turn would, and changes nothing.
@@ -46,6 +47,22 @@ impl CustomerState {
             ..*context
         };
         reach(&Turn::open(self, &context), purpose, channels)
+    }
+
+    /// Renders the customer's copy of a journey's first message, unless it would not reach the
+    /// customer.
+    #[must_use]
+    pub fn proofread(&self, plan: &Plan, context: &DecideContext<'_>) -> Option<ProofreadCopy> {
+        let context = DecideContext {
+            stamp: context.stamp.max(self.stamp),
+            ..*context
+        };
+        let mut turn = Turn::open(self, &context);
+        // A template can read `customer.segments`.
+        if context.may_be_behind {
+            turn.store_conditions_not_due();
+        }
+        proofread(&mut turn, plan)
     }
 
     /// The address for which this customer's copy of a broadcast would compete with others.

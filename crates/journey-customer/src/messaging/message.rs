@@ -9,6 +9,7 @@ mod digest;
 mod dispatch;
 mod fallback;
 mod operations;
+pub(crate) mod proofread;
 pub(crate) mod rulings;
 mod tones;
 mod withdrawal;

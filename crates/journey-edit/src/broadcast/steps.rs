@@ -3,6 +3,7 @@
 //! Only a launch can be paced, and its pace is not part of any document. Batches also work for a
 //! schedule, and they are saved with the draft.
 
+use journey_model::CopyProblem;
 use journey_types::TimeSpan;
 
 use crate::value::Value;
@@ -12,7 +13,12 @@ pub const N_BATCHES: i64 = 10;
 
 const SEND: &str = "send";
 
-pub(super) fn build(content: &str, channels: &[String], spread: TimeSpan) -> Value {
+pub(super) fn build(
+    content: &str,
+    channels: &[String],
+    spread: TimeSpan,
+    excluded: &[CopyProblem],
+) -> Value {
     let mut steps = Value::map([]);
     let interval_ms = spread.ms() / N_BATCHES;
     if interval_ms > 0 {
@@ -30,20 +36,35 @@ pub(super) fn build(content: &str, channels: &[String], spread: TimeSpan) -> Val
     }
     let channels: Vec<Value> = channels.iter().map(|it| it.as_str().into()).collect();
     // An instance stays until its message is sent, so that a stop withdraws the queued messages.
-    let message = Value::map([
+    let mut message = Value::map([
         ("content", content.into()),
         ("channels", channels.into()),
         ("await", "sent".into()),
     ]);
+    if !excluded.is_empty() {
+        let codes: Vec<Value> = excluded.iter().map(|it| it.code().into()).collect();
+        message.set("skip_if", codes.into());
+    }
     steps.set(SEND, Value::map([("message", message)]));
     steps
 }
 
 pub(super) fn channels(steps: &Value) -> Vec<String> {
+    listed(steps, "channels").collect()
+}
+
+pub(super) fn excluded(steps: &Value) -> Vec<CopyProblem> {
+    listed(steps, "skip_if")
+        .filter_map(|it| CopyProblem::of_code(&it))
+        .collect()
+}
+
+fn listed(steps: &Value, key: &str) -> impl Iterator<Item = String> {
     let message = steps.get(SEND).and_then(|step| step.get("message"));
-    let channels = message.and_then(|message| message.get("channels"));
-    let channels = channels.into_iter().flat_map(Value::items);
-    channels.map(Value::scalar_text).collect()
+    let list = message.and_then(|message| message.get(key));
+    list.into_iter()
+        .flat_map(Value::items)
+        .map(Value::scalar_text)
 }
 
 pub(super) fn spread(steps: &Value) -> TimeSpan {

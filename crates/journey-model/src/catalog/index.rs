@@ -153,6 +153,7 @@ impl Catalog {
                     refused: None,
                     keep: false,
                     is_placed_best: false,
+                    skip_if: Vec::new(),
                     ask: None,
                 }
             });

@@ -62,6 +62,7 @@ fn plan_of(content: &Content, purpose: &str) -> Plan {
             refused: None,
             keep: true,
             is_placed_best: false,
+            skip_if: Vec::new(),
             ask: None,
         }),
         next: Target::End,

@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use journey_content::{
     Content, ContentProblem, ContentSite, Finding, HTML, LAYOUT, MARKDOWN, MJML, PLAIN, Variant,
-    canonical_locale, has_include, invalid_address, is_request_field, relative_links,
+    canonical_locale, has_include, invalid_address, is_request_field, leftovers, relative_links,
 };
 use journey_expression::{Budget, Lint, may_be_absent, nearest};
 use journey_types::sms::{TEMPLATE_ID, VARIABLE_PREFIX};
@@ -247,6 +247,10 @@ fn check_literals(reader: &mut Reader<'_, '_>, templates: &Templates<'_>) {
             let message = format!("`{field}` is not a valid email address");
             reader.problems.error(node.span.clone(), message, fix);
         }
+        // The service that gets a request may have merge tags of its own.
+        if !is_request_field(field) {
+            warn_of_leftovers(reader, field, node);
+        }
         let is_markup = [HTML, MARKDOWN, MJML].contains(&field.as_str());
         if let Some(format) = document_format(source).filter(|it| is_markup && *it != field) {
             let name = format.to_uppercase();
@@ -272,6 +276,17 @@ fn check_literals(reader: &mut Reader<'_, '_>, templates: &Templates<'_>) {
             let fix = "write the essential styles as attributes, and remove `inline`";
             reader.problems.warning(place, message, fix);
         }
+    }
+}
+
+/// Warns of merge tags of other tools, of empty and sample links, and of an email that Gmail clips.
+pub(crate) fn warn_of_leftovers(reader: &mut Reader<'_, '_>, field: &str, node: &Node) {
+    let NodeValue::Text(source) = &node.value else {
+        return;
+    };
+    for (range, message, fix) in leftovers(field, source) {
+        let place = reader.place_of(node, source, range);
+        reader.problems.warning(place, message, fix);
     }
 }
 

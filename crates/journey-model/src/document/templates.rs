@@ -9,7 +9,7 @@ use journey_content::{
 use journey_types::email::{domain_of, names_address};
 use journey_types::{TemplateId, Value};
 
-use crate::document::content::place_in;
+use crate::document::content::{place_in, warn_of_leftovers};
 use crate::document::kind::DocumentKind;
 use crate::document::owners;
 use crate::reader::{Fields, Known, Reader};
@@ -130,6 +130,7 @@ fn read_partial(
     let node = fields.require(PARTIAL_BODY, reader.problems)?;
     let body = reader.text(node, "a template, as text,")?;
     if reader.known.is_new {
+        warn_of_leftovers(reader, PARTIAL_BODY, node);
         let findings = check_partial(body, &reader.known.partials, id, &reader.problems.budget);
         for found in findings {
             report(reader, node, found);
@@ -148,6 +149,9 @@ fn read_layout(reader: &mut Reader<'_, '_>, fields: &mut Fields<'_>) -> Option<T
     let mut sources = BTreeMap::new();
     for (name, node) in &nodes {
         sources.insert(*name, reader.text(node, "a template, as text,")?.to_owned());
+        if reader.known.is_new {
+            warn_of_leftovers(reader, name, node);
+        }
     }
     if html.is_some() == mjml.is_some() {
         let message = "a layout needs exactly one of `html` and `mjml`";

@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use journey_customer::{
     CanaryPlaces, Command, CustomerState, DecideContext, Decision, DwellTimes, ExpectedValues,
-    Expiry, Learned, OperationCounts, Reach, Reply, RowsOfIds, preview_operation,
+    Expiry, Learned, OperationCounts, ProofreadCopy, Reach, Reply, RowsOfIds, preview_operation,
 };
-use journey_model::{Catalog, EvaluationError, Expression};
+use journey_model::{Catalog, EvaluationError, Expression, Plan};
 use journey_types::{Channel, ClusterKey, JourneyId, StoredFormat, Timestamp};
 
 use crate::core::{CoreOptions, MemoryBounds, PartitionCore};
@@ -168,6 +168,19 @@ impl OperationPreview {
             .inputs
             .context(&self.options, &self.catalog, state, self.stamp);
         state.reach(purpose, channels, &context)
+    }
+
+    /// Renders the customer's copy of a journey's first message, unless it would not reach the
+    /// customer.
+    #[must_use]
+    pub fn proofread(&self, state: &CustomerState, plan: &Plan) -> Option<ProofreadCopy> {
+        let context = DecideContext {
+            may_be_behind: self.n_sweeps < self.catalog.n_sweeps(),
+            ..self
+                .inputs
+                .context(&self.options, &self.catalog, state, self.stamp)
+        };
+        state.proofread(plan, &context)
     }
 
     /// Returns the result that [`Command::Expire`] would have for the customer.

@@ -71,11 +71,6 @@ fn each_mistake_has_one_warning() {
             "https://other.example/",
             "no link to a tracked domain",
         ),
-        (
-            "subject: Hi",
-            "subject: 'https://example.com/start'",
-            "placeholder",
-        ),
         ("event: message_clicked,", sms.as_str(), "“text” is neither"),
         (
             "event: message_clicked,",

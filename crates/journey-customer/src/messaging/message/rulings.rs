@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use journey_model::{
-    Content, FOOTER_LANGUAGE, LocaleFit, MessageAwait, PUBLIC_REASON, SKIP_REASON,
+    Content, CopyProblem, FOOTER_LANGUAGE, LocaleFit, MessageAwait, PUBLIC_REASON, Rendered,
+    SKIP_REASON,
 };
 use journey_types::limits::EMIT_DEPTH_MAX;
 use journey_types::{
@@ -29,7 +30,7 @@ pub(crate) enum SkipCause {
     Rule(Reason),
     /// Every address of a transactional message is suppressed.
     AddressSuppressed,
-    /// The content skips the message, with the author's explanation.
+    /// The content skips the message, with the author's explanation, or the step's `skip_if` does.
     ContentSkipped(String),
     /// The content does not render, with the error.
     RenderFailed(String),
@@ -117,14 +118,7 @@ impl<'a> Turn<'a> {
                 why,
                 n_fallbacks,
                 held,
-            } => match self.write(intent, &channel) {
-                Ok((_, message)) if message.rendered.contains_key(SKIP_REASON) => {
-                    let reason = &message.rendered[SKIP_REASON];
-                    let end = reason.floor_char_boundary(STATUS_REASON_SIZE_BYTES_MAX);
-                    let cause = SkipCause::ContentSkipped(reason[..end].to_owned());
-                    self.record_skipped(intent, &cause);
-                    message::continue_skipped(self, intent, &cause.code());
-                }
+            } => match self.write_unless_skipped(intent, &channel) {
                 Ok((variant, message)) => {
                     let why = match variant.why {
                         Some(notes) => format!("{why}; {notes}"),
@@ -144,10 +138,13 @@ impl<'a> Turn<'a> {
                         self.record_deferred(intent, until, &reason);
                     }
                 }
-                Err(reason) => {
-                    let cause = SkipCause::RenderFailed(reason);
+                Err(cause) => {
                     self.record_skipped(intent, &cause);
-                    message::fail_rendering(self, intent, cause.code());
+                    if matches!(cause, SkipCause::RenderFailed(_)) {
+                        message::fail_rendering(self, intent, cause.code());
+                    } else {
+                        message::continue_skipped(self, intent, &cause.code());
+                    }
                 }
             },
             Ruling::Defer { until, reason } => self.defer(intent, until, &reason),
@@ -345,8 +342,56 @@ impl<'a> Turn<'a> {
         self.write(intent, channel).err()
     }
 
+    /// Renders a message, unless its template or the step's `skip_if` skips it.
+    fn write_unless_skipped(
+        &mut self,
+        intent: &Intent<'a>,
+        channel: &Channel,
+    ) -> Result<(ChosenVariant, RenderedMessage), SkipCause> {
+        let skip_if = &intent.message.skip_if;
+        let excluded =
+            |it: CopyProblem| SkipCause::ContentSkipped(format!("skip_if {}", it.code()));
+        let (variant, message) = match self.write(intent, channel) {
+            Ok(written) => written,
+            Err(_) if skip_if.contains(&CopyProblem::RenderFailed) => {
+                return Err(excluded(CopyProblem::RenderFailed));
+            }
+            Err(reason) => return Err(SkipCause::RenderFailed(reason)),
+        };
+        if let Some(reason) = message.rendered.get(SKIP_REASON) {
+            let end = reason.floor_char_boundary(STATUS_REASON_SIZE_BYTES_MAX);
+            return Err(SkipCause::ContentSkipped(reason[..end].to_owned()));
+        }
+        let copy = (&variant, &message.rendered);
+        let has = |it: &&CopyProblem| self.find_problem(**it, intent, channel, copy).is_some();
+        match skip_if.iter().find(has) {
+            Some(problem) => Err(excluded(*problem)),
+            None => Ok((variant, message)),
+        }
+    }
+
+    /// Describes a problem of a rendered copy, if the copy has it.
+    pub(super) fn find_problem(
+        &self,
+        problem: CopyProblem,
+        intent: &Intent<'a>,
+        channel: &Channel,
+        (variant, rendered): (&ChosenVariant, &Rendered),
+    ) -> Option<String> {
+        let (catalog, scope) = (self.context.catalog, &*intent.scope);
+        if problem != CopyProblem::BlankValue {
+            return catalog.find_problem(problem, (channel, rendered), intent.plan);
+        }
+        let mut versions = catalog.contents_for(&intent.message.content, scope.entered_at);
+        let content = versions.find(|it| it.version == variant.version)?;
+        let subject = EvaluationSubject::of_fallback(scope, &intent.step.id, intent.plan);
+        let tone = variant.tone.as_deref();
+        self.read(subject, |it| content.blank_value(channel, tone, it))
+            .0
+    }
+
     /// Renders a message. The template of a digest can read its items.
-    fn write(
+    pub(super) fn write(
         &mut self,
         intent: &Intent<'a>,
         channel: &Channel,
@@ -470,13 +515,13 @@ impl<'a> Turn<'a> {
 }
 
 /// A rendered message with its accompanying traits.
-struct RenderedMessage {
-    rendered: BTreeMap<String, String>,
+pub(super) struct RenderedMessage {
+    pub(super) rendered: BTreeMap<String, String>,
     traits: BTreeMap<String, Value>,
 }
 
 /// Which variant of the content is sent.
-struct ChosenVariant {
+pub(super) struct ChosenVariant {
     version: ContentVersion,
     locale: Option<String>,
     /// Set if tone learning chose the variant.

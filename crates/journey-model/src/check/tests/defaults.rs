@@ -187,6 +187,17 @@ fn a_new_key_requires_its_format_even_if_it_changes_nothing() {
 }
 
 #[test]
+fn skip_if_requires_its_format() {
+    let report = check_text(
+        "journey: j\nentry: [ { api: enroll } ]\n\
+         steps: { a: { message: { content: c, channels: [sms], skip_if: [clipped] } } }\n---\n\
+         content: c\nvariants: [ { channel: sms, body: Hi } ]\n",
+    );
+    let required = report.documents[0].required_format;
+    assert_eq!(required, Some(("skip_if", StoredFormat::SAFEGUARDS)));
+}
+
+#[test]
 fn a_brands_sender_and_public_url_require_their_format() {
     for (key, value) in [
         ("sender", "Shop"),

@@ -165,6 +165,8 @@ steps:
       keep: true
       # Uses the channel and hour at which the customer responds most.
       placement: best
+      # Skips each copy that has one of these problems.
+      skip_if: [blank_value]
     # The next step if the message is skipped. Defaults to `next`.
     refused: visit
     # The next step after a failure.

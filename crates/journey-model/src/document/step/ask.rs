@@ -35,6 +35,7 @@ pub(super) fn read(
         refused: context.refused,
         keep: false,
         is_placed_best: true,
+        skip_if: Vec::new(),
         ask: Some(Ask { traits, max, per }),
     })
 }

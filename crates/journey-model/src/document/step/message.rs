@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use journey_content::{BareRead, Needs, lacks};
+use journey_content::{BareRead, CopyProblem, Needs, lacks};
 use journey_expression::{Lint, nearest, one_of};
 use journey_types::{Channel, ContentId, Value};
 
@@ -32,6 +32,9 @@ pub(super) fn read(
     let best = fields
         .take("placement")
         .and_then(|node| reader.word(node, &[("best", ())]));
+    let skip_if = fields
+        .take("skip_if")
+        .map(|node| read_problems(reader, node));
     if let Some(misplaced) = fields.take_misplaced("refused") {
         let message = "`refused` belongs next to `message`, not inside it";
         let advice = "move it to the step, next to `next`";
@@ -52,9 +55,19 @@ pub(super) fn read(
         awaits: awaits?,
         keep: keep?,
         is_placed_best: best.is_some(),
+        skip_if: skip_if.unwrap_or_default(),
         ask: None,
         refused: context.refused,
     })
+}
+
+fn read_problems(reader: &mut Reader<'_, '_>, node: &Node) -> Vec<CopyProblem> {
+    let words = CopyProblem::ALL.map(|it| (it.code(), it));
+    let items = reader.items(node, "problems").iter();
+    let mut problems: Vec<_> = items.filter_map(|it| reader.word(it, &words)).collect();
+    problems.sort_unstable();
+    problems.dedup();
+    problems
 }
 
 pub(crate) fn read_content(reader: &mut Reader<'_, '_>, node: &Node) -> Option<ContentId> {
@@ -201,6 +214,10 @@ fn canonical(message: &MessageStep) -> Value {
     }
     if message.is_placed_best {
         fields.insert("placement".to_owned(), Value::text("best"));
+    }
+    if !message.skip_if.is_empty() {
+        let codes = message.skip_if.iter().map(|it| Value::text(it.code()));
+        fields.insert("skip_if".to_owned(), Value::List(codes.collect()));
     }
     if let Some(ask) = &message.ask {
         fields.insert("traits".to_owned(), texts(&ask.traits));
