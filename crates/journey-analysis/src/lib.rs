@@ -22,3 +22,5 @@ pub mod requests;
 pub mod scan;
 pub mod segments;
 pub mod shared_audiences;
+
+pub use journey_dry_run::compose_sample;

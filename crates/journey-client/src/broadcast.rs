@@ -7,6 +7,7 @@ mod results;
 mod state;
 
 use data_encoding::HEXLOWER;
+use journey_model::CopyProblem;
 use journey_proto::v1 as wire;
 use ring::digest::{SHA256, digest};
 
@@ -96,6 +97,27 @@ pub fn files(text: &str) -> Vec<wire::SourceFile> {
         name: "broadcast".to_owned(),
         text: text.to_owned(),
     }]
+}
+
+/// The request that proofreads the unpublished documents of a broadcast.
+#[must_use]
+pub fn proofread_request(workspace: &str, id: &str, text: &str) -> wire::ProofreadRequest {
+    wire::ProofreadRequest {
+        workspace: workspace.to_owned(),
+        journey: id.to_owned(),
+        files: files(text),
+        ..Default::default()
+    }
+}
+
+/// The groups of a proofreading with their problems, the most serious first.
+pub fn problem_groups(
+    result: &wire::ProofreadResponse,
+) -> impl Iterator<Item = (CopyProblem, &wire::ProblemGroup)> {
+    CopyProblem::ALL.into_iter().filter_map(|problem| {
+        let group = result.groups.iter().find(|it| it.problem == problem.code());
+        Some((problem, group?))
+    })
 }
 
 /// Launches a broadcast to the customers who match `audience`, if its state is [`State::Ready`].

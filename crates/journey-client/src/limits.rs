@@ -5,20 +5,32 @@ use std::time::Duration;
 use journey_types::Backoff;
 
 /// An estimate continues past its time budget until it has read this many customers. Otherwise, a
-/// busy node would show sampling errors in a list of a few hundred.
+/// busy node would show large sampling errors.
 const SMALL_SAMPLE_CUSTOMERS: u64 = 2_000;
 /// The multiple of its time budget after which even a small sample ends, because a user is waiting.
 const SMALL_SAMPLE_BUDGETS_MAX: u32 = 4;
 
-/// Whether an estimate stops after reading `n_customers`.
-pub(crate) fn ends_sample(elapsed: Duration, budget: Duration, n_customers: u64) -> bool {
-    let is_small = n_customers < SMALL_SAMPLE_CUSTOMERS;
-    elapsed
-        >= budget.saturating_mul(if is_small {
-            SMALL_SAMPLE_BUDGETS_MAX
-        } else {
-            1
-        })
+/// A workspace with at most this many customers is read to its end. Its users know their numbers.
+pub const EXACT_CUSTOMERS_MAX: u32 = 10_000;
+/// The time after which even such a workspace gets an estimate. The scan also passes the customers
+/// of all other workspaces.
+const EXACT_TIME_MAX: Duration = Duration::from_secs(30);
+
+/// Whether an estimate stops after reading `n_customers`, which are the share `progress` of all.
+pub(crate) fn ends_sample(
+    elapsed: Duration,
+    budget: Duration,
+    (n_customers, progress): (u64, f64),
+) -> bool {
+    let is_small_list = n_customers as f64 <= f64::from(EXACT_CUSTOMERS_MAX) * progress;
+    let n_budgets = if n_customers < SMALL_SAMPLE_CUSTOMERS {
+        SMALL_SAMPLE_BUDGETS_MAX
+    } else {
+        1
+    };
+    // Without a budget, the caller wants only the first page.
+    let continues = is_small_list && !budget.is_zero() && elapsed < EXACT_TIME_MAX;
+    !continues && elapsed >= budget.saturating_mul(n_budgets)
 }
 
 /// Maximum number of batches queued on one ingest stream: enough to hide commit latency, and few
@@ -108,9 +120,15 @@ mod tests {
     #[test]
     fn a_small_sample_gets_more_time() {
         let second = Duration::from_secs(1);
-        assert!(ends_sample(second, second, SMALL_SAMPLE_CUSTOMERS));
-        assert!(!ends_sample(second, second, 308));
-        assert!(ends_sample(second * SMALL_SAMPLE_BUDGETS_MAX, second, 308));
-        assert!(!ends_sample(second, Duration::MAX, 0));
+        assert!(ends_sample(second, second, (SMALL_SAMPLE_CUSTOMERS, 0.01)));
+        assert!(!ends_sample(second, second, (308, 0.01)));
+        assert!(ends_sample(
+            second * SMALL_SAMPLE_BUDGETS_MAX,
+            second,
+            (308, 0.01)
+        ));
+        assert!(!ends_sample(second * 20, second, (300, 0.97)));
+        assert!(ends_sample(EXACT_TIME_MAX, second, (300, 0.97)));
+        assert!(!ends_sample(second, Duration::MAX, (0, 0.5)));
     }
 }

@@ -118,6 +118,7 @@ paged! {
     ChangeRejectedEventsRequest => ChangeRejectedEventsResponse, add_page;
     CountAudienceRequest => CountAudienceResponse;
     ForecastRequest => ForecastResponse;
+    ProofreadRequest => ProofreadResponse, crate::add_proofreading;
     GetAtlasRequest => Atlas, |all, page| all.journeys.extend(page.journeys);
     GetCustomerJourneyMapRequest => GetCustomerJourneyMapResponse,
         |all, page| all.instances.extend(page.instances);

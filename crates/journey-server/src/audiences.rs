@@ -1,4 +1,7 @@
-//! `AudienceService`: counts audiences, and lists the fields that conditions can use.
+//! `AudienceService`: counts audiences, proofreads broadcasts, and lists the fields that conditions
+//! can use.
+
+mod proofread;
 
 use std::sync::Arc;
 
@@ -52,6 +55,22 @@ impl AudienceService for AudienceApi {
         if !may_see_personal_data(&request) {
             page.sample.clear();
             page.condition_error.clear();
+        }
+        Ok(Response::new(page))
+    }
+
+    async fn proofread(
+        &self,
+        request: Request<wire::ProofreadRequest>,
+    ) -> Result<Response<wire::ProofreadResponse>, Status> {
+        let scope = RequestScope::of(request.metadata())?;
+        let mut page = Box::pin(proofread::page(&self.node, &scope, request.get_ref())).await?;
+        if !may_see_personal_data(&request) {
+            page.message.clear();
+            for group in &mut page.groups {
+                group.example_customer_id.clear();
+                group.example.clear();
+            }
         }
         Ok(Response::new(page))
     }

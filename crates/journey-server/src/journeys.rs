@@ -62,7 +62,7 @@ impl JourneyService for JourneyApi {
             &sources,
             &mut report,
         );
-        message_links::warn(&self.node, &sources, &mut report);
+        message_links::review(&self.node, &sources, &mut report);
         report.warn_of_schedules(self.node.now(), catalog.stored_format);
         let now = self.node.now();
         let schedules = report.schedules.iter().map(|it| wire::SchedulePreview {

@@ -65,6 +65,11 @@ pub(crate) const SEARCHED_NAME_SIZE_BYTES_MAX: usize = 256;
 /// Time budget for one page of a retry of parked instances, an operation preview or a restore
 /// review: well below a caller's timeout. The page then ends, with a token to continue.
 pub(crate) const RETRY_PAGE_MAX: Duration = Duration::from_secs(2);
+/// Time budget for one page of a proofreading: long compared with compiling the request's files, and
+/// short enough for a progress bar.
+pub(crate) const PROOFREAD_PAGE_MAX: Duration = Duration::from_secs(1);
+/// Maximum length of the example of a proofreading problem. A render error can quote a long value.
+pub(crate) const PROOFREAD_EXAMPLE_CHARS_MAX: usize = 256;
 /// Interval at which a worker's credit is rebalanced across nodes. A broken stream to another node
 /// is reopened after twice this interval.
 pub(crate) const FORWARD_STREAM_PAUSE: Duration = Duration::from_millis(250);

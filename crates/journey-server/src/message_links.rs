@@ -1,5 +1,5 @@
 //! Warns of email that endangers the sender's reputation: marketing without a working unsubscribe
-//! link, and any email in a cluster without safe defaults.
+//! link or a postal address, and any email in a cluster without safe defaults.
 
 use journey_model::{
     Catalog, CheckReport, Diagnostic, DocumentKind, Plan, PublishedDocument, SAFE_DEFAULTS_ADVICE,
@@ -17,6 +17,15 @@ type Warning = (String, &'static str);
 
 /// Adds the warnings about the checked contents, journeys and policies.
 pub(crate) fn warn(node: &Node, sources: &[Source], report: &mut CheckReport) {
+    add_warnings(node, sources, report, false);
+}
+
+/// Also warns of a missing postal address. That is a guess, so a publish does not repeat it.
+pub(crate) fn review(node: &Node, sources: &[Source], report: &mut CheckReport) {
+    add_warnings(node, sources, report, true);
+}
+
+fn add_warnings(node: &Node, sources: &[Source], report: &mut CheckReport, is_review: bool) {
     let documents = report.documents.iter().cloned();
     let documents = documents.map(|document| document.published(u32::MAX));
     let documents: Vec<_> = documents.chain(published_partials(node)).collect();
@@ -40,6 +49,9 @@ pub(crate) fn warn(node: &Node, sources: &[Source], report: &mut CheckReport) {
                 .and_then(|it| catalogs[0].newest_plan(&it))
         {
             warnings.extend(missing_link(node, &catalogs, plan));
+            if is_review {
+                warnings.extend(missing_address(&catalogs, plan));
+            }
             let lacks_defaults = catalogs
                 .iter()
                 .all(|it| it.policies.safe_defaults.is_none());
@@ -162,14 +174,7 @@ fn of_default_purpose(node: &Node, catalogs: [&Catalog; 2], policy: &str) -> Vec
 
 /// A document of an earlier catalog replaces that of a later one.
 fn missing_link(node: &Node, catalogs: &[&Catalog], plan: &Plan) -> Option<Warning> {
-    let default = catalogs
-        .iter()
-        .find_map(|it| it.policies.default_purpose.as_ref());
-    let purpose = default.filter(|_| !plan.names_purpose);
-    let purpose = purpose.unwrap_or(&plan.policy.purpose);
-    if purpose == SERVICE_PURPOSE {
-        return None;
-    }
+    let purpose = marketing_purpose(catalogs, plan)?;
     let cause = emails(catalogs, plan)
         .into_iter()
         .find_map(|(id, channel)| {
@@ -181,6 +186,30 @@ fn missing_link(node: &Node, catalogs: &[&Catalog], plan: &Plan) -> Option<Warni
         purpose,
         cause,
     ))
+}
+
+fn missing_address(catalogs: &[&Catalog], plan: &Plan) -> Option<Warning> {
+    marketing_purpose(catalogs, plan)?;
+    let mut emails = emails(catalogs, plan).into_iter();
+    let (id, _) =
+        emails.find(|(id, channel)| Catalog::lacks_postal_address(catalogs, id, channel))?;
+    let message =
+        format!("the marketing email `{id}` shows no postal address, which many countries require");
+    let advice = if catalogs.iter().any(|it| it.brand.address.is_some()) {
+        "write the address in its footer, or use a layout that shows the brand's address"
+    } else {
+        "set the brand's postal address, or write the address in the footer"
+    };
+    Some((message, advice))
+}
+
+/// The purpose of a journey's messages, unless it is `service`.
+fn marketing_purpose<'p>(catalogs: &[&'p Catalog], plan: &'p Plan) -> Option<&'p str> {
+    let default = catalogs
+        .iter()
+        .find_map(|it| it.policies.default_purpose.as_ref());
+    let purpose = default.filter(|_| !plan.names_purpose);
+    Some(purpose.unwrap_or(&plan.policy.purpose).as_str()).filter(|it| *it != SERVICE_PURPOSE)
 }
 
 /// The content and the channel of each email that the journey can send.

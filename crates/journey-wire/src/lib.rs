@@ -22,7 +22,7 @@ mod slots;
 mod stream;
 mod value;
 
-pub use audience::deduplicate_audience;
+pub use audience::{add_proofreading, deduplicate_audience};
 pub use directive::{add_effect, directive_from_wire, directive_to_wire, n_entered};
 pub use event::{EventUnreadable, customer_of, event_from_archive, event_to_wire};
 pub use exact::{ExactFault, exact_map, exact_value, read_map, read_value};

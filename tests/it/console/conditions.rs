@@ -140,7 +140,9 @@ async fn a_journey_has_warnings_only_until_it_can_work() -> anyhow::Result<()> {
         .await?;
     tab.check_accessibility().await?;
 
+    tab.wait_for_text("shows no postal address").await?;
     publish(&world.client, TRACKING).await?;
+    publish(&world.client, "brand: shop\naddress: 1 High Street").await?;
     tab.click("Canvas").await?;
     tab.wait_for_text("No errors").await?;
     let canvas = tab.text("main").await?;

@@ -173,6 +173,7 @@ async fn nothing_is_seen_or_changed_across_workspaces() -> anyhow::Result<()> {
     }
     of_workspace! {
         "AudienceService/CountAudience" count_audience CountAudienceRequest
+        "AudienceService/Proofread" proofread ProofreadRequest
         "ForecastService/Forecast" forecast ForecastRequest
         "CareService/ListQueues" list_queues ListQueuesRequest
         "CustomerService/FindCustomers" find_customers FindCustomersRequest

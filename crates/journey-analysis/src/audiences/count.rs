@@ -126,10 +126,21 @@ fn compile(
     }
     let catalog = node.catalog().within(workspace).serving(workspace);
     let condition = compile_condition(source, &catalog)?;
-    // A purpose asks what a send would do, and a launch rejects such a filter.
-    if !request.purpose.is_empty()
-        && let Some(need) = unrecorded_history(&condition, &catalog)
-    {
+    // A purpose asks what a send would do.
+    if !request.purpose.is_empty() {
+        check_sendable(node, &condition, &catalog)?;
+    }
+    let needs = new_aggregates(node, &condition, &catalog)?;
+    Ok((Some(condition), needs))
+}
+
+/// Rejects an audience that a launch would reject, or for which it would select the wrong customers.
+pub fn check_sendable(
+    node: &Node,
+    condition: &Expression,
+    catalog: &Catalog,
+) -> Result<(), ServerError> {
+    if let Some(need) = unrecorded_history(condition, catalog) {
         let reason = format!(
             "no published segment or journey counts `{}` events in this way; publish a segment \
              with this condition, and send to that segment",
@@ -137,11 +148,7 @@ fn compile(
         );
         return Err(ServerError::Precondition { reason });
     }
-    if !request.purpose.is_empty() {
-        check_segments(&condition, &catalog, |id| is_backfilling(node, id))?;
-    }
-    let needs = new_aggregates(node, &condition, &catalog)?;
-    Ok((Some(condition), needs))
+    check_segments(condition, catalog, |id| is_backfilling(node, id))
 }
 
 impl Count<'_> {
@@ -277,7 +284,8 @@ fn address_hash(address: AddressId) -> u64 {
 }
 
 /// An earlier release lacks the service. Without this, the call would look like an outage.
-fn of_old_node(status: Status) -> Status {
+#[must_use]
+pub fn of_old_node(status: Status) -> Status {
     if status.code() != Code::Unimplemented {
         return status;
     }

@@ -24,6 +24,10 @@ impl Client {
         count_audience, audience_service, CountAudienceRequest => CountAudienceResponse
     );
     unary!(
+        /// Renders a broadcast for one page of its recipients, and groups the copies by problem.
+        proofread, audience_service, ProofreadRequest => ProofreadResponse
+    );
+    unary!(
         /// Lists the traits, events and event properties that have arrived.
         list_fields, audience_service, ListFieldsRequest => ListFieldsResponse
     );
@@ -55,7 +59,7 @@ impl Client {
             total.address_hashes.extend(page.address_hashes);
             total.progress = page.progress;
             if !page.next_page_token.is_empty()
-                && ends_sample(started.elapsed(), budget, total.scanned)
+                && ends_sample(started.elapsed(), budget, (total.scanned, total.progress))
             {
                 break;
             }

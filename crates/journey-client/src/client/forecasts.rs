@@ -49,10 +49,10 @@ impl Client {
                 Err(error) => return Err(error),
             };
             has_failed = false;
-            let has_sample = page.progress > 0.0;
+            let progress = page.progress;
             pages.push(page);
             let n_customers = pages.iter().map(|it| it.customers).sum();
-            if has_sample && ends_sample(started.elapsed(), budget, n_customers) {
+            if progress > 0.0 && ends_sample(started.elapsed(), budget, (n_customers, progress)) {
                 break;
             }
         }
