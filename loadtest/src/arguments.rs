@@ -87,6 +87,12 @@ pub(crate) enum Command {
         #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u32).range(1..=100))]
         rounds: u32,
     },
+    /// Proofread a broadcast for every recipient, then send it and compare the counts.
+    Proofread {
+        /// Recipients of the broadcast.
+        #[arg(long, default_value_t = 100_000, value_parser = clap::value_parser!(u64).range(1..=10_000_000))]
+        recipients: u64,
+    },
     /// Compare the results of two runs.
     Compare {
         /// File with the output of `run -o json`.

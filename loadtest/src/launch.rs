@@ -8,6 +8,7 @@ pub(crate) mod erasure;
 mod estate;
 pub(crate) mod forecast;
 pub(crate) mod mail;
+pub(crate) mod proofread;
 pub(crate) mod reports;
 mod smtp_sink;
 mod timed_calls;

@@ -75,6 +75,9 @@ fn carry_out(program_prefix: &[OsString], command: Command) -> anyhow::Result<()
             rate,
             rounds,
         )),
+        Command::Proofread { recipients } => {
+            runtime()?.block_on(launch::proofread::run(program_prefix, recipients))
+        }
         Command::Reports { customers, calls } => {
             runtime()?.block_on(launch::reports::run(program_prefix, customers, calls))
         }

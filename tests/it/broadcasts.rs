@@ -305,3 +305,46 @@ async fn a_file_is_sent_only_in_its_own_format() -> anyhow::Result<()> {
     }
     Ok(())
 }
+
+const FLAWED: &str = r#"
+content: offer
+variants:
+  - channel: email
+    subject: "Hi {{ customer.traits.first_name }}, an offer"
+    markdown: "[Shop]({{ customer.traits.link | d('') }}) {% for _ in customer.traits.pad | d('') %}{{ customer.traits.pad }}{% endfor %}"
+  - { channel: sms, body: "Hi {{ customer.traits.first_name }}" }
+"#;
+
+#[tokio::test]
+async fn proofreading_counts_the_copies_that_a_send_skips() -> anyhow::Result<()> {
+    let (world, long) = (subscribers().await?, "x".repeat(350));
+    publish(&world.client, FLAWED).await?;
+    let (name, link) = (("first_name", "Bo"), ("link", "https://shop.example"));
+    subscribe(&world, "fine", &[name, link]).await?;
+    subscribe(&world, "blank", &[("first_name", " "), link]).await?;
+    subscribe(&world, "large", &[name, link, ("pad", &long)]).await?;
+    let (phone, sms) = (("phone", "+15550101"), ("preferred_channel", "sms"));
+    subscribe(&world, "texted", &[("first_name", &long), phone, sms]).await?;
+
+    let run = |line: &str| world.ctl.json(&Vec::from_iter(line.split(' ')));
+    let send = "broadcast send offer --content offer --where customer.id!='no_address' --yes \
+                --exclude render_failed,blank_value,empty_link,sms_segments,clipped";
+    let sent = run(send)?;
+    let result = &sent["proofreading"];
+    let groups = result["groups"].as_array().unwrap().iter();
+    let groups = groups.map(|it| json!([it["problem"], it["count"], it["example_customer_id"]]));
+    let expected = json!([
+        ["render_failed", 1, "abroad"],
+        ["blank_value", 1, "blank"],
+        ["empty_link", 1, "ann"],
+        ["sms_segments", 1, "texted"],
+        ["clipped", 1, "large"],
+    ]);
+    assert_eq!(json!(Vec::from_iter(groups)), expected, "{sent}");
+    assert_eq!(json!([result["copies"], result["unsent"]]), json!([6, 5]));
+    assert_eq!(recipients(&world, "offer", 8).await?, ["fine@example.org"]);
+    let copy = run("broadcast proofread --name offer --customer blank")?;
+    assert_eq!(copy["groups"][0]["example"], "subject: “Hi , an offer”");
+    assert_eq!(copy["message"]["subject"], "Hi  , an offer");
+    Ok(())
+}

@@ -451,6 +451,19 @@ fn a_forecast_is_measured_and_verified() -> anyhow::Result<()> {
 }
 
 #[test]
+fn proofreading_has_the_counts_of_the_send() -> anyhow::Result<()> {
+    let output = run(&["proofread", "--recipients", "53"])?;
+    let text = String::from_utf8_lossy(&output.stdout);
+    for part in [
+        "render_failed: 6\nblank_value: 6\nempty_link: 5\n",
+        "checks passed\n",
+    ] {
+        assert!(text.contains(part), "{output:?}");
+    }
+    Ok(())
+}
+
+#[test]
 fn reports_and_searches_are_measured_and_verified() -> anyhow::Result<()> {
     let output = run(&["reports", "--customers", "200", "--calls", "3"])?;
     let text = String::from_utf8_lossy(&output.stdout);

@@ -1,5 +1,6 @@
 //! `journeyctl broadcast`: lists, shows and cancels broadcasts.
 
+mod proofread;
 mod send;
 
 use std::process::ExitCode;
@@ -24,6 +25,17 @@ pub(crate) async fn run(
     match command {
         BroadcastCommand::Send(arguments) => {
             send::run(&arguments, nodes, workspace, output).await?
+        }
+        BroadcastCommand::Proofread { file, id, customer } => {
+            let mut request = wire::ProofreadRequest {
+                workspace: workspace.to_owned(),
+                journey: id.unwrap_or_default(),
+                customer_id: customer.unwrap_or_default(),
+                ..Default::default()
+            };
+            file.map_or(Ok(()), |it| proofread::add_file(&mut request, it))?;
+            let result = proofread::run(&nodes.connect().await?, request).await?;
+            output.print(&proofread::json(&result), proofread::text(&result))?;
         }
         BroadcastCommand::List => {
             let client = nodes.connect().await?.with_partial_results();
@@ -137,6 +149,7 @@ fn settings_json(settings: &Broadcast) -> serde_json::Value {
         "schedule": schedule.map(|it| {
             json!({ "at": it.time.to_string(), "time_zone": it.zone, "local": it.is_local })
         }),
+        "exclude": Vec::from_iter(settings.excluded.iter().map(|it| it.code())),
         "over": settings.spread.to_string(),
         "goal": goal.map(|it| {
             json!({ "event": it.event, "within": it.within, "revenue": it.revenue })

@@ -14,7 +14,7 @@ use crate::document_files;
 use crate::nodes::Nodes;
 use crate::output::{Output, people_text, remark, table_text};
 
-/// No page is requested after this time. With the last page, a forecast takes less than 10 seconds.
+/// No page is requested after this time, unless the workspace is small enough for an exact result.
 const SAMPLING_MAX: Duration = Duration::from_secs(5);
 
 pub(crate) async fn run(

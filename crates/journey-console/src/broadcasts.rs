@@ -6,6 +6,7 @@ mod audience;
 mod create;
 mod facts;
 mod list;
+mod proofread;
 mod results;
 mod review;
 mod settings;
@@ -53,6 +54,9 @@ pub(crate) fn routes() -> Router<App> {
             &step("review"),
             view(review::page).merge(change(review::send)),
         )
+        .route(&step("proofread"), post(proofread::next_page))
+        .route(&step("exclude"), change(proofread::exclude))
+        .route(&step("copy"), view(proofread::copy))
         .route(&step("approve"), change(review::approve))
         .route(&step("duplicate"), change(create::duplicate_draft))
         .route(&step("discard"), change(create::discard))

@@ -33,7 +33,7 @@ pub(crate) async fn run(
     estate
         .start(&directive(JOURNEY, Verb::Launch(Default::default())))
         .await?;
-    let counts = wait_until_sent(&estate, n_emails).await?;
+    let counts = wait_until_sent(&estate, JOURNEY, n_emails).await?;
     let (seconds, resident) = (began.elapsed().as_secs_f64(), estate.resident());
     drop(estate);
 
@@ -59,7 +59,7 @@ pub(crate) async fn run(
 }
 
 /// Starts a node with its customers, and publishes the campaign.
-async fn start(
+pub(super) async fn start(
     prefix: &[OsString],
     sink: &SmtpSink,
     customers: u64,
@@ -91,10 +91,14 @@ async fn start(
 }
 
 /// Waits until the node has durably recorded every email as sent.
-async fn wait_until_sent(estate: &Estate, n_emails: u64) -> anyhow::Result<wire::JourneyCounts> {
+pub(super) async fn wait_until_sent(
+    estate: &Estate,
+    journey: &str,
+    n_emails: u64,
+) -> anyhow::Result<wire::JourneyCounts> {
     let (mut n_before, mut progressed_at) = (0, Instant::now());
     loop {
-        let counts = estate.counts(JOURNEY).await?;
+        let counts = estate.counts(journey).await?;
         let statuses = &counts.message_statuses;
         let sent = statuses
             .iter()

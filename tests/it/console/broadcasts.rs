@@ -101,3 +101,35 @@ async fn schedule_a_newsletter() -> anyhow::Result<()> {
     tab.wait_for_text("has no consent for this purpose").await?;
     tab.check_accessibility().await
 }
+
+#[tokio::test]
+async fn the_review_proofreads_every_copy() -> anyhow::Result<()> {
+    let Some(browser) = Browser::start() else {
+        return Ok(());
+    };
+    let world = subscribers().await?;
+    let tab = open(&browser, &world).await?;
+    tab.click("Broadcasts").await?;
+    tab.click("New broadcast").await?;
+    tab.fill("Name", "a").await?;
+    tab.click("Create broadcast").await?;
+    tab.click("Continue").await?;
+    let subject = "Hi {{ customer.traits.first_name | default('') }}, see *|ARCHIVE|*";
+    tab.fill("Subject", subject).await?;
+    tab.click("Markdown").await?;
+    tab.fill("Body", "News").await?;
+    tab.click("Review").await?;
+    for text in ["2 of 2 copies", "merge tag", "no postal", "Tracking is off"] {
+        tab.wait_for_text(text).await?;
+    }
+    tab.check_accessibility().await?;
+    tab.click("Show example: Blank value").await?;
+    tab.wait_for_text("Copy for abroad").await?;
+    tab.check_accessibility().await?;
+    tab.click("Back to review").await?;
+    tab.click("Exclude: Blank value").await?;
+    tab.wait_for_text("1 of 2 copies").await?;
+    tab.click("Send now").await?;
+    assert_eq!(recipients(&world, "a", 5).await?, ["ann@example.org"]);
+    Ok(())
+}

@@ -17,6 +17,13 @@ const SCENARIOS = [
 ];
 
 const CONTENT = 'content: hello\nvariants: [ { channel: email, subject: Hello, body: Welcome } ]\n';
+const BROADCAST = `journey: news
+entry: [ { api: enroll } ]
+steps: { send: { message: { content: news, channels: [web] } } }
+---
+content: news
+variants: [ { channel: web, body: "Hi {{ '' }}, {{ customer.id }}" } ]
+`;
 const journey = (delay, id = 'welcome') => `journey: ${id}
 entry: [ { event: signed_up } ]
 policy: { purpose: service }
@@ -78,6 +85,7 @@ async function readOnlyTools() {
     plan: [{ yaml }, /"planId"/],
     simulate: [{ yaml, events: [signUp] }, /welcome/],
     forecast: [{ days: 3, operation: 'pause: welcome' }, /"more_messages":{[^}]*"value":-1/],
+    proofread: [{ yaml: BROADCAST }, /"example_customer_id":"ann-private"/],
   };
   const { tools } = await agent.client.listTools();
   assert.deepEqual(tools.map((it) => it.name), Object.keys(calls));
@@ -112,6 +120,10 @@ async function personalData(agent) {
   assert.match(denied, /role care/);
   assert.doesNotMatch(denied, /replaying/);
   assert.doesNotMatch(JSON.stringify(await agent.json('forecast')), /ann-private/);
+  const copy = await agent.json('proofread', { yaml: BROADCAST, customer: signUp.customer_id });
+  assert.equal(copy.groups[0].problem, 'blank_value');
+  assert.doesNotMatch(JSON.stringify(copy), /ann-private/);
+  assert.match(await agent.error('proofread', { yaml: journey('2d', 'other') }), /is not a broadcast/);
 }
 
 async function publishing(agent) {

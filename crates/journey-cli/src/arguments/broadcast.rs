@@ -2,9 +2,10 @@
 
 use std::path::PathBuf;
 
-use clap::builder::NonEmptyStringValueParser;
+use clap::builder::{NonEmptyStringValueParser, PossibleValuesParser};
 use clap::{ArgGroup, Args, Subcommand};
 use journey_edit::broadcast::{DEFAULT_PURPOSE, Goal, id_of};
+use journey_model::CopyProblem;
 use journey_types::{SegmentId, TimeSpan};
 
 /// `journeyctl broadcast …`
@@ -12,14 +13,32 @@ use journey_types::{SegmentId, TimeSpan};
 pub enum BroadcastCommand {
     /// Send one message to an audience, now or at a scheduled time.
     ///
-    /// The command counts the recipients after consent and suppression, and asks for confirmation.
-    /// It is safe to repeat: nobody gets a broadcast with the same name twice.
+    /// The command counts the recipients after consent and suppression, proofreads every copy, and
+    /// asks for confirmation. It is safe to repeat: nobody gets a broadcast with the same name twice.
     #[command(after_help = r#"Examples:
   journeyctl broadcast send march --segment vip --subject 'News in March' --markdown march.md --dry-run
   # A published content, at 09:00 in each customer's time zone
   journeyctl broadcast send may --all --content may_news --at '2037-05-01 09:00' --local
   journeyctl broadcast send sale --all --content sale --over 2h --goal order_placed --revenue total"#)]
     Send(Box<SendArguments>),
+    /// Render a broadcast for every recipient, and group the copies by problem.
+    ///
+    /// Nothing is sent. The journey must have one `api` or `schedule` trigger and one message step.
+    /// Examples need the role `care`.
+    #[command(after_help = "Examples:
+  journeyctl broadcast proofread newsletter.yaml
+  journeyctl broadcast proofread --name may --customer ann")]
+    Proofread {
+        /// File with the journey and its unpublished documents.
+        #[arg(required_unless_present = "id", conflicts_with = "id")]
+        file: Option<PathBuf>,
+        /// Proofread the published broadcast with this name.
+        #[arg(long = "name", value_name = "NAME", value_parser = id_of)]
+        id: Option<String>,
+        /// Show only the copy of this customer.
+        #[arg(long, value_name = "ID", value_parser = NonEmptyStringValueParser::new())]
+        customer: Option<String>,
+    },
     /// List the published broadcasts, newest first.
     #[command(after_help = "Examples:
   journeyctl broadcast list")]
@@ -119,7 +138,11 @@ pub struct SendArguments {
     /// Property of the --goal event that holds the revenue.
     #[arg(long, value_name = "PROPERTY", requires = "goal")]
     pub revenue: Option<String>,
-    /// Count the recipients without changing anything.
+    /// Skip the copies that have one of these comma-separated problems.
+    #[arg(long, value_name = "PROBLEM", value_delimiter = ',',
+        value_parser = PossibleValuesParser::new(CopyProblem::ALL.map(CopyProblem::code)))]
+    pub exclude: Vec<String>,
+    /// Count the recipients and proofread their copies without changing anything.
     #[arg(long)]
     pub dry_run: bool,
     /// Send nothing, but approve the broadcast so that another user can send it with the same flags.

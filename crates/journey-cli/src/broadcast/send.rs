@@ -8,10 +8,10 @@ use journey_client::wire::diagnostic::Severity;
 use journey_client::{Client, wire};
 use journey_edit::broadcast::{Audience, Broadcast, Goal, Schedule, check_message, name_of};
 use journey_edit::{Value, document};
-use journey_model::{SERVICE_PURPOSE, document_format};
+use journey_model::{CopyProblem, SERVICE_PURPOSE, document_format};
 use serde_json::json;
 
-use super::{Status, settings_json};
+use super::{Status, proofread, settings_json};
 use crate::arguments::SendArguments;
 use crate::nodes::Nodes;
 use crate::output::{Output, confirm, people_text, remark, table_text};
@@ -42,26 +42,26 @@ pub(super) async fn run(
         remark(format!("warning: {warning}"));
     }
     let counts = count(client, &settings).await?;
+    let (table, reviewed, n_sent) = review(client, &settings, &text, &counts).await;
     let time = settings
         .schedule
         .as_ref()
         .map_or("now".to_owned(), |it| format!("at {it}"));
-    let recipients = people_text(counts.reachable);
+    let recipients = people_text(n_sent);
     let intention = format!("send broadcast {} to {recipients} {time}", name_of(id));
-    let (table, recipients) = breakdown(&counts);
     if arguments.dry_run {
         let text = format!("{table}\nwould {intention}");
-        return output.print(&with(settings_json(&settings), recipients), text);
+        return output.print(&with(settings_json(&settings), reviewed), text);
     }
     remark(table);
     if arguments.approve {
         broadcast::approve(client, &text).await?;
         let text = format!("approved: another user can {intention}");
-        return output.print(&with(settings_json(&settings), recipients), text);
+        return output.print(&with(settings_json(&settings), reviewed), text);
     }
     anyhow::ensure!(
-        counts.reachable + counts.paused > 0 || settings.schedule.is_some(),
-        "nobody would get this broadcast; check the audience, and its consent to `{}`",
+        n_sent + counts.paused > 0 || settings.schedule.is_some(),
+        "nobody would get this broadcast; check the audience, its consent to `{}`, and the proofreading",
         settings.purpose
     );
     if !arguments.yes {
@@ -69,7 +69,7 @@ pub(super) async fn run(
     }
     start(nodes, &settings, &text, &arguments.requested_by).await?;
     if output.is_json() {
-        return output.json(&with(Status::read(client, id).await?.json(), recipients));
+        return output.json(&with(Status::read(client, id).await?.json(), reviewed));
     }
     output.text(&match &settings.schedule {
         Some(schedule) => format!("broadcast {} is scheduled for {schedule}", name_of(id)),
@@ -102,6 +102,7 @@ fn settings(arguments: &SendArguments, workspace: &str) -> anyhow::Result<Broadc
         revenue: arguments.revenue.clone().unwrap_or_default(),
     });
     let title = arguments.title.as_deref().unwrap_or_default();
+    let is_excluded = |it: &CopyProblem| arguments.exclude.iter().any(|code| code == it.code());
     Ok(Broadcast {
         purpose: arguments.purpose.clone(),
         audience: Audience {
@@ -111,6 +112,7 @@ fn settings(arguments: &SendArguments, workspace: &str) -> anyhow::Result<Broadc
         schedule: schedule.transpose()?,
         spread: arguments.over.unwrap_or_default(),
         goal,
+        excluded: CopyProblem::ALL.into_iter().filter(is_excluded).collect(),
         ..Broadcast::new(&arguments.id, title, workspace)
     })
 }
@@ -222,6 +224,26 @@ async fn count(
     Ok(counts)
 }
 
+/// Proofreads the broadcast. Returns the counts and problems as text and as JSON, and the number of
+/// customers who get a copy. A failure does not prevent a send, for example during an upgrade.
+async fn review(
+    client: &Client,
+    settings: &Broadcast,
+    text: &str,
+    counts: &wire::CountAudienceResponse,
+) -> (String, serde_json::Value, u64) {
+    let (table, recipients) = breakdown(counts);
+    let request = broadcast::proofread_request(&settings.workspace, &settings.id, text);
+    let result = proofread::run(client, request).await;
+    let result = result.inspect_err(|it| remark(format!("warning: proofreading failed: {it}")));
+    let Ok(result) = result else {
+        return (table, json!({ "recipients": recipients }), counts.reachable);
+    };
+    let json = json!({ "recipients": recipients, "proofreading": proofread::json(&result) });
+    let n_sent = counts.reachable.min(result.copies - result.unsent);
+    (table + "\n" + &proofread::text(&result), json, n_sent)
+}
+
 /// The counts as a table and as JSON.
 fn breakdown(counts: &wire::CountAudienceResponse) -> (String, serde_json::Value) {
     let mut columns = vec![
@@ -242,7 +264,9 @@ fn breakdown(counts: &wire::CountAudienceResponse) -> (String, serde_json::Value
     (table, json.collect())
 }
 
-fn with(mut json: serde_json::Value, recipients: serde_json::Value) -> serde_json::Value {
-    json["recipients"] = recipients;
+fn with(mut json: serde_json::Value, mut review: serde_json::Value) -> serde_json::Value {
+    for key in ["recipients", "proofreading"] {
+        json[key] = review[key].take();
+    }
     json
 }

@@ -107,6 +107,13 @@ pub(super) const READ_ONLY: &[Tool] = &[
         "Returns what a publish would change, and its effect on the customers inside the journeys.", &[YAML]),
     SIMULATE,
     FORECAST,
+    tool("proofread", "broadcast proofread",
+        "Renders a broadcast for every recipient, and counts the copies that fail, have a blank value or an \
+         empty link, take several SMS segments or are clipped. `skip_if` on the message step excludes them.", &[
+        required("yaml", Yaml, Positional,
+            "One journey with one `api` or `schedule` trigger and one message step, and its content if unpublished."),
+        optional("customer", Text, Flag("--customer"), "Return only this customer's copy. Needs the role `care`."),
+    ]),
 ];
 
 #[rustfmt::skip]

@@ -42,6 +42,10 @@ pub(super) fn facts(broadcast: &Broadcast, names: &Names) -> Markup {
             }
             @if broadcast.spread.ms() > 0 { ", spread over " (duration_words(&broadcast.spread.to_string())) }
         }
+        @if !broadcast.excluded.is_empty() {
+            dt { "Excluded copies" }
+            dd { (Vec::from_iter(broadcast.excluded.iter().map(|it| it.label())).join(", ")) }
+        }
         dt { "Goal" }
         dd { @match &broadcast.goal {
             Some(goal) => {

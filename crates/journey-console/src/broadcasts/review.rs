@@ -4,20 +4,18 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 use journey_client::broadcast::{self, PublishError};
+use journey_client::limits::EXACT_CUSTOMERS_MAX;
 use journey_client::wire::diagnostic::Severity;
 use journey_client::wire::{CheckJourneysRequest, PlanEditRequest};
-use journey_customer::engagement::{CLICKED, OPENED};
 use journey_edit::broadcast::check_message;
-use journey_types::WorkspaceId;
 use maud::{Markup, html};
 
 use super::audience::{breakdown, recipients};
 use super::facts::facts;
 use super::wizard::{Step, Wizard};
-use super::{address_of, step_address};
+use super::{address_of, proofread, step_address};
 use crate::app::App;
 use crate::condition;
-use crate::condition::tracking::{Untracked, settings_link};
 use crate::drafts;
 use crate::fault::Fault;
 use crate::forecast;
@@ -30,6 +28,9 @@ use crate::visit::{Sent, Visit};
 
 /// The longest wait for an exact count. A larger audience is extrapolated.
 const REVIEW_COUNT_TIME_MAX: Duration = Duration::from_secs(5);
+/// The forecast of a large workspace is a sample. For an audience of fewer than one in this many
+/// customers, it is left out, because its error would contradict the exact count.
+const FORECAST_RARITY_MAX: u64 = 10;
 
 /// What the review has to say before the broadcast is sent.
 #[derive(Debug, Default)]
@@ -61,7 +62,11 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     let suggestions = condition::suggestions(&app).await;
     let warnings = condition::warnings(&app, &wizard.draft.text, &suggestions).await;
     let names = crate::operations::Names::load(&app).await;
-    let tracking = tracking_note(&app, &wizard).await?;
+    let tracking = condition::tracking::note(&app, &wizard.draft.text).await?;
+    let is_sendable = visit.may_change() && findings.errors.is_empty() && !findings.is_taken;
+    let has_forecast = counted.as_ref().is_ok_and(|it| {
+        it.scanned <= EXACT_CUSTOMERS_MAX.into() || it.matching >= it.scanned / FORECAST_RARITY_MAX
+    });
     let body = html! { div #review .halves {
         div.fields {
             section.panel aria-label="Recipients" {
@@ -71,6 +76,7 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
                     "Frequency caps and quiet hours can delay or skip further messages."
                 }
             }
+            @if is_sendable { (proofread::panel(&wizard)) }
             section.panel aria-label="Summary" {
                 (facts(broadcast, &names))
                 (list(&findings, &wizard))
@@ -78,35 +84,11 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
                 (tracking)
                 @if visit.may_change() { (button(&findings, &wizard)) }
             }
-            @if visit.may_change() && findings.errors.is_empty() && !findings.is_taken { (forecast_of(&wizard)) }
+            @if is_sendable && has_forecast { (forecast_of(&wizard)) }
         }
         section.panel aria-label="Preview" { (previews) }
     } };
     Ok(wizard.page(Step::Review, &visit, &body))
-}
-
-/// Names the results that the report will lack. Sending without tracking is not a mistake.
-async fn tracking_note(app: &App, wizard: &Wizard) -> Result<Markup, Fault> {
-    let compiled = app
-        .published
-        .with_draft(&app.client, &wizard.draft.text)
-        .await?;
-    let workspace = WorkspaceId::new(&wizard.broadcast.workspace).ok();
-    let catalog = compiled.catalog.around(workspace.as_ref());
-    let [opens, clicks] =
-        [OPENED, CLICKED].map(|it| Untracked::of(catalog, it, &wizard.broadcast.id));
-    let (cause, results) = match (opens, clicks) {
-        (Some(Untracked::OtherChannel(_)), _) | (None, None) => return Ok(html! {}),
-        (Some(Untracked::Off), Some(Untracked::Off)) => {
-            ("Tracking is off".to_owned(), "opens or clicks")
-        }
-        (Some(_), Some(it)) => (it.cause(CLICKED), "opens or clicks"),
-        (Some(it), None) => (it.cause(OPENED), "opens"),
-        (None, Some(it)) => (it.cause(CLICKED), "clicks"),
-    };
-    Ok(
-        html! { p.callout { (cause) ", so the report will show no " (results) ". " (settings_link()) } },
-    )
 }
 
 /// The forecast of what [`send`] does.
@@ -211,7 +193,8 @@ async fn findings(app: &App, wizard: &Wizard, may_change: bool) -> Findings {
                 if diagnostic.severity() == Severity::Error {
                     findings.errors.push((diagnostic.message, None))
                 } else {
-                    findings.warnings.push(diagnostic.message)
+                    let text = format!("{}; {}", diagnostic.message, diagnostic.suggestion);
+                    findings.warnings.push(text.trim_end_matches("; ").into())
                 }
             }
         }

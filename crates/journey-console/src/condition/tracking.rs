@@ -1,11 +1,15 @@
 //! Explains why the opens or clicks of a message are not recorded.
 
-use journey_customer::engagement::CLICKED;
+use journey_customer::engagement::{CLICKED, OPENED};
 use journey_edit::condition::message_name;
-use journey_model::{Catalog, Content, Plan, StepKind, TrackingPolicy, urls_in};
-use journey_types::ContentId;
+use journey_model::{
+    Catalog, Content, DocumentKind, Plan, SERVICE_PURPOSE, TrackingPolicy, urls_in,
+};
+use journey_types::{ContentId, JourneyId};
 use maud::{Markup, html};
 
+use crate::app::App;
+use crate::fault::Fault;
 use crate::links::RULES;
 
 /// Template syntax with which a message can produce a link that its source does not show.
@@ -78,6 +82,41 @@ impl Untracked {
     }
 }
 
+/// Names the results that the report will lack, for the first marketing email of a draft's journeys
+/// that lacks any. Sending without tracking is not a mistake, so this is no warning.
+pub(crate) async fn note(app: &App, text: &str) -> Result<Markup, Fault> {
+    let compiled = app.published.with_draft(&app.client, text).await?;
+    let documents = journey_edit::documents(text).unwrap_or_default();
+    let journeys = documents.iter().filter(|it| it.kind == "journey");
+    let mut notes = journeys.filter_map(|journey| {
+        let workspace = compiled
+            .catalog
+            .owners
+            .of(DocumentKind::Journey, &journey.id);
+        let catalog = compiled.catalog.around(workspace);
+        let plan = catalog.newest_plan(&JourneyId::new(&journey.id).ok()?)?;
+        let mut messages = messages_of(plan).filter(|_| plan.policy.purpose != SERVICE_PURPOSE);
+        messages.find_map(|id| lacking_results(catalog, id.as_str()))
+    });
+    Ok(html! { @if let Some((cause, results)) = notes.next() {
+        p.callout { (cause) ", so the report will show no " (results) ". " (settings_link()) }
+    } })
+}
+
+/// The cause, and the results that the report of a message lacks.
+fn lacking_results(catalog: &Catalog, id: &str) -> Option<(String, &'static str)> {
+    let [opens, clicks] = [OPENED, CLICKED].map(|it| Untracked::of(catalog, it, id));
+    Some(match (opens, clicks) {
+        (Some(Untracked::OtherChannel(_)), _) | (None, None) => return None,
+        (Some(Untracked::Off), Some(Untracked::Off)) => {
+            ("Tracking is off".to_owned(), "opens or clicks")
+        }
+        (Some(_), Some(it)) => (it.cause(CLICKED), "opens or clicks"),
+        (Some(it), None) => (it.cause(OPENED), "opens"),
+        (None, Some(it)) => (it.cause(CLICKED), "clicks"),
+    })
+}
+
 /// The link to the form that turns tracking on.
 pub(crate) fn settings_link() -> Markup {
     html! { a href=(RULES) { "Tracking settings" } }
@@ -85,12 +124,7 @@ pub(crate) fn settings_link() -> Markup {
 
 /// The messages that a journey sends.
 pub(super) fn messages_of(plan: &Plan) -> impl Iterator<Item = &ContentId> {
-    plan.steps.iter().filter_map(|step| {
-        let StepKind::Message(message) = &step.kind else {
-            return None;
-        };
-        Some(&message.content)
-    })
+    plan.messages().map(|(_, message)| &message.content)
 }
 
 fn policy_for<'c>(catalog: &'c Catalog, event: &str) -> Option<&'c TrackingPolicy> {

@@ -39,6 +39,7 @@ pub(super) async fn show(state: Arc<WriteState>, app: App, visit: Visit) -> Resu
     let subjects = subjects(&app.client, &assessment).await;
     let suggestions = condition::suggestions(&app).await;
     let warnings = condition::warnings(&app, &assessment.checked_text, &suggestions).await;
+    let tracking = condition::tracking::note(&app, &assessment.checked_text).await?;
     let review = Review {
         warnings: &warnings,
         draft: &draft,
@@ -70,6 +71,7 @@ pub(super) async fn show(state: Arc<WriteState>, app: App, visit: Visit) -> Resu
                     }
                     (crate::risks::callout(assessment.risks()))
                     (review.problems())
+                    (tracking)
                     @for document in &assessment.documents { (review.document(document)) }
                     @if let Some(customers) = customers { (customers.tables()) (review.tests()) (review.forecast(choice)) }
                 }

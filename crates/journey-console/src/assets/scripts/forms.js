@@ -260,7 +260,11 @@ function loadDeferred() {
     fetch(...requestOf(form)())
       .then(async (response) => {
         const page = new DOMParser().parseFromString(await response.text(), "text/html");
-        form.replaceChildren(...page.querySelector("#loaded, main [role=alert]").childNodes);
+        const loaded = page.querySelector("#loaded, main [role=alert]");
+        // Forms cannot be nested. A further `data-load` form asks for the next part of the work.
+        if (loaded.querySelector("form")) form.replaceWith(...loaded.childNodes);
+        else form.replaceChildren(...loaded.childNodes);
+        loadDeferred();
       })
       .catch(() => form.replaceChildren("This part could not be loaded."));
   }

@@ -1,0 +1,149 @@
+//! The proofreading panel of a broadcast's review, and the page of one customer's copy.
+//!
+//! The panel is a form that the script posts. Each response is the next such form, with the totals so
+//! far, so the console stores nothing between two pages.
+
+use axum::extract::State;
+use journey_client::add_proofreading;
+use journey_client::broadcast::{problem_groups, proofread_request};
+use journey_client::wire::{ProofreadRequest, ProofreadResponse};
+use journey_edit::broadcast::Broadcast;
+use journey_model::{CopyProblem, Rendered};
+use maud::{Markup, html};
+
+use super::step_address;
+use super::wizard::{self, Step, Wizard};
+use crate::address::with_query;
+use crate::app::App;
+use crate::fault::Fault;
+use crate::format::count;
+use crate::live::Done;
+use crate::page::Page;
+use crate::prose::prose;
+use crate::visit::{Sent, Visit};
+use crate::{drafts, email, links};
+
+/// Contains forms, so it must not be placed inside another one.
+pub(super) fn panel(wizard: &Wizard) -> Markup {
+    // Updates of the page keep the panel for as long as the draft is the same.
+    html! { section.panel.proofreading id={ "proofreading-" (wizard.draft.revision) } data-keep {
+        h2 { "Proofreading" }
+        div aria-live="polite" { (pending(wizard, &ProofreadResponse::default())) }
+    } }
+}
+
+fn pending(wizard: &Wizard, total: &ProofreadResponse) -> Markup {
+    html! { form method="post" action=(step_address(&wizard.draft.id, "proofread")) data-load {
+        (drafts::revision_field(&wizard.draft))
+        input type="hidden" name="total" value=(serde_json::to_string(total).unwrap_or_default());
+        progress aria-label="Proofreading" value=(total.progress) {}
+        p.quiet.needs-script aria-hidden="true" { "Rendering the message for every recipient: " (count(total.copies)) " so far." }
+        button.no-script { "Proofread" }
+    } }
+}
+
+fn request(wizard: &Wizard) -> ProofreadRequest {
+    let broadcast = &wizard.broadcast;
+    proofread_request(&broadcast.workspace, &broadcast.id, &wizard.draft.text)
+}
+
+pub(super) async fn next_page(State(app): State<App>, sent: Sent) -> Result<Markup, Fault> {
+    let wizard = Wizard::of(drafts::open_unchanged(&app, &sent).await?)?;
+    let total = serde_json::from_str::<ProofreadResponse>(sent.field("total"));
+    let mut total = total.map_err(|_| Fault::unusable("The form is invalid. Reload the page."))?;
+    let mut request = request(&wizard);
+    request.page_token.clone_from(&total.next_page_token);
+    let page = app.client.proofread(request).await;
+    let added = page.map(|page| add_proofreading(&mut total, page));
+    let body = html! { div #loaded { @match added {
+        Ok(()) if total.next_page_token.is_empty() => { (results(&wizard, &total)) }
+        Ok(()) => { (pending(&wizard, &total)) }
+        Err(error) => { p.callout.warn { "The copies were not proofread: " (prose(&error.to_string())) } }
+    } } };
+    let page = wizard.page(Step::Review, &sent.visit, &body);
+    Ok(page.for_user(sent.visit.user()).into_html(None, true))
+}
+
+fn results(wizard: &Wizard, total: &ProofreadResponse) -> Markup {
+    let noun = if total.copies == 1 { "copy" } else { "copies" };
+    let copies = format!("{} {noun}", count(total.copies));
+    // An exclusion without copies still applies at send time, so it must stay removable.
+    let idle = wizard.broadcast.excluded.iter();
+    let idle = idle.filter(|it| total.groups.iter().all(|group| group.problem != it.code()));
+    html! {
+        @if total.groups.is_empty() && total.unsent == 0 {
+            p.callout.good { "No problems in " (copies) "." }
+        } @else {
+            p { b { (count(total.copies.saturating_sub(total.unsent))) " of " (copies) " will be sent." } }
+        }
+        ul.groups {
+            @for (problem, group) in problem_groups(total) { li {
+                div {
+                    b { (problem.label()) ": " (count(group.count)) }
+                    @if group.excluded { " " span.tag { "Excluded" } }
+                    @if !group.example_customer_id.is_empty() { span.hint {
+                        (prose(&group.example)) " "
+                        a href=(with_query(step_address(&wizard.draft.id, "copy"), &[("customer", &group.example_customer_id)]))
+                            aria-label={ "Show example: " (problem.label()) } { "Show example" }
+                    } }
+                    @if problem == CopyProblem::RenderFailed && !group.excluded {
+                        span.hint { "Unless you exclude them, these copies fail and wait for a retry." }
+                    }
+                }
+                (switch(wizard, problem))
+            } }
+            @for problem in idle { li { div { b { (problem.label()) ": 0" } } (switch(wizard, *problem)) } }
+        }
+        @if total.groups.iter().any(|it| it.example_customer_id.is_empty()) {
+            p.hint { "Examples are personal data, and need the role " code { "care" } "." }
+        }
+    }
+}
+
+fn switch(wizard: &Wizard, problem: CopyProblem) -> Markup {
+    let is_excluded = wizard.broadcast.excluded.contains(&problem);
+    let label = if is_excluded { "Include" } else { "Exclude" };
+    html! { form method="post" action=(step_address(&wizard.draft.id, "exclude")) data-enhance {
+        (drafts::revision_field(&wizard.draft))
+        button name=(label.to_lowercase()) value=(problem.code()) aria-label={ (label) ": " (problem.label()) } { (label) }
+    } }
+}
+
+/// Excludes the copies with a problem from the broadcast, or includes them again.
+pub(super) async fn exclude(app: App, sent: Sent) -> Result<Done, Fault> {
+    let change = |broadcast: &mut Broadcast| {
+        let stays = |it: &CopyProblem| {
+            let is_kept = broadcast.excluded.contains(it) && sent.field("include") != it.code();
+            is_kept || sent.field("exclude") == it.code()
+        };
+        broadcast.excluded = CopyProblem::ALL.into_iter().filter(stays).collect();
+        Ok(())
+    };
+    wizard::save(&app, &sent, Step::Review, change).await
+}
+
+/// One customer's copy with its problems.
+pub(super) async fn copy(app: App, visit: Visit) -> Result<Page, Fault> {
+    let (wizard, customer) = (Wizard::open(&app, &visit).await?, visit.asked("customer"));
+    if customer.is_empty() {
+        return Err(Fault::unusable("Choose an example in the review."));
+    }
+    let mut request = request(&wizard);
+    customer.clone_into(&mut request.customer_id);
+    let result = app.client.proofread(request).await?;
+    let fields: Rendered = result.message.clone().into_iter().collect();
+    let body = html! { section.panel aria-label="Example" {
+        h2 { "Copy for " (customer) }
+        @if result.copies == 0 { p.callout { "This customer is not a recipient." } }
+        @for (problem, group) in problem_groups(&result) {
+            p.callout.warn { b { (problem.label()) "." } " " (prose(&group.example)) }
+        }
+        @if !fields.is_empty() { (email::composed(&fields, &app.frames, "copy")) }
+        div.actions {
+            a.button href=(wizard.address(Step::Review)) { "Back to review" }
+            a.button href=(wizard.address(Step::Message)) { "Edit message" }
+            a.button href=(links::customer_address(&wizard.broadcast.workspace, customer)) { "View profile" }
+        }
+    } };
+    Ok(wizard.page(Step::Review, &visit, &body))
+}
