@@ -191,15 +191,29 @@ async fn show(client: &Client, id: &str, output: Output) -> anyhow::Result<()> {
         ("clicked", results.clicked),
         ("bounced", results.bounced),
         ("unsubscribed", results.unsubscribed),
+        ("complained", results.complained),
         ("skipped", results.skipped),
         ("failed", results.failed),
         ("conversions", results.conversions),
+        (
+            "conversions_before_message",
+            results.conversions_before_message,
+        ),
+    ];
+    let amounts = [
+        ("revenue", results.revenue()),
+        (
+            "revenue_before_message",
+            results.revenue_before_message_millionths as f64 / 1e6,
+        ),
     ];
     let mut json = status.json();
     for (name, count) in counts {
         json["results"][name] = count.into();
     }
-    json["results"]["revenue"] = results.revenue().into();
+    for (name, amount) in amounts {
+        json["results"][name] = amount.into();
+    }
     let reason = |it: &wire::ObstacleCount| json!({ "code": it.code, "detail": it.detail, "text": it.text, "count": it.count });
     json["skip_reasons"] = reasons.iter().map(reason).collect();
     let audience = match status.settings.audience.expression() {
@@ -209,10 +223,7 @@ async fn show(client: &Client, id: &str, output: Output) -> anyhow::Result<()> {
     let (line, purpose, time) = (status.line(), &status.settings.purpose, status.time());
     let header = format!("{line}\naudience: {audience}\npurpose: {purpose}\ntime: {time}");
     let mut rows = Vec::from(counts.map(|(name, n)| vec![name.to_owned(), n.to_string()]));
-    rows.push(vec![
-        "revenue".to_owned(),
-        format!("{:.2}", results.revenue()),
-    ]);
+    rows.extend(amounts.map(|(name, amount)| vec![name.to_owned(), format!("{amount:.2}")]));
     let mut lines = vec![header, table_text(&["METRIC", "TOTAL"], rows)];
     if !reasons.is_empty() {
         let rows = reasons

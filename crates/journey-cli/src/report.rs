@@ -70,7 +70,8 @@ pub(crate) async fn run(
         journey,
         range,
         interval: layout.interval.to_string(),
-        metrics: layout.metrics.iter().map(ToString::to_string).collect(),
+        // The default list has names that a node of the previous release rejects.
+        metrics: Vec::from_iter(request.options.metrics.iter().map(ToString::to_string)),
         group_by: layout.group_by.iter().map(ToString::to_string).collect(),
         filter: (filter.map(|(key, label)| (key.to_string(), label.clone()))).collect(),
         ..Default::default()

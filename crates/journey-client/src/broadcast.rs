@@ -11,7 +11,7 @@ use journey_model::CopyProblem;
 use journey_proto::v1 as wire;
 use ring::digest::{SHA256, digest};
 
-pub use self::results::{Results, skip_reasons};
+pub use self::results::{Results, WHOLE_RANGE, skip_reasons};
 pub use self::state::State;
 use crate::Pages;
 use crate::client::Client;

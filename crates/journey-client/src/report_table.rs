@@ -86,9 +86,19 @@ impl ReportTable {
 
     /// Removes the columns that contain only zeros.
     pub fn remove_empty_columns(&mut self) {
+        self.remove_if_empty(|_| true);
+    }
+
+    /// Removes the empty columns of the metrics that stored format 5 has added, so that a CSV or JSON
+    /// file without such counts keeps its released columns.
+    pub fn remove_empty_new_columns(&mut self) {
+        self.remove_if_empty(|it| it.needs_format_5() && it != Metric::LinkClicked);
+    }
+
+    fn remove_if_empty(&mut self, is_optional: fn(Metric) -> bool) {
         for idx in (0..self.metrics.len()).rev() {
             let mut rows = self.rows.iter().chain(&self.totals);
-            if rows.all(|row| row.values[idx] == 0) {
+            if is_optional(self.metrics[idx]) && rows.all(|row| row.values[idx] == 0) {
                 self.metrics.remove(idx);
                 for row in self.rows.iter_mut().chain(&mut self.totals) {
                     row.values.remove(idx);
@@ -107,7 +117,7 @@ impl ReportTable {
     pub fn values_of(&self, row: &ReportRow) -> impl Iterator<Item = String> {
         let values = self.metrics.iter().zip(&row.values);
         values.map(|(metric, value)| {
-            if *metric == Metric::Revenue {
+            if metric.is_amount() {
                 Amount::from_micros(*value).to_string()
             } else {
                 value.to_string()
@@ -154,10 +164,13 @@ fn dimensions_of(report: &Report, group_by: &[Dimension]) -> Vec<Dimension> {
 /// The metrics to show if the user selects none: the metrics that have all these dimensions.
 #[must_use]
 pub fn default_metrics(dimensions: &[Dimension]) -> Vec<Metric> {
+    let is_by_link = dimensions.contains(&Dimension::Link);
     let is_by_step = dimensions.contains(&Dimension::Step);
     let metrics = Metric::ALL.iter().copied().filter(|metric| {
         let is_of_step = matches!(metric, Metric::StepEntered | Metric::StepCompleted);
-        *metric != Metric::StepTimeMs && (is_by_step || !is_of_step)
+        *metric != Metric::StepTimeMs
+            && (is_by_step || !is_of_step)
+            && (is_by_link || *metric != Metric::LinkClicked)
     });
     let has_all = |metric: &Metric| dimensions.iter().all(|it| has_dimension(*metric, *it));
     let common: Vec<_> = metrics.clone().filter(has_all).collect();
@@ -169,14 +182,18 @@ pub fn default_metrics(dimensions: &[Dimension]) -> Vec<Metric> {
 }
 
 fn has_dimension(metric: Metric, dimension: Dimension) -> bool {
-    let is_message = (Metric::Queued..=Metric::Unsubscribed).contains(&metric);
+    let is_message = (Metric::Queued..=Metric::Unsubscribed).contains(&metric)
+        || matches!(metric, Metric::Complained | Metric::LinkClicked);
     let is_step = matches!(metric, Metric::StepEntered | Metric::StepCompleted);
     match dimension {
         Dimension::Step => {
             is_message || is_step || matches!(metric, Metric::Completed | Metric::Exited)
         }
         Dimension::Message | Dimension::Channel => is_message,
-        Dimension::Goal => matches!(metric, Metric::Goals | Metric::Revenue),
+        Dimension::Goal => {
+            metric.is_amount() || matches!(metric, Metric::Goals | Metric::GoalsBeforeMessage)
+        }
+        Dimension::Link => metric == Metric::LinkClicked,
         Dimension::Reason => metric == Metric::Exited,
         Dimension::Experiment | Dimension::Arm => !is_step && metric != Metric::HeldOut,
     }

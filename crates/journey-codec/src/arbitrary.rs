@@ -514,6 +514,7 @@ fn ending_fact() -> BoxedStrategy<FactBody> {
                         journey_customer::Conversion {
                             occurred_at,
                             value_micros,
+                            is_before_message: value_micros % 2 == 0,
                         }
                     }),
                 })

@@ -205,6 +205,7 @@ message! {
     Conversion as "Conversion" {
         1 => occurred_at,
         2 => value_micros,
+        3 => is_before_message,
     }
 }
 

@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use journey_customer::{Series, SeriesDay};
-use journey_types::report::{Metric, UtcDay};
+use journey_types::report::{Dimension, Metric, UtcDay};
 use journey_types::{take_varint, unzigzag, zigzag};
 
 use crate::error::CodecError;
@@ -12,9 +12,10 @@ use crate::wire::message::{Message, message};
 use crate::wire::{Fault, Fields, Wire, Writer};
 
 const METRIC: u32 = 1;
-/// The labels have consecutive numbers, in the order of the dimensions.
+/// The labels before the link have consecutive numbers, in the order of the dimensions.
 const FIRST_LABEL: u32 = 2;
 const HOURS: u32 = 9;
+const LINK: u32 = 10;
 
 /// The bytes of the counters of one day. Equal counters have equal bytes.
 #[must_use]
@@ -51,6 +52,7 @@ impl Message for Series {
                 }
             });
         }
+        self.labels[Dimension::Link as usize].write(LINK, out);
     }
 
     fn read_fields(mut fields: Fields<'_>) -> Result<Self, CodecError> {
@@ -69,6 +71,7 @@ impl Message for Series {
                     series.labels[(field - FIRST_LABEL) as usize] = label;
                 }
                 HOURS => series.hours = read_hours(wire).map_err(at)?,
+                LINK => series.labels[Dimension::Link as usize] = String::take(wire).map_err(at)?,
                 _ => return Err(CodecError::UnknownField { message, field }),
             }
         }
@@ -95,7 +98,6 @@ fn read_hours(wire: Wire<'_>) -> Result<[i64; UtcDay::N_HOURS], Fault> {
 #[cfg(test)]
 mod tests {
     use journey_proto::durable;
-    use journey_types::report::Dimension;
     use prost::Message as _;
 
     use super::*;
@@ -120,6 +122,7 @@ mod tests {
             experiment: "experiment".to_owned(),
             arm: "arm".to_owned(),
             hours: vec![0, -5, 0, i64::MAX],
+            link: "link".to_owned(),
         };
         let series = vec![described];
         let bytes = encode_series_day(&day);
@@ -131,7 +134,8 @@ mod tests {
     fn metrics_keep_their_stored_numbers() {
         let stored = "entered held_out completed exited step_entered step_completed step_time_ms \
             queued dispatched sent delivered bounced failed suppressed withdrawn opened clicked \
-            unsubscribed goals revenue";
+            unsubscribed goals revenue complained link_clicked goals_before_message \
+            revenue_before_message";
         for (number, name) in (0_u8..).zip(stored.split(' ')) {
             assert_eq!(name.parse::<Metric>().unwrap() as u8, number);
         }

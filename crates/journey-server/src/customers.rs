@@ -7,6 +7,7 @@ mod list;
 mod message_log;
 mod one;
 mod predictions;
+mod recipients;
 mod search;
 
 use std::sync::Arc;

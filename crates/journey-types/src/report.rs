@@ -17,6 +17,9 @@ use crate::{TimeSpan, Timestamp};
 /// The label of the dimension `experiment` for a journey's holdout. No step can have this id.
 pub const HOLDOUT_EXPERIMENT: &str = "(holdout)";
 
+/// The label of the dimension `link` for all links that the content's own text does not contain.
+pub const OTHER_LINKS: &str = "(other)";
+
 /// The `reason` of a `step_completed` whose `timeout` led to the end.
 pub const TIMEOUT_REASON: &str = "timeout";
 

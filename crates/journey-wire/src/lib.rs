@@ -30,7 +30,7 @@ pub use finding::{FindingSubject, are_nodes_healthy, restore_source};
 pub use instant::{timestamp_from_wire, timestamp_to_wire};
 pub use message_status::{message_status_name, message_status_to_wire};
 pub use report::{
-    funnel_from_wire, funnel_to_wire, report_from_wire, report_query_from_wire,
+    funnel_from_wire, funnel_to_wire, labels_from_wire, report_from_wire, report_query_from_wire,
     report_range_from_wire, report_to_wire,
 };
 pub use slots::slots_text;

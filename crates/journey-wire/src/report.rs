@@ -101,6 +101,7 @@ pub fn funnel_to_wire(funnel: &Funnel) -> wire::Funnel {
         converted: step.converted,
         exited: step.exited,
         conversion: step.conversion(),
+        drop_off: step.drop_off(),
         mean_time_ms: step.mean_time.map(TimeSpan::ms),
     });
     wire::Funnel {
@@ -133,7 +134,11 @@ pub fn funnel_from_wire(sent: wire::Funnel) -> Funnel {
     }
 }
 
-fn labels_from_wire(
+/// Reads labels by the names of their dimensions.
+///
+/// # Errors
+/// When a dimension is unknown. The error names `field`.
+pub fn labels_from_wire(
     field: &'static str,
     labels: BTreeMap<String, String>,
 ) -> Result<BTreeMap<Dimension, String>, InvalidReport> {

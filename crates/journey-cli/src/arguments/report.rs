@@ -62,11 +62,11 @@ pub struct ReportOptions {
     )]
     #[arg(value_parser = one_of(Metric::ALL, Metric::as_str))]
     pub metrics: Vec<Metric>,
-    /// Count only this step, message, channel, goal, reason, experiment or arm, such as
+    /// Count only this step, message, channel, goal, reason, experiment, arm or link, such as
     /// `channel=email`; repeatable.
     #[arg(long, value_name = "DIMENSION=LABEL", value_parser = label, requires = "journey")]
     pub filter: Vec<(Dimension, String)>,
-    /// Show the funnel: the conversion and the mean time of each step.
+    /// Show the funnel: the drop-off and the mean time of each step.
     #[arg(long, conflicts_with_all = ["interval", "by", "metrics", "filter"], requires = "journey")]
     pub funnel: bool,
     /// Print CSV.

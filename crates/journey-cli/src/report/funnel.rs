@@ -8,15 +8,14 @@ use serde_json::{Value, json};
 use super::ReportRequest;
 use crate::output::{counted, span, table_text};
 
-/// The headings before the mean time, whose unit depends on the format.
-const HEADINGS: [&str; 7] = [
+/// The headings that the table and the CSV file share.
+const HEADINGS: [&str; 6] = [
     "step",
     "entered",
     "reach",
     "completed",
     "converted",
     "exited",
-    "conversion",
 ];
 
 pub(super) fn print(funnel: &Funnel, request: &ReportRequest<'_>) -> anyhow::Result<()> {
@@ -26,10 +25,14 @@ pub(super) fn print(funnel: &Funnel, request: &ReportRequest<'_>) -> anyhow::Res
     let (entries, start, end) = (counted(funnel.entered, "entry"), funnel.start, funnel.end);
     let rows = funnel.steps.iter().map(|step| {
         let percent = |it| percent_text(it * 100.0, PercentStyle::Tenths);
-        let numbers = numbers(funnel, step, percent, span);
-        [step.step.clone()].into_iter().chain(numbers).collect()
+        let rest = [step.drop_off().map(percent), step.mean_time.map(span)];
+        let cells = [step.step.clone()]
+            .into_iter()
+            .chain(numbers(funnel, step, percent));
+        cells.chain(rest.map(Option::unwrap_or_default)).collect()
     });
-    let table = table_text(&[&HEADINGS[..], &["mean time"]].concat(), rows.collect());
+    let headings = [&HEADINGS[..], &["drop-off", "mean time"]].concat();
+    let table = table_text(&headings, rows.collect());
     let text = format!("{entries} from {start} to {end}\n{table}");
     request.print(&document(funnel), text)
 }
@@ -44,6 +47,7 @@ fn document(funnel: &Funnel) -> Value {
             "converted": step.converted,
             "exited": step.exited,
             "conversion": step.conversion(),
+            "drop_off": step.drop_off(),
             "mean_time_ms": step.mean_time.map(TimeSpan::ms),
         })
     });
@@ -56,32 +60,30 @@ fn document(funnel: &Funnel) -> Value {
 }
 
 fn csv(funnel: &Funnel) -> String {
-    let headings = HEADINGS.into_iter().chain(["mean_time_ms"]);
+    let headings = HEADINGS
+        .into_iter()
+        .chain(["conversion", "mean_time_ms", "drop_off"]);
     let rows = funnel.steps.iter().map(|step| {
-        let numbers = numbers(
-            funnel,
-            step,
-            |it| format!("{it:.4}"),
-            |it| it.ms().to_string(),
-        );
-        csv_line([csv_text(&step.step)].into_iter().chain(numbers))
+        let share = |it: f64| format!("{it:.4}");
+        let rest = [
+            step.conversion().map(share),
+            step.mean_time.map(|it| it.ms().to_string()),
+            step.drop_off().map(share),
+        ];
+        let cells = [csv_text(&step.step)]
+            .into_iter()
+            .chain(numbers(funnel, step, share));
+        csv_line(cells.chain(rest.map(Option::unwrap_or_default)))
     });
     csv_line(headings.map(str::to_owned)) + &rows.collect::<String>()
 }
 
-fn numbers(
-    funnel: &Funnel,
-    step: &FunnelStep,
-    share: fn(f64) -> String,
-    time: fn(TimeSpan) -> String,
-) -> [String; 7] {
+fn numbers(funnel: &Funnel, step: &FunnelStep, share: fn(f64) -> String) -> [String; 5] {
     [
         step.entered.to_string(),
         reach(funnel, step).map(share).unwrap_or_default(),
         step.completed.to_string(),
         step.converted.to_string(),
         step.exited.to_string(),
-        step.conversion().map(share).unwrap_or_default(),
-        step.mean_time.map(time).unwrap_or_default(),
     ]
 }

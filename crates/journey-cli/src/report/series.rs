@@ -1,7 +1,7 @@
 //! Prints time series as a table, JSON or CSV.
 
 use journey_client::report_table::{ReportRow, ReportTable};
-use journey_types::report::{Interval, Metric, Report};
+use journey_types::report::{Interval, Report};
 use serde_json::{Map, Value, json};
 
 use super::ReportRequest;
@@ -10,6 +10,9 @@ use crate::output::table_text;
 pub(super) fn print(report: &Report, request: &ReportRequest<'_>) -> anyhow::Result<()> {
     let interval = request.layout.interval;
     let mut table = ReportTable::of(report, &request.layout);
+    if request.options.metrics.is_empty() {
+        table.remove_empty_new_columns();
+    }
     let (start, end) = (report.buckets.start(), report.buckets.end());
     if request.options.csv {
         return request.print_csv(table.to_csv(interval));
@@ -45,7 +48,7 @@ fn object(table: &ReportTable, row: &ReportRow) -> Map<String, Value> {
         .values_of(row)
         .zip(table.metrics.iter().zip(&row.values));
     let values = values.map(|(text, (metric, value))| match i64::try_from(*value) {
-        Ok(number) if *metric != Metric::Revenue => json!(number),
+        Ok(number) if !metric.is_amount() => json!(number),
         _ => json!(text),
     });
     let time = row.time.as_ref().map(|time| ("time", json!(time)));

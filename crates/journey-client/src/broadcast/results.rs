@@ -6,7 +6,7 @@ use crate::client::Client;
 use crate::error::ClientError;
 
 /// The longest period for which reports can be retained.
-const WHOLE_RANGE: &str = "3653d";
+pub const WHOLE_RANGE: &str = "3653d";
 
 /// The totals of a broadcast. Each message counts at most once per metric.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -23,6 +23,8 @@ pub struct Results {
     pub bounced: u64,
     /// Messages through whose link the customer opted out.
     pub unsubscribed: u64,
+    /// Messages that the recipient reported as spam.
+    pub complained: u64,
     /// Messages that consent, a missing or suppressed address or a policy prevented.
     pub skipped: u64,
     /// Messages that could not be rendered or sent.
@@ -31,6 +33,10 @@ pub struct Results {
     pub conversions: u64,
     /// The sum of the goal values, in millionths of the currency unit.
     pub revenue_millionths: i64,
+    /// The part of the conversions whose customers had not been sent the message.
+    pub conversions_before_message: u64,
+    /// The part of the revenue that came from those conversions.
+    pub revenue_before_message_millionths: i64,
 }
 
 impl Results {
@@ -65,6 +71,9 @@ impl Results {
             failed: count("failed"),
             conversions: count("goals"),
             revenue_millionths: total("revenue"),
+            complained: count("complained"),
+            conversions_before_message: count("goals_before_message"),
+            revenue_before_message_millionths: total("revenue_before_message"),
         })
     }
 

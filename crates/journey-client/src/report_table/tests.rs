@@ -57,7 +57,10 @@ fn every_hour_has_a_row_with_its_own_name() {
 #[test]
 fn default_metrics_follow_the_dimensions() {
     let by_goal = default_metrics(&[Dimension::Arm, Dimension::Goal]);
-    assert_eq!(by_goal, [Metric::Goals, Metric::Revenue]);
+    assert_eq!(by_goal[..2], [Metric::Goals, Metric::Revenue]);
+    let before_message = [Metric::GoalsBeforeMessage, Metric::RevenueBeforeMessage];
+    assert_eq!(by_goal[2..], before_message);
+    assert_eq!(default_metrics(&[Dimension::Link]), [Metric::LinkClicked]);
     assert_eq!(default_metrics(&[Dimension::Channel]).len(), 11);
     assert!(default_metrics(&[Dimension::Step]).contains(&Metric::StepEntered));
     assert!(!default_metrics(&[]).contains(&Metric::StepEntered));

@@ -145,6 +145,7 @@ message! {
         20 => step,
         21 => arms,
         22 => metrics,
+        23 => clicked_links,
         220 => send,
         350 => tone,
     }

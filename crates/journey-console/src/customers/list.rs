@@ -73,6 +73,7 @@ impl Choice {
             journey: self.journey.clone(),
             step: self.step.clone(),
             is_export: false,
+            message: None,
         }
     }
 

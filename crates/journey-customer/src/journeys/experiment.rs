@@ -59,6 +59,15 @@ impl ArmRef {
     pub const fn is_of_holdout(&self) -> bool {
         self.experiment.is_empty()
     }
+
+    /// The label of the dimension `experiment` in reports.
+    pub(crate) fn experiment_label(&self) -> &str {
+        if self.is_of_holdout() {
+            journey_types::report::HOLDOUT_EXPERIMENT
+        } else {
+            &self.experiment
+        }
+    }
 }
 
 /// A customer's participation in an experiment.

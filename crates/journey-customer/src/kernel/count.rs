@@ -177,4 +177,6 @@ pub struct Conversion {
     /// The goal's value in millionths. It is negative for a refund, and 0 if the goal has no value
     /// or the value could not be evaluated.
     pub value_micros: i64,
+    /// Whether the event preceded the journey's first message. Set from stored format 5 on.
+    pub is_before_message: bool,
 }

@@ -320,6 +320,13 @@ pub const ATTACHMENT_CHUNKS_MAX: usize = 256;
 /// has the longer text.
 pub const STATUS_REASON_SIZE_BYTES_MAX: usize = 160;
 
+/// Maximum number of links of one message whose clicks count per link. Their labels are stored with
+/// the customer, and a person rarely clicks more.
+pub const CLICKED_LINKS_MAX: usize = 10;
+
+/// Maximum size of a link in a report. With an ellipsis, it fits into the label of a counter.
+pub const LINK_LABEL_SIZE_BYTES_MAX: usize = 125;
+
 const _: () = assert!(
     BUFFER_SIZE_BYTES_MAX * 4 <= CUSTOMER_STATE_SIZE_BYTES_MAX,
     "a customer has room for more than what pauses keep"

@@ -3,10 +3,12 @@
 //! Machine activity has its own event names. Goals, triggers, waits, aggregates and learning select
 //! events by name, so they all ignore it unless an author names it.
 
+mod links;
 mod sent;
 mod tracking;
 
 use journey_model::Policies;
+use journey_types::report::Metric;
 use journey_types::{CustomerEvent, EventId, EventName, Value};
 
 use super::effect::OutboxRow;
@@ -16,6 +18,9 @@ pub use crate::kernel::{CLICKED, MACHINE_CLICKED, MACHINE_OPENED, OPENED};
 pub const SOURCE: &str = "journeyd.tracking";
 /// The name by which `history` calls count sent messages. No event has this name.
 pub const SENT: &str = "journeyd.message_sent";
+/// The start of the names by which `history` calls count messages. The name of one of
+/// [`Metric::OF_RECIPIENTS`] follows it, as in [`SENT`].
+pub const METRIC_PREFIX: &str = "journeyd.message_";
 /// The main channel of the only kind with tracking and a safety brake.
 pub const EMAIL: &str = "email";
 
@@ -61,6 +66,14 @@ impl MachineReason {
         let reason = Value::text(self.code());
         event.properties.insert("reason".to_owned(), reason);
     }
+}
+
+/// The metric that a `history` call with this name counts.
+#[must_use]
+pub fn metric_named(name: &str) -> Option<Metric> {
+    let name = name.strip_prefix(METRIC_PREFIX)?;
+    let mut metrics = Metric::OF_RECIPIENTS.into_iter();
+    metrics.find(|it| it.as_str() == name)
 }
 
 /// Whether the effect is an email.

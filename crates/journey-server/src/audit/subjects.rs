@@ -97,7 +97,7 @@ audited! {
     IdentifierRequest: it => Some(format!("a customer of workspace {}", named(&it.workspace)));
     CreateLinkRequest: it => Some(format!("a customer of workspace {}", named(&it.workspace)));
     ListCustomersRequest: it => (it.is_export && it.page_token.is_empty()).then(|| {
-        let is_of_all = it.segment.is_empty() && it.journey.is_empty();
+        let is_of_all = it.segment.is_empty() && it.journey.is_empty() && it.message.is_none();
         let selection = if is_of_all { "all" } else { "some" };
         format!("export of {selection} customers of workspace {}", named(&it.workspace))
     });

@@ -1,4 +1,4 @@
-//! `ListCustomers`: the customers of a workspace, a segment or a journey.
+//! `ListCustomers`: the customers of a workspace, a segment, a journey or a report.
 
 use futures::future::BoxFuture;
 use journey_analysis::customer::waits::instance_to_wire;
@@ -14,6 +14,7 @@ use journey_types::{ConditionId, WorkspaceId};
 use tonic::{Request, Response, Status};
 
 use super::inside::{self, Place};
+use super::recipients::Recipients;
 use super::{customer_to_wire, service};
 use crate::pages::{self, Found, Selection, Source};
 
@@ -25,8 +26,11 @@ pub(super) async fn list(
     let workspace = admitted_workspace(scope, &request.workspace)?;
     let published = node.catalog();
     let catalog = published.serving(&workspace);
+    let recipients = request.message.as_ref();
+    let recipients = recipients.map(|it| Recipients::of(node, &workspace, it));
     let selection = Members {
         request,
+        recipients: recipients.transpose()?,
         consent: ConsentReader::new(&published, node.cluster_key(), &workspace),
         workspace,
         segment: match request.segment.as_str() {
@@ -49,6 +53,7 @@ struct Members<'r> {
     workspace: WorkspaceId,
     segment: Option<ConditionId>,
     place: Option<Place>,
+    recipients: Option<Recipients<'r>>,
 }
 
 impl Selection for Members<'_> {
@@ -70,6 +75,7 @@ impl Selection for Members<'_> {
         if self
             .segment
             .is_some_and(|it| !state.conditions.met.contains(&it))
+            || self.recipients.iter().any(|it| !it.contains(state))
         {
             return None;
         }

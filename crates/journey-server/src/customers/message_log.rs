@@ -116,7 +116,7 @@ fn view<'v>(node: &Node, catalog: &'v Catalog, state: &'v CustomerState) -> Mess
     }
 }
 
-fn check_journey(
+pub(super) fn check_journey(
     catalog: &Catalog,
     workspace: &WorkspaceId,
     journey: &str,

@@ -39,7 +39,15 @@ pub struct FunnelStep {
 }
 
 impl FunnelStep {
-    /// The share of departures that moved on or reached a goal; `None` without departures.
+    /// The share of departures that were exits; `None` without departures.
+    #[must_use]
+    pub fn drop_off(&self) -> Option<f64> {
+        let n_departed = self.completed + self.converted + self.exited;
+        (n_departed > 0).then(|| self.exited as f64 / n_departed as f64)
+    }
+
+    /// The complement of [`Self::drop_off`], for the released fields and columns of this name. It is
+    /// not a goal rate, so no page or table shows it.
     #[must_use]
     pub fn conversion(&self) -> Option<f64> {
         let n_kept = self.completed + self.converted;

@@ -99,10 +99,42 @@ named! {
         Goals = "goals",
         /// The value of those goals, in millionths.
         Revenue = "revenue",
+        /// Messages that the recipient reported as spam.
+        Complained = "complained",
+        /// Clicked links. Each link of a message counts once.
+        LinkClicked = "link_clicked",
+        /// The part of `goals` that preceded the journey's first message to the customer.
+        GoalsBeforeMessage = "goals_before_message",
+        /// The value of those goals, in millionths. It is a part of `revenue`.
+        RevenueBeforeMessage = "revenue_before_message",
     }
 }
 
 impl Metric {
+    /// The metrics by which customers can be listed and segmented.
+    pub const OF_RECIPIENTS: [Self; 8] = [
+        Self::Sent,
+        Self::Delivered,
+        Self::Opened,
+        Self::Clicked,
+        Self::LinkClicked,
+        Self::Unsubscribed,
+        Self::Bounced,
+        Self::Complained,
+    ];
+
+    /// Whether the values are millionths of the currency unit.
+    #[must_use]
+    pub const fn is_amount(self) -> bool {
+        matches!(self, Self::Revenue | Self::RevenueBeforeMessage)
+    }
+
+    /// Whether the metric is counted only from stored format 5 on. Earlier releases reject its name.
+    #[must_use]
+    pub const fn needs_format_5(self) -> bool {
+        self as u32 >= Self::Complained as u32
+    }
+
     /// The bit of the metric in a set of metrics.
     #[must_use]
     pub const fn bit(self) -> u32 {
@@ -142,6 +174,8 @@ named! {
         Experiment = "experiment",
         /// The arm of that experiment.
         Arm = "arm",
+        /// The clicked link, as the content spells it.
+        Link = "link",
     }
 }
 

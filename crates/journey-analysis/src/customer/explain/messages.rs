@@ -98,6 +98,7 @@ fn untracked(row: &OutboxRow) -> Option<TrackedMessage> {
         cohort: None,
         has_complaint: false,
         n_soft_bounces: 0,
+        clicked_links: Vec::new(),
         depth: row.message()?.depth,
         log: None,
         send: None,

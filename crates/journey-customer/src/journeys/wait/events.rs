@@ -9,13 +9,16 @@ use std::sync::Arc;
 use journey_model::{
     EventMatch, ExitTrigger, Expression, Goal, MatchKey, Plan, StepKind, WaitBranch, WaitTrigger,
 };
-use journey_types::{Amount, CustomerEvent, InstanceNumber, StoredFormat, Timestamp, Value};
+use journey_types::{
+    Amount, CustomerEvent, InstanceNumber, MessageStatus, StoredFormat, Timestamp, Value,
+};
 
 use crate::journeys::entry::WatchedGoal;
 use crate::journeys::instance::fact::InstanceFact;
 use crate::journeys::instance::{Departure, Ending, Instance, key};
 use crate::journeys::step::wait_until;
 use crate::kernel::limits::ATTRIBUTION_WINDOW;
+use crate::kernel::stored_constants::FINISHED_MESSAGES_MAX;
 use crate::kernel::{
     ConditionPlace, Conversion, EvaluationSubject, InstanceRef, Position, SkipReason, Turn,
 };
@@ -214,7 +217,12 @@ impl<'a> Turn<'a> {
             let reached_by = PlacedMatch::of_goal(goal);
             if is_open && self.matches(reached_by, instance, plan, event) {
                 let subject = EvaluationSubject::of(instance, plan);
-                self.reach_goal(instance.to_ref(), goal, subject, event);
+                self.reach_goal(
+                    (instance.to_ref(), instance.entered_at),
+                    goal,
+                    subject,
+                    event,
+                );
                 if goal.exit && ending.is_none() {
                     ending = Some(goal.id.clone());
                 }
@@ -254,7 +262,13 @@ impl<'a> Turn<'a> {
                 journey: watched.journey.clone(),
                 version: watched.version,
             };
-            self.reach_goal(instance, goal, subject, event);
+            let window = goal.within.unwrap_or(ATTRIBUTION_WINDOW);
+            self.reach_goal(
+                (instance, watched.until.minus(window)),
+                goal,
+                subject,
+                event,
+            );
         }
     }
 
@@ -403,7 +417,7 @@ impl<'a> Turn<'a> {
     /// A value that cannot be evaluated counts as 0 and is recorded as a failure reason.
     fn reach_goal(
         &mut self,
-        instance: InstanceRef,
+        (instance, entered_at): (InstanceRef, Timestamp),
         goal: &Goal,
         subject: EvaluationSubject<'_>,
         event: &CustomerEvent,
@@ -423,6 +437,8 @@ impl<'a> Turn<'a> {
         let conversion = is_stored.then(|| Conversion {
             occurred_at: event.occurred_at,
             value_micros: computed_micros.unwrap_or_else(|| goal.constant_value_micros()),
+            is_before_message: self.stores_safeguards()
+                && (subject.plan).is_some_and(|it| self.precedes_messages(event, it, entered_at)),
         });
         let journey = instance.journey.clone();
         self.record(InstanceFact::GoalReached {
@@ -432,6 +448,22 @@ impl<'a> Turn<'a> {
             conversion,
         });
         self.clear_evidence(&journey);
+    }
+
+    /// Whether a journey with a message step had sent nothing between an entry and the event. If the
+    /// status of a message may have been evicted since the entry, the message counts as sent.
+    fn precedes_messages(&self, event: &CustomerEvent, plan: &Plan, entered_at: Timestamp) -> bool {
+        use MessageStatus::{Bounced, Delivered, Dispatched, Sent};
+        let messages = self.state.contact.messages.values();
+        let mut recent = messages.filter(|it| it.since >= entered_at);
+        let mut steps = plan.steps.iter();
+        steps.any(|it| matches!(it.kind, StepKind::Message(_)))
+            && recent.clone().count() < FINISHED_MESSAGES_MAX
+            && !recent.any(|it| {
+                it.journey == plan.journey
+                    && (entered_at..=event.occurred_at).contains(&it.created_at)
+                    && [Dispatched, Sent, Delivered, Bounced].contains(&it.status)
+            })
     }
 
     /// Records early matches for the waits that follow a deferred message.

@@ -12,9 +12,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use journey_model::SERVICE_PURPOSE;
+use journey_types::report::{Dimension, Metric};
 use journey_types::{
     AddressId, CatalogRevision, Channel, ContentId, DefinitionVersion, EffectKey, Fingerprint,
-    InstanceNumber, JourneyId, MessageStatus, Timestamp,
+    InstanceNumber, JourneyId, MessageStatus, StepId, Timestamp,
 };
 
 use super::Contact;
@@ -61,11 +62,13 @@ pub struct TrackedMessage {
     /// How many raised events led to the message. It limits loops through `message_failed`.
     pub depth: u8,
     /// The step that asked for the message, if it is known.
-    pub step: Option<journey_types::StepId>,
+    pub step: Option<StepId>,
     /// The experiment arms for which the message counts.
     pub arms: Vec<ArmRef>,
     /// The bits of the report metrics that have counted the message.
     pub metrics: u32,
+    /// The labels of the links that the customer has clicked, in the order of their first clicks.
+    pub clicked_links: Vec<String>,
     /// The entry of the message log, which exempts the message from the usual eviction.
     pub log: Option<Arc<LogEntry>>,
     /// The request behind a transactional message, which also exempts the message from eviction.
@@ -75,6 +78,29 @@ pub struct TrackedMessage {
 }
 
 impl TrackedMessage {
+    /// Whether a report with this filter has counted the message for the metric.
+    #[must_use]
+    pub fn is_counted(&self, metric: Metric, filter: &BTreeMap<Dimension, String>) -> bool {
+        let is = |dimension: Dimension, label: Option<&str>| {
+            let wanted = filter.get(&dimension);
+            wanted.is_none_or(|it| Some(it.as_str()) == label)
+        };
+        let is_in_arm = |arm: Option<&ArmRef>| {
+            is(Dimension::Experiment, arm.map(ArmRef::experiment_label))
+                && is(Dimension::Arm, arm.map(|it| it.arm.as_str()))
+        };
+        let link = filter.get(&Dimension::Link);
+        self.metrics & metric.bit() != 0
+            && is(Dimension::Step, self.step.as_ref().map(StepId::as_str))
+            && is(Dimension::Message, Some(self.content.as_str()))
+            && is(
+                Dimension::Channel,
+                self.channel.as_ref().map(Channel::as_str),
+            )
+            && link.is_none_or(|it| self.clicked_links.contains(it))
+            && (is_in_arm(None) || self.arms.iter().map(Some).any(is_in_arm))
+    }
+
     /// The row from which a fallback can start at that instant.
     pub(in crate::messaging) fn fallback_at(&self, now: Timestamp) -> Option<&Arc<OutboxRow>> {
         let is_recent = now <= self.since.plus(LATE_FALLBACK_WITHIN);
@@ -104,7 +130,8 @@ impl Measure for TrackedMessage {
             size_of::<SendRecord>() + size_of_val(it.copies.as_slice())
         });
         let texts = self.reason.len() + self.fallback.size_bytes() + self.log.size_bytes();
-        RECORD_SIZE_BYTES + texts + send + self.tone.as_ref().map_or(0, String::len)
+        let links: usize = self.clicked_links.iter().map(String::len).sum();
+        RECORD_SIZE_BYTES + texts + links + send + self.tone.as_ref().map_or(0, String::len)
     }
 }
 

@@ -1,30 +1,56 @@
-//! Counts sent messages for the `history` calls that name [`SENT`].
+//! Counts messages for the `history` calls whose name starts with [`METRIC_PREFIX`], exactly when
+//! a report counts them.
 //!
 //! A send raises no event, so the archive cannot backfill these aggregates. A new aggregate starts
 //! from the statuses of the customer's recent messages instead.
 
-use journey_types::report::Metric;
-use journey_types::{CustomerEvent, EventId, EventName, SourceName, Timestamp, Value};
+use std::ops::Bound;
 
-use super::{SENT, SOURCE};
+use journey_model::{AggregateSpec, Catalog};
+use journey_types::report::Metric;
+use journey_types::{CustomerEvent, EventId, EventName, SourceName, StepId, Timestamp, Value};
+
+use super::{METRIC_PREFIX, SOURCE, metric_named};
 use crate::kernel::Turn;
 use crate::messaging::contact::TrackedMessage;
 use crate::profile::{Feed, HistoryFact};
 
+/// The published aggregates of messages, with their name and metric.
+fn message_aggregates(
+    catalog: &Catalog,
+) -> impl Iterator<Item = (&EventName, Metric, &[AggregateSpec])> {
+    let from_prefix = (Bound::Included(METRIC_PREFIX), Bound::Unbounded);
+    let all = catalog.aggregates.range::<str, _>(from_prefix);
+    all.take_while(|(name, _)| name.as_str().starts_with(METRIC_PREFIX))
+        .filter_map(|(name, specs)| Some((name, metric_named(name.as_str())?, specs.as_slice())))
+}
+
 impl Turn<'_> {
-    /// Counts a message that its channel has just accepted.
-    pub(in crate::messaging) fn count_sent_message(&mut self, message: &TrackedMessage) {
-        if self.context.catalog.aggregates.contains_key(SENT) && self.state.is_person() {
-            let feeds = self.feeds(&self.sent_event(message));
-            self.record_feeds(self.stamp, feeds);
+    /// Counts a message that has just been added to these metrics.
+    pub(in crate::messaging) fn feed_message_aggregates(
+        &mut self,
+        message: &TrackedMessage,
+        new_metrics: u32,
+    ) {
+        for (name, metric, _) in message_aggregates(self.context.catalog) {
+            if new_metrics & metric.bit() != 0
+                && self.state.is_person()
+                && let Some(event) = self.message_events(name, metric, message).last()
+            {
+                let feeds = self.feeds(event);
+                self.record_feeds(self.stamp, feeds);
+            }
         }
     }
 
     /// Fills the aggregates and windows that were published after a message was sent.
     pub(crate) fn backfill_sent_messages(&mut self) {
-        let Some(specs) = self.context.catalog.aggregates.get(SENT) else {
-            return;
-        };
+        for (name, metric, specs) in message_aggregates(self.context.catalog) {
+            self.backfill_metric(name, metric, specs);
+        }
+    }
+
+    fn backfill_metric(&mut self, name: &EventName, metric: Metric, specs: &[AggregateSpec]) {
         let mut missing = Vec::new();
         for spec in specs {
             let Some(aggregate) = self.state.history.get(&spec.id) else {
@@ -50,9 +76,9 @@ impl Turn<'_> {
             return;
         }
         let messages = self.state.contact.messages.values();
-        let sent = messages.filter(|it| it.metrics & Metric::Sent.bit() != 0);
-        let events: Vec<_> = sent.map(|it| self.sent_event(it)).collect();
-        for event in events {
+        let counted = messages.filter(|it| it.metrics & metric.bit() != 0);
+        let events = counted.flat_map(|it| self.message_events(name, metric, it));
+        for event in events.collect::<Vec<_>>() {
             let mut feeds = self.feeds(&event);
             feeds.retain(|it| missing.contains(&it.aggregate));
             self.record_feeds(event.occurred_at, feeds);
@@ -65,21 +91,40 @@ impl Turn<'_> {
         }
     }
 
-    /// The message as the filter of a `history` call reads it.
-    fn sent_event(&self, message: &TrackedMessage) -> CustomerEvent {
+    /// The message as the filter of a `history` call reads it. `link_clicked` has one event per link.
+    fn message_events(
+        &self,
+        name: &EventName,
+        metric: Metric,
+        message: &TrackedMessage,
+    ) -> Vec<CustomerEvent> {
+        let arms = message.arms.iter();
+        let arms = arms.map(|it| Value::Text(format!("{}/{}", it.experiment_label(), it.arm)));
+        let step = message.step.as_ref().map_or("", StepId::as_str);
         let properties = [
-            ("journey".to_owned(), Value::text(message.journey.as_str())),
-            ("content".to_owned(), Value::text(message.content.as_str())),
+            ("journey", Value::text(message.journey.as_str())),
+            ("content", Value::text(message.content.as_str())),
+            ("step", Value::text(step)),
+            ("arms", Value::List(arms.collect())),
         ];
-        CustomerEvent {
+        let event = CustomerEvent {
             customer: self.state.key.clone(),
             source: SourceName::new(SOURCE).expect("a short text"),
-            id: EventId::new(SENT).expect("a short text"),
-            name: EventName::new(SENT).expect("a short text"),
+            id: EventId::new(metric.as_str()).expect("a short text"),
+            name: name.clone(),
             occurred_at: message.since,
             channel: message.channel.as_ref().map(ToString::to_string),
             device: None,
-            properties: properties.into(),
+            properties: properties.map(|(key, it)| (key.to_owned(), it)).into(),
+        };
+        if metric != Metric::LinkClicked {
+            return vec![event];
         }
+        let of_link = |link: &String| {
+            let (mut event, link) = (event.clone(), Value::text(link.as_str()));
+            event.properties.insert("link".to_owned(), link);
+            event
+        };
+        message.clicked_links.iter().map(of_link).collect()
     }
 }

@@ -71,6 +71,9 @@ impl<'a> Turn<'a> {
         };
         self.record_tone_response(event, metric);
         self.track_reaction(event, metric);
+        if metric == Metric::Clicked && self.stores_safeguards() {
+            self.track_link(event);
+        }
     }
 
     /// Adds the message that the event names to a metric, unless the metric has counted it.
@@ -88,7 +91,7 @@ impl<'a> Turn<'a> {
         }
     }
 
-    /// Completes the arms and metrics of a message that is about to be recorded. Returns the bits
+    /// Completes the arms, metrics and links of a message that is about to be recorded. Returns the bits
     /// of the metrics that have not counted the message yet.
     pub(in crate::messaging) fn update_metrics(
         &self,
@@ -108,7 +111,15 @@ impl<'a> Turn<'a> {
             Some(known) => known.arms.clone(),
             None => self.arms_of(&message.journey, message.instance),
         };
-        message.metrics & !before
+        let mut new_metrics = message.metrics & !before;
+        let links_before = known.map_or(&[][..], |it| &it.clicked_links);
+        if message.clicked_links.len() > links_before.len() {
+            new_metrics |= Metric::LinkClicked.bit();
+            message.metrics |= new_metrics;
+        } else {
+            message.clicked_links = links_before.to_vec();
+        }
+        new_metrics
     }
 
     /// The step of an instance if it sends this content. An instance may have moved on while its

@@ -88,6 +88,7 @@ impl Turn<'_> {
             step: Some(row.step.clone()),
             arms: Vec::new(),
             metrics: 0,
+            clicked_links: Vec::new(),
             send: None,
             tone: known.and_then(|it| it.tone.clone()),
             log: match known.filter(|_| status != MessageStatus::Dispatched) {
@@ -149,14 +150,17 @@ impl Turn<'_> {
             .then(|| Feedback::cohort(self.stamp, resumed_at()))
     }
 
-    /// Counts the first complaint about a message for the safety brake.
+    /// Counts the first complaint about a message for the safety brake and for reports.
     pub(super) fn track_complaint(&mut self, effect: EffectKey) {
-        let known = self.state.contact.messages.get(&effect);
-        if let Some(known) = known.filter(|it| it.cohort.is_some() && !it.has_complaint) {
-            let message = TrackedMessage {
-                has_complaint: true,
-                ..TrackedMessage::clone(known)
-            };
+        let Some(known) = self.state.contact.messages.get(&effect) else {
+            return;
+        };
+        let mut message = TrackedMessage::clone(known);
+        message.has_complaint |= message.cohort.is_some();
+        if self.stores_safeguards() {
+            message.metrics |= Metric::Complained.bit();
+        }
+        if message != **known {
             self.set_status(effect, message);
         }
     }
@@ -197,6 +201,7 @@ impl Turn<'_> {
                 step: self.message_step_of(instance.number, content),
                 arms: Vec::new(),
                 metrics: 0,
+                clicked_links: Vec::new(),
                 send: None,
                 tone: None,
                 log: plan.and_then(|it| self.new_log_entry(&it.policy.purpose, &instance.journey)),
@@ -302,9 +307,7 @@ impl Turn<'_> {
             *entry = Arc::new(LogEntry::without_text(entry.until, entry.revision));
         }
         let new_metrics = self.update_metrics(effect, &mut message);
-        if new_metrics & Metric::Sent.bit() != 0 {
-            self.count_sent_message(&message);
-        }
+        self.feed_message_aggregates(&message, new_metrics);
         let message = Arc::new(message);
         self.record(ContactFact::StatusChanged {
             effect,

@@ -2,9 +2,7 @@
 //!
 //! Merges, migrations and reverts move an instance with other facts, so they change no counter.
 
-use journey_types::report::{
-    Dimension, HOLDOUT_EXPERIMENT, Metric, TIMEOUT_REASON, UtcDay, branch_reason,
-};
+use journey_types::report::{Dimension, Metric, TIMEOUT_REASON, UtcDay, branch_reason};
 use journey_types::{Channel, JourneyId, StepId, TimeSpan, Timestamp};
 
 use super::{LABEL_SIZE_BYTES_MAX, Labels, SeriesDay};
@@ -43,6 +41,7 @@ enum Change<'f> {
     Goal {
         goal: &'f str,
         value_micros: i64,
+        is_before_message: bool,
         arms: &'f [ArmRef],
     },
     Message {
@@ -137,6 +136,7 @@ impl<'f> SeriesUpdate<'f> {
                 let change = Change::Goal {
                     goal,
                     value_micros: conversion.map_or(0, |it| it.value_micros),
+                    is_before_message: conversion.is_some_and(|it| it.is_before_message),
                     arms,
                 };
                 (&instance.journey, change)
@@ -190,23 +190,18 @@ impl<'f> SeriesUpdate<'f> {
             Change::Goal {
                 goal,
                 value_micros,
+                is_before_message,
                 arms,
             } => {
                 let labels = [(Dimension::Goal, goal)];
                 counter.add(Metric::Goals, &labels, arms, 1);
                 counter.add(Metric::Revenue, &labels, arms, value_micros);
-            }
-            Change::Message { message, metrics } => {
-                let channel = message.channel.as_ref().map_or("", Channel::as_str);
-                let labels = [
-                    step_label(message.step.as_ref()),
-                    (Dimension::Message, message.content.as_str()),
-                    (Dimension::Channel, channel),
-                ];
-                for metric in Metric::ALL.iter().filter(|it| metrics & it.bit() != 0) {
-                    counter.add(*metric, &labels, &message.arms, 1);
+                if is_before_message {
+                    counter.add(Metric::GoalsBeforeMessage, &labels, arms, 1);
+                    counter.add(Metric::RevenueBeforeMessage, &labels, arms, value_micros);
                 }
             }
+            Change::Message { message, metrics } => counter.add_message(message, metrics),
         }
     }
 }
@@ -220,6 +215,21 @@ struct Counter<'d> {
 impl Counter<'_> {
     fn arrive(&mut self, step: &StepId) {
         self.add(Metric::StepEntered, &[step_label(Some(step))], &[], 1);
+    }
+
+    fn add_message(&mut self, message: &TrackedMessage, metrics: u32) {
+        let channel = message.channel.as_ref().map_or("", Channel::as_str);
+        for metric in Metric::ALL.iter().filter(|it| metrics & it.bit() != 0) {
+            let link = message.clicked_links.last();
+            let link = link.filter(|_| *metric == Metric::LinkClicked);
+            let labels = [
+                step_label(message.step.as_ref()),
+                (Dimension::Message, message.content.as_str()),
+                (Dimension::Channel, channel),
+                (Dimension::Link, link.map_or("", String::as_str)),
+            ];
+            self.add(*metric, &labels, &message.arms, 1);
+        }
     }
 
     /// Adds to the journey's counter, and to the counter of each arm.
@@ -244,11 +254,7 @@ impl Counter<'_> {
         arm: &'l ArmRef,
         n: i64,
     ) {
-        labels[Dimension::Experiment as usize] = if arm.is_of_holdout() {
-            HOLDOUT_EXPERIMENT
-        } else {
-            truncated(&arm.experiment)
-        };
+        labels[Dimension::Experiment as usize] = truncated(arm.experiment_label());
         labels[Dimension::Arm as usize] = truncated(&arm.arm);
         self.day.add(metric, &labels, self.hour, n);
     }

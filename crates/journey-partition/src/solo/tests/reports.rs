@@ -88,7 +88,11 @@ impl Shop {
             state.generation,
         );
         let id = format!("e1~0000000000000001~1~default~{customer}~{generation}~{effect}~0");
-        self.send(customer, name, &[("effect_id", &id)]);
+        self.send(
+            customer,
+            name,
+            &[("effect_id", &id), ("url", "https://shop.example")],
+        );
     }
 
     fn go_to_hour(&mut self, hour: i64) {
@@ -167,6 +171,7 @@ fn each_metric_counts_once_on_its_day() {
         "unsubscribed deal/email [0, 1, 0, 0]",
         "goals  [0, 1, 0, 0]",
         "revenue  [0, 19990000, 0, 0]",
+        "link_clicked deal/email [0, 1, 0, 0]",
     ];
     assert_eq!(shop.lines(&[], &by_labels, ""), expected);
     shop.solo.checkpoint().unwrap();
@@ -228,6 +233,32 @@ fn a_goal_dated_in_the_future_counts_at_its_arrival() {
         shop.lines(&[Metric::Revenue], &[Dimension::Goal], ""),
         ["revenue bought [-100000, 0, 0, 0]"]
     );
+}
+
+#[test]
+fn complaints_links_and_early_goals_count_only_from_format_5_on() {
+    let counted = [
+        "complained  [1, 0, 0, 0]",
+        "link_clicked (other) [1, 0, 0, 0]",
+        "revenue_before_message  [5000000, 0, 0, 0]",
+    ];
+    for (format, expected) in [(4, &[][..]), (5, &counted)] {
+        let mut shop = Shop::new(StoredFormat::new(format));
+        shop.enter("ann");
+        shop.react("ann", "message_complained");
+        shop.react("ann", "message_clicked");
+        shop.send("ann", "bought", &[("total", "20")]);
+        // Bob has not consented, so his message is skipped.
+        shop.send("bob", "unsubscribed", &[]);
+        shop.enter("bob");
+        shop.send("bob", "bought", &[("total", "5")]);
+        let metrics = [
+            Metric::Complained,
+            Metric::LinkClicked,
+            Metric::RevenueBeforeMessage,
+        ];
+        assert_eq!(shop.lines(&metrics, &[Dimension::Link], ""), expected);
+    }
 }
 
 #[test]
