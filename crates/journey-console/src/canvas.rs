@@ -21,6 +21,7 @@ use crate::app::App;
 use crate::drafts::{self, Editor, OpenDraft};
 use crate::fault::Fault;
 use crate::graph::{Diagram, EdgeMark, Mark, Marks, Subjects};
+use crate::journeys::report::Rates;
 use crate::links::GALLERY;
 use crate::live::{change, view};
 use crate::page::{Page, Section};
@@ -78,11 +79,12 @@ async fn editor(app: &App, visit: &Visit, draft: &OpenDraft, documents: &[Docume
         id: journey.id.clone(),
         ..Default::default()
     });
-    let (subjects, counts, checked, suggestions) = join!(
+    let (subjects, counts, checked, suggestions, rates) = join!(
         Subjects::of(documents).with_published(&app.client, &journey.value),
         counts,
         problems::check(&app.client, &draft.text),
         condition::suggestions(app),
+        Box::pin(Rates::read_or_empty(app, &journey.id)),
     );
     let diagram = Diagram::of(&journey.value, &subjects);
     let suggestions = suggestions.with_draft(documents);
@@ -96,6 +98,7 @@ async fn editor(app: &App, visit: &Visit, draft: &OpenDraft, documents: &[Docume
         diagram: &diagram,
         problems: &problems,
         suggestions: &suggestions,
+        rates: &rates,
         may_change: visit.may_change(),
     };
     // A journey that was never published has no counts.
@@ -150,6 +153,7 @@ fn marks(
         let live = counts.and_then(|counts| counts.steps.get(&step.id));
         let mark = Mark {
             now: live.map(|it| it.now),
+            rates: aside.rates.of_box(&step.id),
             ..mark(Selection::Step(step.id.clone()))
         };
         (step.id.clone(), mark)

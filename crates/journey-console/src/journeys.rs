@@ -34,6 +34,10 @@ pub(crate) fn routes() -> Router<App> {
         )
         .route("/console/journeys/{id}/report", view(report::page))
         .route("/console/journeys/{id}/report.csv", get(report::csv))
+        .route(
+            report::recipients::RECIPIENTS,
+            view(report::recipients::page),
+        )
         .route("/console/journeys/{id}/steps/{step}", view(step::customers))
         .route(
             "/console/journeys/{id}/steps/{step}/retry",

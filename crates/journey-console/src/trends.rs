@@ -29,7 +29,7 @@ impl Trends {
     /// the only content of a page, so the page is shown without them.
     pub(crate) async fn read(client: &Client, journey: &str, time_zone: &str) -> Option<Self> {
         let metrics = CARDS.map(|(metric, _)| metric).into_iter();
-        let metrics = metrics.chain([Metric::Opened]);
+        let metrics = metrics.chain([Metric::Opened, Metric::RevenueBeforeMessage]);
         let request = wire::GetReportRequest {
             journey: journey.to_owned(),
             range: Some(wire::ReportRange {
@@ -65,6 +65,7 @@ impl Trends {
         html! { div.cards { @for (metric, label) in CARDS {
             (stat(label, &on_day(metric, 0), &html! {
                 (on_day(metric, 1)) " yesterday" (self.line(metric, label))
+                (before_message(metric, self.on_day(Metric::RevenueBeforeMessage, 0).into()))
             }))
         } } }
     }
@@ -79,6 +80,14 @@ pub(crate) async fn of_journey(app: &App, journey: &str) -> Markup {
     html! { div.cards { @for (metric, label, total) in totals { @if total != 0 {
         (stat(label, &number(metric, total), &html! {
             "last " (DAYS) " days" (trends.line(metric, label))
+            (before_message(metric, trends.0.total(Metric::RevenueBeforeMessage)))
         }))
     } } } }
+}
+
+/// The note on the revenue's card about the part that no message has caused.
+fn before_message(metric: Metric, micros: i128) -> Markup {
+    html! { @if metric == Metric::Revenue && micros != 0 {
+        (number(metric, micros)) " of it before first message"
+    } }
 }

@@ -7,6 +7,7 @@ use journey_client::wire;
 use journey_edit::broadcast::{Broadcast, PREFIX};
 use journey_edit::document;
 use journey_model::{DocumentKind, PublishedDocument};
+use journey_types::report::Metric;
 use maud::{Markup, html};
 
 use super::facts::tag;
@@ -14,13 +15,14 @@ use super::wizard::broadcast_in;
 use super::{NEW_BROADCAST, address_of, draft_address};
 use crate::app::App;
 use crate::fault::Fault;
-use crate::format::{count, instant, share};
+use crate::format::{count, instant};
+use crate::journeys::report::Rates;
 use crate::page::{Page, Section};
 use crate::ui::{Icon, empty, heading, icon};
 use crate::visit::Visit;
 use crate::{drafts, links};
 
-/// The rows that show results. Each needs a report from every partition.
+/// The rows that show results. Each needs two reports from every partition.
 const ROWS_WITH_RESULTS_MAX: usize = 25;
 
 pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
@@ -41,9 +43,7 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     let journeys = broadcast::list(&app.client, PREFIX).await?;
     let documents = app.published.compiled(&app.client).await?.documents;
     let newest = journeys.iter().take(ROWS_WITH_RESULTS_MAX);
-    let reports: Vec<_> = newest
-        .map(|it| Results::read(&app.client, &it.id))
-        .collect();
+    let reports: Vec<_> = newest.map(|it| read(&app, &it.id)).collect();
     let results = join_all(reports).await;
     let missing = app.client.partitions_missing();
     let create = html! { @if visit.may_change() {
@@ -79,11 +79,16 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     Ok(Page::new(Section::Broadcasts, "Broadcasts", main))
 }
 
+async fn read(app: &App, id: &str) -> Result<(Results, Rates), Fault> {
+    let results = Results::read(&app.client, id).await?;
+    Ok((results, Rates::read(app, id, Default::default()).await?))
+}
+
 fn row(
     journey: &wire::Journey,
     documents: &[PublishedDocument],
     operations: &[wire::Operation],
-    results: Option<&Results>,
+    results: Option<&(Results, Rates)>,
     missing: &[u32],
 ) -> Markup {
     let mut journeys = documents
@@ -110,12 +115,12 @@ fn row(
             None => { (instant(journey.published_at.as_ref())) }
         } }
         @match results.filter(|_| journey.entered > 0) {
-            Some(results) => {
+            Some((results, rates)) => {
                 td.n data-label="Sent" { (count(results.sent)) }
-                td.n data-label="Opened" { (share(results.opened, results.sent)) }
-                td.n data-label="Clicked" { (share(results.clicked, results.sent)) }
+                td.n data-label="Opened" { (rates.rate(Metric::Opened).text()) }
+                td.n data-label="Clicked" { (rates.rate(Metric::Clicked).text()) }
                 td.n data-label="Conversions" {
-                    @if settings.goal.is_some() { (count(results.conversions)) }
+                    @if settings.goal.is_some() { (count(results.conversions.saturating_sub(results.conversions_before_message))) }
                 }
             }
             None => { td colspan="4" {} }

@@ -5,12 +5,8 @@ use std::time::Duration;
 use journey_client::Client;
 use journey_client::broadcast::{self, Results, State};
 use journey_client::wire::{self, ControlJourneyRequest};
-use journey_customer::engagement::{CLICKED, OPENED};
 use journey_edit::broadcast::{Broadcast, id_of};
 use journey_edit::document;
-use journey_model::Catalog;
-use journey_types::WorkspaceId;
-use journey_types::report::Metric;
 use maud::{Markup, html};
 
 use super::audience::recipients;
@@ -18,18 +14,17 @@ use super::facts::{facts, tag};
 use super::{BROADCASTS, address_of};
 use crate::address::path;
 use crate::app::App;
-use crate::condition::tracking::Untracked;
 use crate::fault::Fault;
 use crate::format::{count, counted, instant, share};
-use crate::journeys::report::number;
+use crate::journeys::report::{Conversions, Rates};
 use crate::live::Done;
 use crate::message_editor::preview::sentence;
 use crate::page::{Page, Section};
-use crate::ui::{heading, stat};
+use crate::ui::heading;
 use crate::visit::{Sent, Visit};
 use crate::{drafts, links, prose};
 
-/// Each refresh asks every partition four times.
+/// Each refresh asks every partition five times.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(2);
 
 pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
@@ -44,17 +39,13 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     let results = Results::read(&app.client, id).await?;
     let reasons = broadcast::skip_reasons(&app.client, id).await?;
     let names = crate::operations::Names::load(&app).await;
-    let compiled = app
-        .published
-        .compiled(&app.client)
-        .await
-        .unwrap_or_default();
+    let rates = Rates::read(&app, id, Default::default()).await?;
     let actions = html! { @if visit.may_change() { (controls(id, state, journey.active > 0)) } };
     let main = html! {
         p { a href=(BROADCASTS) { "All broadcasts" } }
         (heading(settings.display_name(), "", &actions))
         p #state { (tag(state)) " " span.quiet { (explanation(state, &journey)) } }
-        div { (prose::warnings(&warnings)) @if has_results { (cards(&results, &settings, &compiled.catalog)) } }
+        div { (prose::warnings(&warnings)) @if has_results { (cards(&results, &rates, &settings)) (rates.links_panel()) } }
         div.halves {
             section.panel aria-label="Details" {
                 h2 { "Details" }
@@ -186,39 +177,26 @@ fn controls(id: &str, state: State, has_waiting: bool) -> Markup {
     }
 }
 
-fn cards(results: &Results, settings: &Broadcast, catalog: &Catalog) -> Markup {
-    let rated = |label: &str, n: u64| {
-        let note = html! { @if results.sent > 0 { (share(n, results.sent)) " of sent" } };
-        stat(label, &count(n), &note)
-    };
-    let catalog = catalog.around(WorkspaceId::new(&settings.workspace).ok().as_ref());
-    let tracked = |label: &str, n: u64, event: &str| {
-        if n == 0 && Untracked::of(catalog, event, &settings.id).is_some() {
-            stat(label, "–", &html! { "Not tracked" })
-        } else {
-            rated(label, n)
-        }
-    };
+fn cards(results: &Results, rates: &Rates, settings: &Broadcast) -> Markup {
     let unsent = html! {
         (count(results.skipped)) " skipped"
         @if results.failed > 0 { ", " (count(results.failed)) " failed" }
     };
+    let conversions = Conversions {
+        n: results.conversions,
+        n_before: results.conversions_before_message,
+        revenue: results.revenue_millionths.into(),
+        revenue_before: results.revenue_before_message_millionths.into(),
+    };
+    let n_after = conversions.n.saturating_sub(conversions.n_before);
     html! {
-        div.cards #results {
-            (stat("Sent", &count(results.sent), &unsent))
-            (rated("Delivered", results.delivered))
-            (tracked("Opened", results.opened, OPENED))
-            (tracked("Clicked", results.clicked, CLICKED))
-            (rated("Bounced", results.bounced))
-            (rated("Unsubscribed", results.unsubscribed))
-        }
+        (rates.cards(&unsent))
         @if let Some(goal) = &settings.goal { div.cards {
-            (rated("Conversions", results.conversions))
-            @if !goal.revenue.is_empty() {
-                (stat("Revenue", &number(Metric::Revenue, results.revenue_millionths.into()), &html! { "from " (goal.event) }))
-            }
+            (conversions.cards(!goal.revenue.is_empty(), &html! {
+                @if results.sent > 0 { (share(n_after, results.sent)) " of sent, " }
+                "goal " (goal.event)
+            }))
         } }
-        p.hint { "Deliveries need receipts from your provider. Opens and clicks need email tracking." }
     }
 }
 

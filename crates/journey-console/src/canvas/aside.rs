@@ -1,6 +1,7 @@
 //! The side panel of the canvas: an overview, the step types for an edge, or a part's controls.
 
 use journey_edit::journey::{Edge, STEP_KINDS, locked_reason};
+use journey_types::report::Dimension;
 use maud::{Markup, html};
 
 use super::gestures::subject_of;
@@ -9,6 +10,7 @@ use super::selection::{Canvas, Selection};
 use crate::condition::Suggestions;
 use crate::drafts::{OpenDraft, revision_field};
 use crate::graph::{Diagram, badge};
+use crate::journeys::report::Rates;
 use crate::panel::{self, PanelContext, Subject};
 use crate::ui::{self, Icon, icon};
 
@@ -30,6 +32,8 @@ pub(super) struct Aside<'a> {
     pub(super) diagram: &'a Diagram,
     pub(super) problems: &'a Problems,
     pub(super) suggestions: &'a Suggestions,
+    /// The message rates of the published journey.
+    pub(super) rates: &'a Rates,
     pub(super) may_change: bool,
 }
 
@@ -160,6 +164,7 @@ impl Aside<'_> {
         html! {
             (self.head(kind, title, note, selection))
             (self.problems.list(selection))
+            @if let Some(step) = step { (self.results(&step.id)) }
             form method="post" action=(action("/save")) data-autosave {
                 (revision_field(draft))
                 // Enter submits the first button, which would otherwise add or remove a row.
@@ -185,6 +190,14 @@ impl Aside<'_> {
                 }
             }
         }
+    }
+
+    /// The rates of a step that has sent messages.
+    fn results(&self, step: &str) -> Markup {
+        let rates = self.rates.select(Dimension::Step, step);
+        html! { @if !rates.is_empty() {
+            details { summary { "Results" } (rates.cards(&html! {})) (rates.links_panel()) }
+        } }
     }
 
     /// The form that leads an edge to another step.

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use journey_client::wire::{self, FieldType};
-use journey_customer::engagement::SENT;
+use journey_customer::engagement::metric_named;
 use journey_edit::condition::{Group, Subject, message_name};
 use journey_edit::{Document, Value};
 use journey_model::{Catalog, SERVICE_PURPOSE};
@@ -78,7 +78,7 @@ pub(crate) async fn suggestions(app: &App) -> Suggestions {
     let listed = fields.events.iter().map(|it| it.name.as_str());
     let events: BTreeSet<&str> = listed
         .chain(BUILT_IN_EVENTS)
-        .filter(|it| *it != SENT)
+        .filter(|it| metric_named(it).is_none())
         .collect();
     let mut properties = BTreeMap::new();
     for event in fields.events.iter().filter(|it| it.name != IDENTIFY) {

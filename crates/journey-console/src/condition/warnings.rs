@@ -2,7 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use journey_customer::engagement::{CLICKED, MACHINE_CLICKED, MACHINE_OPENED, OPENED, SENT};
+use journey_customer::engagement::{
+    CLICKED, MACHINE_CLICKED, MACHINE_OPENED, OPENED, SENT, metric_named,
+};
 use journey_edit::condition::{message_name, past_events, selected_message};
 use journey_edit::{Document, Location, Value};
 use journey_model::{
@@ -30,8 +32,7 @@ pub(super) const BUILT_IN_EVENTS: [&str; 10] = [
     "unsubscribed",
 ];
 /// Further built-in events, which few conditions use.
-const SPECIAL_EVENTS: [&str; 9] = [
-    SENT,
+const SPECIAL_EVENTS: [&str; 8] = [
     MACHINE_OPENED,
     MACHINE_CLICKED,
     journey_customer::inbox::ARCHIVED,
@@ -214,6 +215,7 @@ impl Check<'_> {
         if self.seen?.contains(event)
             || BUILT_IN_EVENTS.contains(&event)
             || SPECIAL_EVENTS.contains(&event)
+            || metric_named(event).is_some()
             || self.catalog.schemas.events().contains_key(event)
             || self.is_emitted(event)
         {

@@ -1,7 +1,8 @@
-//! Lists of customers: of a workspace, a segment, or a journey and its step.
+//! Lists of customers: of a workspace, a segment, a journey and its step, or a number of a report.
 
-use journey_client::wire::{Customer, ListCustomersRequest, ListCustomersResponse};
+use journey_client::wire::{Customer, ListCustomersRequest, ListCustomersResponse, MessageFilter};
 use journey_client::{ClientError, ConsentRow, Pages, read_map};
+use journey_types::report::Dimension;
 use journey_types::{Timestamp, Value};
 use maud::{Markup, html};
 use tokio::time::Instant;
@@ -27,13 +28,28 @@ pub(crate) struct Choice {
     pub(crate) journey: String,
     /// They are at this step of it.
     pub(crate) step: String,
+    /// A report has counted one of their messages.
+    pub(crate) message: Option<MessageFilter>,
 }
 
 impl Choice {
     /// What an address asks for.
     pub(crate) fn asked(visit: &Visit) -> Self {
         let asked = |name| visit.asked(name).to_owned();
+        let labels = Dimension::ALL.iter();
+        let labels = labels.map(|it| {
+            (
+                it.to_string(),
+                visit.asked(&format!("sent_{it}")).to_owned(),
+            )
+        });
+        let message = MessageFilter {
+            journey: asked("sent_by"),
+            metric: asked("metric"),
+            filter: labels.filter(|(_, label)| !label.is_empty()).collect(),
+        };
         Self {
+            message: Some(message).filter(|it| !it.journey.is_empty()),
             workspace: asked("workspace"),
             segment: asked("segment"),
             journey: asked("journey"),
@@ -53,14 +69,28 @@ impl Choice {
         self.with_query("/console/customers/download")
     }
 
-    fn with_query(&self, address: &str) -> String {
+    /// The query parameters that [`Self::asked`] reads into `message`.
+    pub(crate) fn message_parameters(&self) -> Vec<(String, &str)> {
+        let Some(message) = &self.message else {
+            return Vec::new();
+        };
+        let named = [("sent_by", &message.journey), ("metric", &message.metric)];
+        let named = named.map(|(name, it)| (name.to_owned(), it.as_str()));
+        let labels = message.filter.iter();
+        let labels = labels.map(|(name, it)| (format!("sent_{name}"), it.as_str()));
+        named.into_iter().chain(labels).collect()
+    }
+
+    pub(crate) fn with_query(&self, address: &str) -> String {
         let pairs = [
             ("workspace", &*self.workspace),
             ("segment", &self.segment),
             ("journey", &self.journey),
             ("step", &self.step),
         ];
-        with_query(address, &pairs)
+        let more = self.message_parameters();
+        let more = more.iter().map(|(name, it)| (name.as_str(), *it));
+        with_query(address, &Vec::from_iter(pairs.into_iter().chain(more)))
     }
 
     fn request(&self, page_size: u32, page_token: &str) -> ListCustomersRequest {
@@ -73,12 +103,15 @@ impl Choice {
             journey: self.journey.clone(),
             step: self.step.clone(),
             is_export: false,
-            message: None,
+            message: self.message.clone(),
         }
     }
 
     /// Who they are, for people.
     fn title(&self) -> String {
+        if let Some(message) = &self.message {
+            return format!("Recipients of {} ({})", message.journey, message.metric);
+        }
         match (
             self.segment.as_str(),
             self.journey.as_str(),

@@ -23,6 +23,8 @@ pub(crate) struct Mark {
     pub(crate) now: Option<u64>,
     /// The number of arrivals so far.
     pub(crate) entered: Option<u64>,
+    /// The name and the text of each rate of the step's messages.
+    pub(crate) rates: Vec<(&'static str, String)>,
     pub(crate) trouble: Option<Trouble>,
     pub(crate) is_selected: bool,
     /// Whether it gets the focus, because its panel was just closed.

@@ -173,6 +173,12 @@ fn node(card: &Card<'_>, mark: &Mark, is_canvas: bool) -> Markup {
                 @if let Some(now) = mark.now { span { b { (count(now)) } " here now" } }
             }
         }
+        @if !mark.rates.is_empty() {
+            span.counts.rates { @for (name, rate) in &mark.rates { span {
+                @if rate.ends_with('%') { b { (rate) } } @else { small { (rate) } }
+                " " (name)
+            } } }
+        }
         // The link covers the card, and has a shorter name than the card's text.
         @if let Some(address) = &mark.address {
             a href=(address) aria-label=(card.name) autofocus[mark.has_focus]

@@ -34,6 +34,7 @@ const LABEL_WIDTH_MAX: u32 = 216;
 const LINE_HEIGHT: u32 = 18;
 const PADDING: u32 = 22;
 const COUNTS_HEIGHT: u32 = 27;
+const RATES_HEIGHT: u32 = 41;
 const END_HEIGHT: u32 = 26;
 const LETTER_WIDTH: u32 = 7;
 /// The "+" of an edge, or its count.
@@ -98,7 +99,9 @@ impl<'d> Sketch<'d> {
                 };
             }
         };
-        let counts_height = COUNTS_HEIGHT * u32::from(self.marks.of(step).has_counts());
+        let mark = self.marks.of(step);
+        let counts_height = COUNTS_HEIGHT * u32::from(mark.has_counts())
+            + RATES_HEIGHT * u32::from(!mark.rates.is_empty());
         Size {
             width: STEP_WIDTH,
             // The first line is the step's type.

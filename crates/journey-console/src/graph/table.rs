@@ -46,6 +46,7 @@ pub(super) fn steps(diagram: &Diagram, marks: &Marks) -> Markup {
             td {
                 @if !row.kind_label.is_empty() { span.tag { (row.kind_label) } " " }
                 (row.detail)
+                @for (name, rate) in &mark.rates { " " span.tag { (name) ": " (rate) } }
             }
             @if has_entered { td.n data-label="Entered" { (number(mark.entered)) } }
             @if has_now { td.n data-label="Here now" { (number(mark.now)) } }

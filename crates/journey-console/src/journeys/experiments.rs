@@ -5,12 +5,14 @@ use std::collections::BTreeSet;
 use journey_client::wire::arm_comparison::Verdict;
 use journey_client::wire::{ArmComparison, ArmResults, ExperimentResults};
 use journey_model::GlobalHoldout;
+use journey_types::report::Dimension;
 use maud::{Markup, html};
 
+use super::report::Rates;
 use crate::format::{count, share};
 
 /// Nothing where nothing is compared.
-pub(super) fn section(experiments: &[ExperimentResults]) -> Markup {
+pub(super) fn section(experiments: &[ExperimentResults], arm_rates: &Rates) -> Markup {
     html! {
         @for experiment in experiments {
             section.experiment {
@@ -19,6 +21,12 @@ pub(super) fn section(experiments: &[ExperimentResults]) -> Markup {
                     @if experiment.is_over { " " span.tag { "ended" } }
                 }
                 (details(experiment))
+                @let rates = arm_rates.select(Dimension::Experiment, &experiment.step);
+                @if !rates.is_empty() {
+                    h3 { "Message rates" }
+                    (rates.table((Dimension::Arm, "Variant"), &|arm| html! { (arm.replace('_', " ")) }))
+                    p.hint { "Shares of the messages that were sent after the split, in all phases of the test." }
+                }
             }
         }
     }

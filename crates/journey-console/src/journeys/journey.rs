@@ -4,6 +4,7 @@ use futures::{join, try_join};
 use journey_client::wire;
 use maud::{Markup, html};
 
+use super::report::Rates;
 use super::{address_of, comparison, counts, experiments, marks, people, purpose, standing};
 use crate::address::with_query;
 use crate::app::App;
@@ -41,13 +42,19 @@ pub(super) async fn journey(app: App, visit: Visit) -> Result<Page, Fault> {
     )?;
     let journey = read.journey.unwrap_or_default();
     let counts = counted.counts.unwrap_or_default();
-    let (diagram, trends, purpose_warning) = join!(
+    let (diagram, trends, purpose_warning, rates, arm_rates) = join!(
         marks::diagram(&app.client, &id, &read.source),
         trends::of_journey(&app, &id),
         purpose::warning(&app.client, &journey, &read.source),
+        Box::pin(Rates::read_or_empty(&app, &id)),
+        Box::pin(arm_rates(&app, &id, &results)),
     );
     let is_one_version = version > 0 || journey.version == 1;
-    let marks = marks::marks(&id, &diagram, &counts, is_one_version);
+    let mut marks = marks::marks(&id, &diagram, &counts, is_one_version);
+    // Rates cover all versions.
+    for (step, mark) in marks.steps.iter_mut().filter(|_| version == 0) {
+        mark.rates = rates.of_box(step);
+    }
     let picture = app.layouts.draw(&diagram, &marks).await;
     let actions = html! {
         @if visit.may_change() && !journey.archived {
@@ -70,13 +77,20 @@ pub(super) async fn journey(app: App, visit: Visit) -> Result<Page, Fault> {
                     (picture)
                     (at_other_steps(&id, &diagram, &counts))
                 }
-                (experiments::section(&results.experiments))
+                (experiments::section(&results.experiments, &arm_rates))
                 (counts::messages(&counts, &diagram))
             }
             div.journey-facts { (rules(&diagram)) (counts::details(&counts)) }
         }
     };
     Ok(Page::new(Section::Journeys, title_of(&journey), main).live())
+}
+
+async fn arm_rates(app: &App, id: &str, results: &wire::GetJourneyResultsResponse) -> Rates {
+    if results.experiments.is_empty() {
+        return Rates::default();
+    }
+    Rates::read_arms(app, id).await
 }
 
 fn title_of(journey: &wire::Journey) -> &str {

@@ -1,7 +1,10 @@
-//! The report of a journey: totals, charts over time, a breakdown, the funnel and a CSV download.
+//! The report of a journey: totals, message rates, charts over time, a breakdown, the funnel and a CSV download.
 
 mod chart;
 mod choice;
+mod rate_views;
+mod rates;
+pub(super) mod recipients;
 mod tables;
 
 use axum::extract::State;
@@ -11,24 +14,27 @@ use futures::try_join;
 use jiff::tz::TimeZone;
 use journey_client::report_table::{ReportLayout, ReportTable, bucket_name};
 use journey_client::wire;
-use journey_types::report::{Interval, Metric, Report};
+use journey_types::report::{Dimension, Interval, Metric, Report};
 use maud::{Markup, html};
 
 use self::chart::Chart;
 use self::choice::Choice;
+pub(crate) use self::rate_views::Conversions;
+pub(crate) use self::rates::Rates;
 pub(crate) use self::tables::number;
 use super::address_of;
 use crate::app::App;
 use crate::broadcasts;
 use crate::download::disposition;
 use crate::fault::Fault;
+use crate::format::count;
 use crate::operations::Names;
 use crate::page::{Page, Section};
 use crate::ui::stat;
 use crate::visit::Visit;
 
 /// The title and the metrics of each chart. The style sheet has colors for five series.
-const CHARTS: [(&str, &[Metric]); 6] = [
+const CHARTS: [(&str, &[Metric]); 7] = [
     (
         "Entries and exits",
         &[Metric::Entered, Metric::Completed, Metric::Exited],
@@ -44,19 +50,19 @@ const CHARTS: [(&str, &[Metric]); 6] = [
             Metric::Queued,
         ],
     ),
-    ("Conversions", &[Metric::Goals]),
-    ("Revenue", &[Metric::Revenue]),
+    ("Conversions", &[Metric::Goals, Metric::GoalsBeforeMessage]),
+    ("Revenue", &[Metric::Revenue, Metric::RevenueBeforeMessage]),
     ("Step", &[Metric::StepEntered, Metric::StepCompleted]),
     (
-        "Delivery problems and opt-outs",
+        "Delivery problems",
         &[
             Metric::Suppressed,
             Metric::Withdrawn,
             Metric::Bounced,
             Metric::Failed,
-            Metric::Unsubscribed,
         ],
     ),
+    ("Opt-outs", &[Metric::Unsubscribed, Metric::Complained]),
 ];
 
 pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
@@ -79,16 +85,21 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
         .unwrap_or_else(|fault| {
             html! { (choice.form(None)) p.trouble role="alert" { (fault.text()) } }
         });
-    let (section, address) = if broadcasts::is_broadcast(&journey.id) {
-        (Section::Broadcasts, broadcasts::address_of(&journey.id))
-    } else {
-        (Section::Journeys, address_of(&journey.id))
-    };
+    let (section, address) = home_of(&journey.id);
     let main = html! {
         h1 { "Report: " a href=(address) { (name) } }
         (results)
     };
     Ok(Page::new(section, format!("Report: {name}"), main).help("docs/journeys/reports.md"))
+}
+
+/// The section and the page of a journey or a broadcast.
+fn home_of(journey: &str) -> (Section, String) {
+    if broadcasts::is_broadcast(journey) {
+        (Section::Broadcasts, broadcasts::address_of(journey))
+    } else {
+        (Section::Journeys, address_of(journey))
+    }
 }
 
 async fn results(app: &App, journey: &str, choice: &Choice) -> Result<Markup, Fault> {
@@ -98,6 +109,12 @@ async fn results(app: &App, journey: &str, choice: &Choice) -> Result<Markup, Fa
         app.client.report(choice.request(&by_label)),
         app.client.funnel(choice.funnel_request()),
     )?;
+    let filter = choice
+        .filter()
+        .map(|(it, label)| (it, label.to_owned()))
+        .collect();
+    let range = choice.funnel_request().range;
+    let rates = Rates::read_range(app, journey, filter, range, false).await?;
     let names = Names::load(app).await;
     let day = |at| bucket_name(at, Interval::Day, &over_time.zone);
     let starts = report.buckets.starts();
@@ -116,6 +133,16 @@ async fn results(app: &App, journey: &str, choice: &Choice) -> Result<Markup, Fa
             p { "No results in this range." }
         } @else {
             (cards(&report))
+            @if !rates.is_empty() {
+                h2 { "Messages" }
+                (rates.cards(&html! {}))
+                @if rates.labels(Dimension::Step).len() > 1 || rates.labels(Dimension::Channel).len() > 1 {
+                    (rates.table((Dimension::Step, "Step"), &|step| html! {
+                        a href=(choice.address(&[("step", step)])) { (names.step(journey, step)) }
+                    }))
+                }
+                (rates.links_panel())
+            }
             @if !choice.is_filtered() { (tables::funnel(&funnel, choice, |step| names.step(journey, step))) }
             h2 { "Over time" }
             (charts(&report, &over_time))
@@ -127,19 +154,21 @@ async fn results(app: &App, journey: &str, choice: &Choice) -> Result<Markup, Fa
 }
 
 fn cards(report: &Report) -> Markup {
-    const CARDS: [Metric; 7] = [
-        Metric::Entered,
-        Metric::Completed,
-        Metric::Sent,
-        Metric::Opened,
-        Metric::Clicked,
-        Metric::Goals,
-        Metric::Revenue,
-    ];
-    let totals = CARDS.map(|metric| (metric, report.total(metric)));
-    html! { div.cards { @for (metric, total) in totals { @if total != 0 {
-        (stat(&tables::title(metric.as_str()), &number(metric, total), &html! {}))
-    } } } }
+    let n_of = |metric| u64::try_from(report.total(metric)).unwrap_or(0);
+    let conversions = Conversions {
+        n: n_of(Metric::Goals),
+        n_before: n_of(Metric::GoalsBeforeMessage),
+        revenue: report.total(Metric::Revenue),
+        revenue_before: report.total(Metric::RevenueBeforeMessage),
+    };
+    let shows_revenue = conversions.revenue != 0 || conversions.revenue_before != 0;
+    let note = html! { @if conversions.n_before > 0 { "of " (count(conversions.n)) " in total" } };
+    html! { div.cards {
+        @for metric in [Metric::Entered, Metric::Completed] { @if n_of(metric) > 0 {
+            (stat(&tables::title(metric.as_str()), &count(n_of(metric)), &html! {}))
+        } }
+        @if conversions.n > 0 { (conversions.cards(shows_revenue, &note)) }
+    } }
 }
 
 fn charts(report: &Report, layout: &ReportLayout) -> Markup {
@@ -180,6 +209,7 @@ pub(super) async fn csv(State(app): State<App>, visit: Visit) -> Result<Response
         (CONTENT_TYPE, "text/csv; charset=utf-8"),
         (CONTENT_DISPOSITION, name.as_str()),
     ];
-    let text = ReportTable::of(&report, &layout).to_csv(layout.interval);
-    Ok((headers, text).into_response())
+    let mut table = ReportTable::of(&report, &layout);
+    table.remove_empty_new_columns();
+    Ok((headers, table.to_csv(layout.interval)).into_response())
 }

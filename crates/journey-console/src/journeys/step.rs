@@ -1,9 +1,11 @@
 //! Who is at a step, since when, and what each waits for; those who are parked can try again.
 
 use journey_client::{Client, ClientError, Pages, wire};
+use journey_types::report::Dimension;
 use maud::{Markup, html};
 use tokio::time::Instant;
 
+use super::report::Rates;
 use super::{address_of, people};
 use crate::address::{path, with_query};
 use crate::app::App;
@@ -66,6 +68,8 @@ pub(super) async fn customers(app: App, visit: Visit) -> Result<Page, Fault> {
     let names = Names::load(&app).await;
     let step = names.step(&place.journey, &place.step);
     let title = format!("{}: {step}", names.journey(&place.journey));
+    let rates = Rates::read_or_empty(&app, &place.journey).await;
+    let rates = rates.select(Dimension::Step, &place.step);
     let actions = html! {
         @if now > 0 { (step_buttons(&place.journey, &place.step, &visit)) }
         @if visit.may_change() && counts.parked > 0 {
@@ -75,6 +79,11 @@ pub(super) async fn customers(app: App, visit: Visit) -> Result<Page, Fault> {
     let main = html! {
         p { a href=(address_of(&place.journey)) { "Back to journey" } }
         (ui::heading(&title, &format!("{} at this step, across all workspaces.", people(now)), &actions))
+        @if !rates.is_empty() {
+            (rates.cards(&html! {}))
+            (rates.links_panel())
+            h2 { "Customers at this step" }
+        }
         form.inline {
             label { "Workspace" input name="workspace" value=(choice.workspace_name()); }
             button { "Show" }

@@ -225,7 +225,7 @@ fn a_comparison_is_drawn_around_zero_and_told_in_words() {
         comparisons: vec![comparison],
         ..Default::default()
     };
-    let drawn = experiments::section(&[experiment]).into_string();
+    let drawn = experiments::section(&[experiment], &super::report::Rates::default()).into_string();
     // Zero lies at 120, and 4 at 234.
     assert!(
         drawn.contains(r#"x="91.5" y="10" width="142.5""#),

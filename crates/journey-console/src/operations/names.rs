@@ -58,7 +58,7 @@ impl Names {
     }
 
     /// The workspace of a journey. Empty if it applies to all.
-    pub(super) fn workspace(&self, journey: &str) -> &str {
+    pub(crate) fn workspace(&self, journey: &str) -> &str {
         let compiled = self.compiled.as_ref();
         let own = compiled.and_then(|it| it.catalog.owners.of(DocumentKind::Journey, journey));
         own.map_or("", |it| it.as_str())

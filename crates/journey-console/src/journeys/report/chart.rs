@@ -4,8 +4,9 @@
 
 use std::fmt::Write as _;
 
+use jiff::civil::Date;
 use journey_types::Amount;
-use journey_types::report::Metric;
+use journey_types::report::{Metric, UtcDay};
 use maud::{Markup, html};
 
 use super::tables::{number, title};
@@ -18,6 +19,8 @@ const N_TICKS: i128 = 4;
 const TOOLTIPS_MAX: usize = 400;
 /// Above this number of buckets, the dots of a line would overlap on a phone.
 const DOTS_MAX: usize = 31;
+/// Maximum number of labels on the time axis. More would overlap on a phone.
+const TIME_LABELS_MAX: usize = 6;
 
 /// A bar chart of one series, or a line chart of several.
 #[derive(Debug)]
@@ -61,10 +64,36 @@ impl Axis {
     }
 }
 
+/// Short labels at equal distances, with the index of their bucket: `Jan 5`, or `09:00` if the
+/// buckets are the hours of one day.
+fn time_labels(times: &[String]) -> Vec<(usize, String)> {
+    let day_of = |time: &str| time.get(.."2026-01-05".len())?.parse::<Date>().ok();
+    let is_hourly = times.first().is_some_and(|it| it.contains(' '));
+    let is_one_day = times.first().map(|it| day_of(it)) == times.last().map(|it| day_of(it));
+    let mut distance = times.len().div_ceil(TIME_LABELS_MAX).max(1);
+    if is_hourly && !is_one_day {
+        distance = distance.next_multiple_of(UtcDay::N_HOURS);
+    }
+    let label = |time: &String| match time.split_once(' ') {
+        Some((_, hour)) if is_one_day => hour.to_owned(),
+        Some(_) | None => {
+            day_of(time).map_or_else(|| time.clone(), |it| it.strftime("%b %-d").to_string())
+        }
+    };
+    // The last day has a label, because it is usually today.
+    let first = if is_hourly {
+        0
+    } else {
+        times.len().saturating_sub(1) % distance
+    };
+    let picked = times.iter().enumerate().skip(first).step_by(distance);
+    picked.map(|(idx, time)| (idx, label(time))).collect()
+}
+
 impl Chart<'_> {
     pub(super) fn draw(&self) -> Markup {
         let metric = self.series.first().map_or(Metric::Entered, |it| it.0);
-        let step_min = if metric == Metric::Revenue {
+        let step_min = if metric.is_amount() {
             Amount::CENT.micros()
         } else {
             1
@@ -77,7 +106,7 @@ impl Chart<'_> {
             figcaption {
                 b { (self.title) }
                 @for (metric, color, _) in &self.series {
-                    @if title(metric.as_str()) != self.title {
+                    @if self.series.len() > 1 || title(metric.as_str()) != self.title {
                         span class={ "key color" (color) } { (title(metric.as_str())) }
                     }
                 }
@@ -95,12 +124,9 @@ impl Chart<'_> {
                     rect.bucket x=(idx) width="1" height=(HEIGHT) { title { (self.tooltip(idx)) } }
                 } }
             }
-            div.times aria-hidden="true" {
-                @if let Some(first) = self.times.first() { span { (first) } }
-                // The middle label must be under its own bucket, not between two wide ones.
-                @if width > DOTS_MAX || (width > 4 && width % 2 == 1) { span { (self.times[width / 2]) } }
-                @if width > 1 { span { (self.times[width - 1]) } }
-            }
+            svg.times aria-hidden="true" { @for (idx, label) in time_labels(self.times) {
+                text x=(format!("{:.2}%", (idx as f64 + 0.5) * 100.0 / width as f64)) y="12" { (label) }
+            } }
         } }
     }
 
@@ -145,6 +171,25 @@ mod tests {
         assert_eq!(ticks(&[-120, 510]), [600, 400, 200, 0, -200]);
         assert_eq!(ticks(&[-7]), [0, -2, -4, -6, -8]);
         assert!(ticks(&[i64::MIN, i64::MAX]).len() <= 6);
+    }
+
+    #[test]
+    fn the_time_axis_has_labels_at_equal_distances() {
+        let labels = |times: Vec<String>| {
+            let labels = time_labels(&times).into_iter();
+            Vec::from_iter(labels.map(|(idx, label)| format!("{idx}={label}"))).join(" ")
+        };
+        let days = (1..=14).map(|day| format!("2026-01-{day:02}"));
+        let hours = |n| (0..n).map(|it| format!("2026-01-0{} {:02}:00", it / 24 + 1, it % 24));
+        assert_eq!(
+            labels(days.collect()),
+            "1=Jan 2 4=Jan 5 7=Jan 8 10=Jan 11 13=Jan 14"
+        );
+        assert_eq!(
+            labels(hours(9).collect()),
+            "0=00:00 2=02:00 4=04:00 6=06:00 8=08:00"
+        );
+        assert_eq!(labels(hours(48).collect()), "0=Jan 1 24=Jan 2");
     }
 
     #[test]

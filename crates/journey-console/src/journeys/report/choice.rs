@@ -48,7 +48,7 @@ impl Choice {
         self.values.get(name).map_or("", String::as_str)
     }
 
-    fn filter(&self) -> impl Iterator<Item = (Dimension, &str)> {
+    pub(super) fn filter(&self) -> impl Iterator<Item = (Dimension, &str)> {
         let all = Dimension::ALL.iter().map(|it| (*it, self.get(it.as_str())));
         all.filter(|(_, label)| !label.is_empty())
     }

@@ -11,11 +11,12 @@ use crate::format::count;
 /// Maximum number of rows of the data table: a year of days. The CSV file has all rows.
 const ROWS_MAX: usize = 400;
 /// The dimensions that the breakdown offers. `arm` includes `experiment`.
-const BREAKDOWNS: [(Dimension, &str); 6] = [
+const BREAKDOWNS: [(Dimension, &str); 7] = [
     (Dimension::Message, "Message"),
     (Dimension::Channel, "Channel"),
     (Dimension::Step, "Step"),
     (Dimension::Arm, "Variant"),
+    (Dimension::Link, "Link"),
     (Dimension::Goal, "Goal"),
     (Dimension::Reason, "Exit reason"),
 ];
@@ -30,7 +31,7 @@ pub(super) fn title(name: &str) -> String {
 pub(crate) fn number(metric: Metric, value: i128) -> String {
     let sign = if value < 0 { "-" } else { "" };
     let grouped = |n: u128| count(u64::try_from(n).unwrap_or(u64::MAX));
-    if metric != Metric::Revenue {
+    if !metric.is_amount() {
         return format!("{sign}{}", grouped(value.unsigned_abs()));
     }
     let cent = Amount::CENT.micros().unsigned_abs();
@@ -113,13 +114,13 @@ pub(super) fn funnel(funnel: &Funnel, choice: &Choice, name_of: impl Fn(&str) ->
         h2 { "Funnel" }
         p.quiet {
             "Reach is the share of entries that arrived at the step. "
-            "Conversion is the share of departures that moved on or reached a goal."
+            "Drop-off is the share of departures that were exits."
         }
         div.scroll tabindex="0" { table.report.funnel {
             thead { tr {
                 th scope="col" { "Step" }
                 td.bars {}
-                @for name in ["Entered", "Reach", "Moved on", "Converted", "Exited", "Conversion", "Mean time"] {
+                @for name in ["Entered", "Reach", "Moved on", "Ended by goal", "Exited", "Drop-off", "Mean time"] {
                     th.n scope="col" { (name) }
                 }
             } }
@@ -135,7 +136,7 @@ pub(super) fn funnel(funnel: &Funnel, choice: &Choice, name_of: impl Fn(&str) ->
                 @for n in [step.completed, step.converted, step.exited] {
                     td.n { (number(Metric::Entered, n.into())) }
                 }
-                td.n { (percent(step.conversion())) }
+                td.n { (percent(step.drop_off())) }
                 td.n { @if let Some(it) = step.mean_time { (duration(it)) } }
             } } }
         } }

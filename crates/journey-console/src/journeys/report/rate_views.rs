@@ -1,0 +1,161 @@
+//! Message rates as cards and tables. Each number links to its customers.
+
+use journey_types::report::{Dimension, Metric, OTHER_LINKS};
+use maud::{Markup, html};
+
+use super::rates::{RATES, Rate, Rates};
+use super::recipients;
+use super::tables::{number, title};
+use crate::format::{channel_label, count, counted};
+use crate::ui::stat;
+
+impl Rates {
+    /// The sent messages and the six rates. `unsent` is the note on the first card.
+    pub(crate) fn cards(&self, unsent: &Markup) -> Markup {
+        let n_sent = self.total(Metric::Sent);
+        html! {
+            div.cards.rates #results {
+                div.card {
+                    span.label { "Sent" }
+                    b { (self.link(Metric::Sent, n_sent, &html! { (count(n_sent)) })) }
+                    div.note { (unsent) }
+                }
+                @for metric in RATES { (self.card(metric)) }
+            }
+            p.hint {
+                "Rates are shares of the sent messages. Select a number to see its customers. "
+                "Deliveries, bounces and complaints need receipts from your provider. "
+                "Opens and clicks need tracking and the customer's consent to it."
+            }
+        }
+    }
+
+    fn card(&self, metric: Metric) -> Markup {
+        let (label, rate) = (title(metric.as_str()), self.rate(metric));
+        match rate {
+            Rate::Unknown(reason) => stat(&label, "–", &html! { (reason) }),
+            Rate::Measured { n, n_sent } => html! { div.card {
+                span.label { (label) }
+                strong { (rate.text()) }
+                div.note { (self.link(metric, n, &html! { b { (count(n)) } " of " (count(n_sent)) " sent" })) }
+            } },
+        }
+    }
+
+    fn link(&self, metric: Metric, n: u64, text: &Markup) -> Markup {
+        let address = recipients::address_of(&self.journey, metric, &self.filter);
+        html! { @if n == 0 { (text) } @else { a href=(address) { (text) } } }
+    }
+
+    /// One row for each label of a dimension and channel. Empty without messages.
+    pub(crate) fn table(
+        &self,
+        (dimension, heading): (Dimension, &str),
+        name_of: &dyn Fn(&str) -> Markup,
+    ) -> Markup {
+        let has_channels = self.labels(Dimension::Channel).len() > 1;
+        let rows = self.labels(dimension).into_iter();
+        let mut rows = Vec::from_iter(rows.map(|it| (it, self.select(dimension, it))));
+        if dimension == Dimension::Step {
+            // Earlier steps send more messages.
+            rows.sort_by_key(|(_, it)| std::cmp::Reverse(it.total(Metric::Sent)));
+        }
+        html! { @if !self.is_empty() { div.scroll tabindex="0" { table.stacked.rates {
+            thead { tr {
+                th scope="col" { (heading) }
+                th.n scope="col" { "Sent" }
+                @for metric in RATES { th.n scope="col" { (title(metric.as_str())) } }
+            } }
+            tbody { @for (label, rates) in &rows {
+                @for channel in rates.labels(Dimension::Channel) { tr {
+                    th scope="row" {
+                        (name_of(label))
+                        @if has_channels { " " span.quiet { (channel_label(channel)) } }
+                    }
+                    (rates.select(Dimension::Channel, channel).cells())
+                } }
+            } }
+        } } } }
+    }
+
+    fn cells(&self) -> Markup {
+        let n_sent = self.total(Metric::Sent);
+        html! {
+            td.n data-label="Sent" { (self.link(Metric::Sent, n_sent, &html! { (count(n_sent)) })) }
+            @for metric in RATES { td.n data-label=(title(metric.as_str())) {
+                @match self.rate(metric) {
+                    Rate::Unknown(reason) => { span.quiet { (reason) } }
+                    rate @ Rate::Measured { n, .. } => {
+                        (rate.text()) " " small { (self.link(metric, n, &html! { "(" (count(n)) ")" })) }
+                    }
+                }
+            } }
+        }
+    }
+
+    /// The clicks per link. Empty if no link was clicked.
+    pub(crate) fn links_panel(&self) -> Markup {
+        let (links, clicked) = (self.links(), self.rate(Metric::Clicked));
+        let (Rate::Measured { n_sent, .. }, [_, ..]) = (clicked, links.as_slice()) else {
+            return html! {};
+        };
+        let address_of = |link: &str| {
+            let mut filter = self.filter.clone();
+            filter.insert(Dimension::Link, link.to_owned());
+            recipients::address_of(&self.journey, Metric::LinkClicked, &filter)
+        };
+        html! { section.panel #links aria-label="Clicks per link" {
+            h2 { "Clicks per link" }
+            table.stacked {
+                thead { tr {
+                    th scope="col" { "Link" } th.n scope="col" { "Unique clicks" } th.n scope="col" { "Of sent" }
+                } }
+                tbody { @for (link, n) in links { tr {
+                    th scope="row" { @if link == OTHER_LINKS { "Other links" } @else { (link) } }
+                    td.n data-label="Unique clicks" { a href=(address_of(link)) { (count(n)) } }
+                    td.n data-label="Of sent" { (Rate::Measured { n, n_sent }.text()) }
+                } } }
+            }
+        } }
+    }
+
+    /// The main rates of a step for its box in a diagram. Empty if the step has sent nothing.
+    pub(crate) fn of_box(&self, step: &str) -> Vec<(&'static str, String)> {
+        let rates = self.select(Dimension::Step, step);
+        let metrics = RATES[..3].iter().filter(|_| !rates.is_empty());
+        (metrics.map(|it| (it.as_str(), rates.rate(*it).text()))).collect()
+    }
+}
+
+/// The goals and the revenue of a report, with the part that preceded the first message.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Conversions {
+    pub(crate) n: u64,
+    pub(crate) n_before: u64,
+    pub(crate) revenue: i128,
+    pub(crate) revenue_before: i128,
+}
+
+impl Conversions {
+    /// Cards that show the part before the first message apart, because no message has caused it.
+    /// The plain labels mean the totals, as on the other pages.
+    pub(crate) fn cards(self, shows_revenue: bool, note: &Markup) -> Markup {
+        let amount = |micros| number(Metric::Revenue, micros);
+        let n_after = self.n.saturating_sub(self.n_before);
+        html! { @if self.n_before == 0 {
+            (stat("Conversions", &count(self.n), note))
+            @if shows_revenue { (stat("Revenue", &amount(self.revenue), &html! {})) }
+        } @else {
+            (stat("Converted after a message", &count(n_after), note))
+            @if shows_revenue {
+                (stat("Revenue after a message", &amount(self.revenue - self.revenue_before), &html! {
+                    "of " (amount(self.revenue)) " in total"
+                }))
+            }
+            @let value = if shows_revenue { amount(self.revenue_before) } else { count(self.n_before) };
+            (stat("Before first message", &value, &html! {
+                (counted(self.n_before, "conversion")) " without an earlier message"
+            }))
+        } }
+    }
+}

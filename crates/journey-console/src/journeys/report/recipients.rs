@@ -1,0 +1,134 @@
+//! The customers behind a number of a report, to export or to save as a segment.
+
+use journey_client::wire::MessageFilter;
+use journey_customer::engagement::METRIC_PREFIX;
+use journey_types::report::{Dimension, Metric};
+use maud::{Markup, html};
+
+use super::rates::{Labels, Rates};
+use super::tables::title;
+use crate::address::path;
+use crate::app::App;
+use crate::customers::{self, Choice, table_if_available};
+use crate::fault::Fault;
+use crate::format::counted;
+use crate::operations::Names;
+use crate::page::Page;
+use crate::segment_builder::NEW_SEGMENT;
+use crate::ui::{field, heading};
+use crate::visit::Visit;
+
+pub(crate) const RECIPIENTS: &str = "/console/recipients";
+
+pub(super) fn address_of(journey: &str, metric: Metric, filter: &Labels) -> String {
+    let choice = Choice {
+        message: Some(MessageFilter {
+            journey: journey.to_owned(),
+            metric: metric.to_string(),
+            filter: (filter.iter().map(|it| (it.0.to_string(), it.1.clone()))).collect(),
+        }),
+        ..Choice::default()
+    };
+    choice.with_query(RECIPIENTS)
+}
+
+pub(crate) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
+    let mut choice = Choice::asked(&visit);
+    let asked = choice.message.clone().unwrap_or_default();
+    let mut metrics = Metric::OF_RECIPIENTS.into_iter();
+    let Some(metric) = metrics.find(|it| it.as_str() == asked.metric) else {
+        let text = "The address names no metric of a message. Select a number in a report.";
+        return Err(Fault::unusable(text));
+    };
+    let labels = asked.filter.iter();
+    let filter: Labels =
+        (labels.filter_map(|it| Some((it.0.parse().ok()?, it.1.clone())))).collect();
+    let journey = asked.journey.as_str();
+    let n = Rates::read(&app, journey, filter.clone())
+        .await?
+        .total(metric);
+    let names = Names::load(&app).await;
+    if choice.workspace.is_empty() {
+        names.workspace(journey).clone_into(&mut choice.workspace);
+    }
+    let address = choice.with_query(RECIPIENTS);
+    let table = table_if_available(&app, &choice, &visit, |page| {
+        html! { @if page.customers.is_empty() && page.next_page_token.is_empty() {
+            p { "No customers found in workspace " (choice.workspace_name()) "." }
+        } @else { (customers::table(page, &address, &names)) } }
+    });
+    // An author may save the segment without the right to read customers.
+    let table =
+        (table.await).unwrap_or_else(|it| html! { p.callout.warn { (Fault::from(it).text()) } });
+    let name = format!("{}: {}", title(metric.as_str()), names.journey(journey));
+    let noun = if metric == Metric::LinkClicked {
+        "unique click"
+    } else {
+        "message"
+    };
+    let subtitle = format!("{} on all dates and in all workspaces.", counted(n, noun));
+    let (section, back) = super::home_of(journey);
+    let main = html! {
+        p.tools {
+            a href=(back) { "Back to " (names.journey(journey)) }
+            a href=(path(&["console", "journeys", journey, "report"])) { "Report" }
+        }
+        (heading(&name, &subtitle, &html! {}))
+        @if !filter.is_empty() { p.tools.labels { @for (dimension, label) in &filter {
+            span.tag { (dimension) ": " (label) }
+        } } }
+        (forms(&choice, &name, condition(journey, metric, &filter).filter(|_| visit.may_change())))
+        (table)
+        p.hint {
+            "The list can be shorter than the number. It covers one workspace, shows a customer with "
+            "several messages once, and omits erased customers. A customer also leaves the list after "
+            "10 newer messages, unless a policy keeps a message log. A published segment keeps its members."
+        }
+    };
+    Ok(Page::new(section, name, main).help("docs/journeys/reports.md#email-report"))
+}
+
+fn forms(choice: &Choice, name: &str, condition: Option<String>) -> Markup {
+    html! { div.recipient-forms {
+        @if let Some(condition) = condition {
+            form.inline method="post" action=(NEW_SEGMENT) data-enhance {
+                input type="hidden" name="when" value=(condition);
+                (field("Segment name", "", &html! { input name="name" value=(name) required; }))
+                button.first { "Save as segment" }
+            }
+        }
+        form.inline action=(RECIPIENTS) {
+            @for (name, value) in choice.message_parameters() { input type="hidden" name=(name) value=(value); }
+            (field("Workspace", "", &html! { input name="workspace" value=(choice.workspace_name()); }))
+            button { "Show" }
+        }
+    } }
+}
+
+/// The condition that selects the listed customers. `None` for a filter that no message can have.
+fn condition(journey: &str, metric: Metric, filter: &Labels) -> Option<String> {
+    let quoted = |text: &str| format!("'{}'", text.replace('\\', r"\\").replace('\'', r"\'"));
+    let mut tests = vec![format!("event.properties.journey == {}", quoted(journey))];
+    for (dimension, label) in filter {
+        let path = match dimension {
+            Dimension::Step => "properties.step",
+            Dimension::Message => "properties.content",
+            Dimension::Channel => "channel",
+            Dimension::Link if metric == Metric::LinkClicked => "properties.link",
+            Dimension::Experiment if filter.contains_key(&Dimension::Arm) => continue,
+            Dimension::Arm => {
+                let arm = format!("{}/{label}", filter.get(&Dimension::Experiment)?);
+                tests.push(format!("{} in event.properties.arms", quoted(&arm)));
+                continue;
+            }
+            Dimension::Link | Dimension::Experiment | Dimension::Goal | Dimension::Reason => {
+                return None;
+            }
+        };
+        tests.push(format!("event.{path} == {}", quoted(label)));
+    }
+    let tests = serde_json::Value::from(tests.join(" && "));
+    Some(format!(
+        "history.last('{METRIC_PREFIX}{metric}', {tests}) != null"
+    ))
+}
