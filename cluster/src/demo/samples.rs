@@ -28,6 +28,17 @@ const SAMPLES: [(&str, &str); 15] = samples![
     "win_back.yaml",
 ];
 
+/// The contents of the demo's broadcasts.
+pub(super) const NEWSLETTERS: &str = include_str!("history/newsletters.yaml");
+
+/// The link that a simulated customer clicks in a sample content or in a broadcast's copy of one.
+pub(super) fn first_link(content: &str) -> Option<&'static str> {
+    let start = format!("\ncontent: {}\n", content.rsplit('/').next()?);
+    let mut files = SAMPLES.iter().map(|it| it.1).chain([NEWSLETTERS]);
+    let (_, text) = files.find_map(|it| it.split_once(&start))?;
+    journey_model::urls_in(text).next().map(|at| &text[at])
+}
+
 /// Publishes the samples if the node has no journey. Later starts keep the user's edits.
 pub(crate) async fn publish_samples(client: &Client) -> anyhow::Result<()> {
     let listed = client.list_journeys(wire::ListJourneysRequest::default());

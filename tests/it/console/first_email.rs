@@ -141,6 +141,7 @@ async fn a_tracked_broadcast_takes_fewer_than_sixty_clicks() -> anyhow::Result<(
         (tab.evaluate(clicked).ok()? == true).then_some(())
     })
     .await?;
+    tab.wait_for_text("https://shop.example/spring").await?;
     n_clicks += act(&tab, INVITATION).await?;
     eprintln!("{n_clicks} clicks");
     assert!(n_clicks < 60, "{n_clicks} clicks");

@@ -4,9 +4,10 @@ use journey_client::{Client, wire};
 use journey_edit::broadcast::{self, Broadcast, Goal, Schedule};
 use journey_types::{TimeSpan, Timestamp};
 
+use crate::demo::samples::NEWSLETTERS;
+
 /// The name under which broadcasts and operations appear.
 pub(super) const AUTHOR: &str = "Marketing team";
-const NEWSLETTERS: &str = include_str!("newsletters.yaml");
 const DRAFT: &str = include_str!("draft.yaml");
 /// The broadcast is still scheduled when the user returns to the demo a few days later.
 const SCHEDULED_IN: TimeSpan = TimeSpan::from_days(4);

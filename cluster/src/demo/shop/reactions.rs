@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 use super::people::{has_dead_address, number_of, traits_of};
 use super::scenes::UNREACHABLE_BY_SMS;
 use super::{HOUR, MINUTE, SECOND, Shop};
+use crate::demo::samples::first_link;
 
 /// A message that a provider has accepted.
 #[derive(Debug)]
@@ -80,7 +81,9 @@ impl Shop {
             let mut link = json!({ "effect_id": message.effect_id });
             self.plan_in_mailbox(opened_at, message, OPENED, &link);
             if clicks {
-                link["url"] = "https://shop.example/".into();
+                link["url"] = first_link(message.content)
+                    .unwrap_or("https://shop.example/")
+                    .into();
                 self.plan_in_mailbox(clicked_at, message, CLICKED, &link);
             } else if self.happens(2) {
                 link["purpose"] = "marketing".into();
