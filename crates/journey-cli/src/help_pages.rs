@@ -43,6 +43,7 @@ fn page_of(location: Option<&Location>) -> &'static str {
         ("content" | "layout" | "partial" | "brand", _) => "docs/language/content.md",
         ("map", _) => "docs/data/import.md#delimited-files",
         ("inbound_webhook", _) => "docs/data/inbound-webhooks.md",
+        ("form", _) => "docs/channels/consent.md#sign-up-forms",
         ("identity", _) => "docs/data/identity.md",
         ("touchpoint_map", _) => "docs/analytics/journey-maps.md#touchpoint-maps",
         _ => "docs/language/language.md",

@@ -227,6 +227,7 @@ fn summary(documents: &[wire::DocumentSummary]) -> String {
         ("partial", "partials"),
         ("brand", "brands"),
         ("touchpoint_map", "touchpoint_maps"),
+        ("form", "forms"),
     ]
     .iter()
     .filter_map(|(kind, plural)| match count(kind) {

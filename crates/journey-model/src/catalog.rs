@@ -31,6 +31,7 @@ use self::control::JourneyControl;
 use self::deletion::WorkspaceDeletion;
 use self::operation::Operations;
 use crate::document::context::Context;
+use crate::document::form::SignupForm;
 use crate::document::identity::IdentityRules;
 use crate::document::inbound_webhook::InboundWebhook;
 use crate::document::kind::DocumentKind;
@@ -99,6 +100,8 @@ pub struct Catalog {
     pub inbound_webhooks: Arc<BTreeMap<InboundWebhookId, InboundWebhook>>,
     /// The newest version of every touchpoint map.
     pub touchpoint_maps: Arc<BTreeMap<TouchpointMapId, Arc<TouchpointMap>>>,
+    /// The versions of every sign-up form, oldest first. Confirmation links name earlier versions.
+    pub forms: Arc<BTreeMap<TemplateId, Vec<SignupForm>>>,
     /// The newest version of every layout and partial.
     pub templates: Arc<TemplateLibrary>,
     /// The newest version of every brand.
@@ -280,6 +283,7 @@ impl Catalog {
             DocumentKind::Map => self.maps.contains_key(id),
             DocumentKind::InboundWebhook => self.inbound_webhooks.contains_key(id),
             DocumentKind::TouchpointMap => self.touchpoint_maps.contains_key(id),
+            DocumentKind::Form => self.forms.contains_key(id),
             DocumentKind::Layout => self.templates.layouts.contains_key(id),
             DocumentKind::Partial => self.templates.partials.contains_key(id),
             DocumentKind::Brand => self.brands.contains_key(id),

@@ -209,6 +209,7 @@ fn check_sources(
         DocumentKind::Segment,
         DocumentKind::Journey,
         DocumentKind::TouchpointMap,
+        DocumentKind::Form,
     ] {
         for file in &mut files {
             file.read(kind, &known);
@@ -355,6 +356,7 @@ fn learn_from<'f>(parts: impl Iterator<Item = &'f Part>, known: &mut Known) {
                 | Document::Map(_)
                 | Document::InboundWebhook(_)
                 | Document::TouchpointMap(_)
+                | Document::Form(_)
                 | Document::Segment(_)
                 | Document::Identity(_),
             ) => {}
@@ -457,6 +459,7 @@ fn aggregates_read_by(document: &Document) -> Vec<&AggregateNeed> {
         | Document::Map(_)
         | Document::InboundWebhook(_)
         | Document::TouchpointMap(_)
+        | Document::Form(_)
         | Document::Template(_)
         | Document::Identity(_)
         | Document::Context(_) => Vec::new(),

@@ -6,6 +6,7 @@ pub(crate) mod care;
 mod content;
 pub(crate) mod context;
 mod event_match;
+pub(crate) mod form;
 pub(crate) mod identity;
 pub(crate) mod inbound_webhook;
 pub(crate) mod journey;
@@ -32,6 +33,7 @@ use journey_types::{StoredFormat, Value, WorkspaceId};
 use self::canonical::{canonical_json, hash_of};
 use self::content::read_content;
 use self::context::{CONTEXT_ID, ContextDocument, read_context};
+use self::form::{SignupForm, read_form};
 use self::identity::{IdentityDocument, read_identity};
 use self::inbound_webhook::InboundWebhook;
 use self::inbound_webhook::read::read_inbound_webhook;
@@ -65,6 +67,7 @@ pub(crate) enum Document {
     InboundWebhook(InboundWebhook),
     Template(TemplateDocument),
     TouchpointMap(TouchpointMap),
+    Form(Box<SignupForm>),
 }
 
 /// The kind and id of a document, from its top-level keys. Reports an unknown kind.
@@ -157,6 +160,7 @@ pub(crate) fn read_document(
         DocumentKind::TouchpointMap => {
             read_touchpoint_map(reader, root).map(Document::TouchpointMap)
         }
+        DocumentKind::Form => read_form(reader, root).map(|it| Document::Form(Box::new(it))),
         // These kinds have their own stored formats and are not authored in YAML.
         DocumentKind::Control
         | DocumentKind::ContextValue
@@ -181,6 +185,7 @@ impl Document {
             Self::InboundWebhook(webhook) => webhook.id.as_str(),
             Self::Template(document) => document.id.as_str(),
             Self::TouchpointMap(map) => map.id.as_str(),
+            Self::Form(form) => form.id.as_str(),
         }
     }
 
@@ -241,6 +246,7 @@ impl Document {
             Self::Policy(policy) if policy.rules.learning.has_public_reasons() => {
                 return Some((crate::PUBLIC_REASON, StoredFormat::INSIGHTS));
             }
+            Self::Form(_) => return Some(("form", StoredFormat::SAFEGUARDS)),
             Self::TouchpointMap(_) => return Some(("touchpoint_map", StoredFormat::INSIGHTS)),
             Self::Journey(plan) if plan.has_computed_goal_value() => {
                 return Some(("value: <expression>", StoredFormat::CONVERSIONS));
@@ -308,6 +314,7 @@ impl Document {
             Self::InboundWebhook(webhook) => inbound_webhook::canonical(webhook),
             Self::Template(document) => document.canonical(),
             Self::TouchpointMap(map) => map.canonical(),
+            Self::Form(form) => form::canonical(form),
         };
         if let (Value::Map(fields), Some(workspace)) = (&mut value, workspace) {
             let workspace = Value::text(workspace.as_str());

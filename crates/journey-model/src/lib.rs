@@ -44,6 +44,7 @@ pub use document::care::{
 pub use document::context::{
     Context, ContextDocument, ContextValue, GlobalVariable, VariableValues,
 };
+pub use document::form::{FormRow, SignupForm};
 pub use document::identity::{
     Agreement, Candidate, IdentityDocument, IdentityRules, Matcher, Normaliser,
 };

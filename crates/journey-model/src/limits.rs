@@ -115,3 +115,9 @@ pub const INACTIVE_FOR_MIN: TimeSpan = journey_types::limits::DEDUPE_WINDOW;
 /// Earlier versions of one content that are retained for waiting instances. Every node compiles
 /// them with each catalog, and a message that fails to render tries each of them.
 pub const EARLIER_CONTENT_VERSIONS_MAX: usize = 10;
+/// Maximum number of fields, and of topics, in a sign-up form. A confirmation link carries them.
+pub const FORM_ROWS_MAX: usize = 10;
+/// Maximum size of a form's consent text. A subscriber stores one copy for each topic.
+pub const FORM_TEXT_SIZE_BYTES_MAX: usize = 1_000;
+/// Number of hexadecimal digits of its hash that identify a form's version in links: 48 bits.
+pub const FORM_REVISION_DIGITS: usize = 12;

@@ -275,3 +275,5 @@ pub(crate) const SESSIONS_PER_USER_MAX: usize = 5;
 /// Maximum number of password links of one user. Another one replaces the one that expires first,
 /// so reset requests by strangers do not replace an invitation.
 pub(crate) const LINKS_PER_USER_MAX: usize = 2;
+/// Number of earlier versions of a form whose confirmation links still work: a week's edits.
+pub(crate) const EARLIER_FORM_VERSIONS_MAX: u32 = 20;

@@ -1,7 +1,8 @@
 //! Retires unused document versions as part of each publish.
 //!
 //! Schemas, maps and journey controls need only their newest version. Content also keeps the
-//! earlier versions that the catalog retains for waiting instances.
+//! earlier versions that the catalog retains for waiting instances, and a form keeps some for its
+//! confirmation links.
 //!
 //! Instances stay on their journey version until migrated, so a superseded version is retired only
 //! when every partition reports it as unused. It then stays unused, because no customer can enter
@@ -20,6 +21,7 @@ use tokio::time::Instant;
 use tonic::Status;
 
 use crate::error::{ServerError, internal};
+use crate::limits::EARLIER_FORM_VERSIONS_MAX;
 use crate::limits::{ADOPTION_TIMEOUT, CUSTOMERS_READ_AT_ONCE, UNUSED_ASK_MAX, UNUSED_LOOK_MAX};
 use crate::node::Node;
 use crate::router::scope::RequestScope;
@@ -92,6 +94,8 @@ pub(crate) fn replaced(
             {
                 versions.remove(&content.version.get());
             }
+        } else if kind == DocumentKind::Form.word() && !is_deleted(kind, id) {
+            versions.retain(|it| newest.version - it >= EARLIER_FORM_VERSIONS_MAX);
         }
         RetiredVersions {
             kind: kind.to_owned(),

@@ -65,6 +65,7 @@ fn add_warnings(node: &Node, sources: &[Source], report: &mut CheckReport, is_re
         {
             warnings.push((format!("{kind} `{id}` has an image, but {cause}"), advice));
         }
+        warnings.extend(missing_confirm_link(catalogs, kind, id));
         if let Some(source) = sources.iter().find(|it| it.name == document.source_name) {
             // The warning points at the document's first key, not at its separator.
             let text = document.source.trim_start_matches("---").trim_start();
@@ -148,6 +149,27 @@ fn unusable_variable(checked: &Catalog, id: &str) -> Option<Warning> {
         "content `{id}` uses `{variable}`, but the node has no public URL, so these messages are not sent"
     );
     Some((message, MissingLink::NoPublicUrl.advice()))
+}
+
+/// The warning about a form, or about a form's confirmation, that nobody can confirm.
+fn missing_confirm_link(catalogs: [&Catalog; 2], kind: DocumentKind, id: &str) -> Option<Warning> {
+    let forms = catalogs.iter().flat_map(|it| it.forms.values());
+    let form = forms.filter_map(|it| it.last()).find(|it| {
+        (kind, id) == (DocumentKind::Form, it.id.as_str())
+            || (kind, id) == (DocumentKind::Content, it.confirmation.as_str())
+    })?;
+    let mut contents = catalogs.iter();
+    let content = contents.find_map(|it| it.contents.get(&form.confirmation))?;
+    let emails = content.variants.iter();
+    let emails =
+        emails.filter(|(channel, _)| catalogs.iter().any(|it| it.policies.is_email(channel)));
+    let mut sources = emails.flat_map(|it| it.1).flat_map(|it| it.fields.values());
+    let message = format!(
+        "content `{}` has no email with `confirm_url`, so nobody can confirm form `{}`",
+        content.id, form.id
+    );
+    let advice = "add a link to `{{ confirm_url }}`";
+    (!sources.any(|it| it.contains("confirm_url"))).then_some((message, advice))
 }
 
 /// The warnings about the published journeys that a new `default_purpose` turns into marketing.

@@ -155,7 +155,7 @@ fn select<'m>(
 ) -> Result<Vec<Selected<'m>>, ServerError> {
     let kind = DocumentKind::from_word(&request.kind);
     let kind = kind.filter(|it| Catalog::REMOVABLE_KINDS.contains(it));
-    let expected = "must be journey, segment, content or touchpoint_map";
+    let expected = "must be journey, segment, content, touchpoint_map or form";
     let kind = kind.ok_or_else(|| ServerError::invalid("kind", expected))?;
     if !(1..=IDS_PER_REQUEST_MAX).contains(&request.ids.len()) {
         let text = format!("must contain 1 to {IDS_PER_REQUEST_MAX} ids");

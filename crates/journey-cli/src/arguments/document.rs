@@ -36,7 +36,7 @@ pub enum DocumentCommand {
         #[arg(long, value_parser = number::<u32>(1..=u64::from(u32::MAX), 2))]
         version: Option<u32>,
     },
-    /// Archive journeys, segments, contents or touchpoint maps that are no longer in use.
+    /// Archive journeys, segments, contents, forms or touchpoint maps that are no longer in use.
     ///
     /// Archived documents leave the lists and can be restored. An archived journey accepts no
     /// entries and keeps its reports.
@@ -50,7 +50,7 @@ pub enum DocumentCommand {
         #[command(flatten)]
         documents: DocumentsArguments,
     },
-    /// Restore archived journeys, segments, contents or touchpoint maps.
+    /// Restore archived journeys, segments, contents, forms or touchpoint maps.
     #[command(after_help = "Examples:
   journeyctl document restore segment vip")]
     Restore {
@@ -61,7 +61,7 @@ pub enum DocumentCommand {
         #[command(flatten)]
         documents: DocumentsArguments,
     },
-    /// Delete journeys, segments, contents or touchpoint maps permanently.
+    /// Delete journeys, segments, contents, forms or touchpoint maps permanently.
     ///
     /// Deleting a journey also deletes its reports and withdraws its queued messages.
     #[command(after_help = "Examples:

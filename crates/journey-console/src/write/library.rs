@@ -154,6 +154,7 @@ fn is_needed(document: &Document, words: &HashSet<&str>) -> bool {
             DocumentKind::Map
             | DocumentKind::InboundWebhook
             | DocumentKind::TouchpointMap
+            | DocumentKind::Form
             | DocumentKind::Control
             | DocumentKind::ContextValue
             | DocumentKind::Operations

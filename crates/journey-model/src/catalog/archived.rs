@@ -68,11 +68,12 @@ impl RemovedDocuments {
 
 impl Catalog {
     /// The kinds of documents that can be archived and deleted.
-    pub const REMOVABLE_KINDS: [DocumentKind; 4] = [
+    pub const REMOVABLE_KINDS: [DocumentKind; 5] = [
         DocumentKind::Journey,
         DocumentKind::Segment,
         DocumentKind::Content,
         DocumentKind::TouchpointMap,
+        DocumentKind::Form,
     ];
 
     /// Returns the hash of the version that archives a document with this hash.

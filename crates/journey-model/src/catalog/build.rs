@@ -19,6 +19,7 @@ use crate::catalog::operation::{Operation, Operations};
 use crate::diagnostic::problems::Problems;
 use crate::diagnostic::{Severity, Source};
 use crate::document::context::{Context, ContextValue};
+use crate::document::form::SignupForm;
 use crate::document::identity::IdentityRules;
 use crate::document::inbound_webhook::InboundWebhook;
 use crate::document::kind::DocumentKind;
@@ -30,6 +31,7 @@ use crate::document::segment::Segment;
 use crate::document::templates::{Template, TemplateDocument};
 use crate::document::touchpoint_map::TouchpointMap;
 use crate::document::{Document, read_document};
+use crate::limits::FORM_REVISION_DIGITS;
 use crate::plan::{Plan, StepKind};
 use crate::reader::{Known, Reader};
 use crate::yaml::documents;
@@ -154,6 +156,7 @@ impl Catalog {
             maps: Arc::new(found.maps),
             inbound_webhooks: Arc::new(found.inbound_webhooks),
             touchpoint_maps: Arc::new(found.touchpoint_maps),
+            forms: Arc::new(found.forms),
             templates: Arc::new(found.templates),
             brands: Arc::new(found.brands),
             schema_ids: Arc::new(schemas.keys().cloned().collect()),
@@ -194,6 +197,7 @@ struct Documents {
     maps: BTreeMap<MapId, Arc<MapDocument>>,
     inbound_webhooks: BTreeMap<InboundWebhookId, InboundWebhook>,
     touchpoint_maps: BTreeMap<TouchpointMapId, Arc<TouchpointMap>>,
+    forms: BTreeMap<TemplateId, Vec<SignupForm>>,
     templates: TemplateLibrary,
     brands: BTreeMap<TemplateId, Brand>,
     /// The partials, for the documents that include them.
@@ -254,6 +258,7 @@ impl Documents {
             | DocumentKind::Partial
             | DocumentKind::Brand
             | DocumentKind::TouchpointMap
+            | DocumentKind::Form
             | DocumentKind::Policy
             | DocumentKind::Segment
             | DocumentKind::Identity
@@ -279,6 +284,10 @@ impl Documents {
             Document::Template(document) => self.add_template(document),
             Document::TouchpointMap(map) => {
                 self.touchpoint_maps.insert(map.id.clone(), Arc::new(map));
+            }
+            Document::Form(mut form) => {
+                form.revision = published.hash.chars().take(FORM_REVISION_DIGITS).collect();
+                self.forms.entry(form.id.clone()).or_default().push(*form);
             }
             Document::Policy(policy) => {
                 self.policies.insert(policy.id.clone(), *policy);

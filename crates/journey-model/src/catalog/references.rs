@@ -91,6 +91,11 @@ impl Catalog {
                 add(DocumentKind::TouchpointMap, id.as_str(), None);
             }
         }
+        for form in self.forms.values().filter_map(|versions| versions.last()) {
+            if target.is(DocumentKind::Content, form.confirmation.as_str()) {
+                add(DocumentKind::Form, form.id.as_str(), None);
+            }
+        }
         for (journey, control) in self.controls.iter() {
             let mut conditions = control.filters.iter().flat_map(|(_, it)| &it.condition);
             if conditions.any(|it| target.is_in(it)) {

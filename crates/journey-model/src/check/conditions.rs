@@ -24,6 +24,7 @@ pub(super) fn condition_of(document: &Document) -> Option<(ConditionOwner, &Expr
         | Document::Map(_)
         | Document::InboundWebhook(_)
         | Document::TouchpointMap(_)
+        | Document::Form(_)
         | Document::Template(_)
         | Document::Identity(_)
         | Document::Context(_) => None,

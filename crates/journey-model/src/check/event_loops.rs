@@ -42,6 +42,7 @@ fn warn_among(files: &mut [File<'_>], published: &Catalog, workspace: &Option<Wo
             | Document::Map(_)
             | Document::InboundWebhook(_)
             | Document::TouchpointMap(_)
+            | Document::Form(_)
             | Document::Template(_)
             | Document::Segment(_)
             | Document::Identity(_)

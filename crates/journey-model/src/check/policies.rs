@@ -211,6 +211,7 @@ pub(super) fn policies<'f>(files: &'f [File<'_>]) -> impl Iterator<Item = &'f Po
             | Document::Map(_)
             | Document::InboundWebhook(_)
             | Document::TouchpointMap(_)
+            | Document::Form(_)
             | Document::Template(_)
             | Document::Segment(_)
             | Document::Identity(_)

@@ -9,7 +9,7 @@ pub(crate) mod goal;
 mod graph;
 mod holdout;
 mod migration;
-mod policy;
+pub(crate) mod policy;
 mod reentry;
 mod schedules;
 

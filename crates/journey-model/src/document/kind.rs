@@ -39,11 +39,13 @@ pub enum DocumentKind {
     Brand,
     /// The intended experience of a persona, linked to journey steps.
     TouchpointMap,
+    /// A hosted sign-up form.
+    Form,
 }
 
 impl DocumentKind {
     /// Every kind that authors write.
-    pub const ALL: [Self; 13] = [
+    pub const ALL: [Self; 14] = [
         Self::Journey,
         Self::Content,
         Self::Schema,
@@ -57,9 +59,10 @@ impl DocumentKind {
         Self::Partial,
         Self::Brand,
         Self::TouchpointMap,
+        Self::Form,
     ];
     /// Every kind that is stored.
-    pub const STORED: [Self; 17] = [
+    pub const STORED: [Self; 18] = [
         Self::Journey,
         Self::Content,
         Self::Schema,
@@ -77,6 +80,7 @@ impl DocumentKind {
         Self::Partial,
         Self::Brand,
         Self::TouchpointMap,
+        Self::Form,
     ];
 
     /// The top-level key that identifies a document of this kind.
@@ -100,6 +104,7 @@ impl DocumentKind {
             Self::Partial => "partial",
             Self::Brand => "brand",
             Self::TouchpointMap => "touchpoint_map",
+            Self::Form => "form",
         }
     }
 

@@ -11,7 +11,7 @@ mod delay;
 mod emit;
 mod experiment;
 mod input;
-mod message;
+pub(crate) mod message;
 mod names;
 mod parallel;
 mod split;

@@ -93,7 +93,7 @@ pub(super) fn names_purpose(node: &Node) -> bool {
 }
 
 /// A purpose that no policy declares is denied until a customer grants it.
-fn warn_of_unknown(reader: &mut Reader<'_, '_>, node: &Node, purpose: &str) {
+pub(crate) fn warn_of_unknown(reader: &mut Reader<'_, '_>, node: &Node, purpose: &str) {
     let Some(purposes) = &reader.known.purposes else {
         return;
     };

@@ -1313,3 +1313,36 @@ tests:
         occurred_at: 2026-01-01T00:00:00Z
         # Expected properties. Properties that are not listed are not compared.
         properties: { plan: gold }
+---
+# The form id, which is the last part of its URL.
+form: newsletter
+# The workspace of the subscribers. Defaults to `default`.
+workspace: shop
+# The heading.
+title: Join our newsletter
+# The statement that the subscriber agrees to. It is stored with the consent.
+consent_text: I agree to receive the newsletter, and can unsubscribe at any time.
+# The label of the button.
+button: Join
+# The text after a submission.
+success: Please check your inbox.
+# The inputs besides the email address.
+fields:
+  # The trait that the input sets, unless the customer already has it.
+  - trait: first_name
+    # The label of the input.
+    label: First name
+    # Whether the input must be filled in. Defaults to false.
+    required: true
+# The subscription topics. With more than one, each has a checkbox.
+topics:
+  # The purpose that the subscriber opts in to.
+  - purpose: marketing
+    # The name of the topic on the page.
+    label: Newsletter
+# The content of the confirmation email, which must contain `confirm_url`.
+confirmation: confirm_newsletter
+# Whether a new address must be confirmed. Defaults to true. A known address always must.
+double_opt_in: true
+# Whether the browser must solve a proof of work, which needs JavaScript. Defaults to true.
+proof_of_work: true
