@@ -1,6 +1,6 @@
 //! The HTTP server for health probes, metrics and the console, which needs no gRPC client.
 
-use std::net::{SocketAddr, TcpListener};
+use std::net::{IpAddr, SocketAddr, TcpListener};
 use std::sync::Arc;
 
 use axum::Router;
@@ -8,7 +8,7 @@ use axum::extract::{RawQuery, Request, State};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
-use axum::serve::Listener;
+use axum::serve::{Listener, ListenerExt as _};
 use journey_node::node_error::NodeError;
 use journey_server::{Connection, Incoming};
 use tower_service::Service as _;
@@ -35,7 +35,10 @@ pub(crate) async fn serve(listener: Option<TcpListener>, observed: Arc<ObserverS
         Ok(Some(listener)) => {
             let connections = Arc::clone(&observed.ports.http);
             let listener = Bounded(Incoming::new(listener, connections));
-            if let Err(error) = axum::serve(listener, router(observed)).await {
+            // axum passes the address of a custom listener to handlers only through `tap_io`.
+            let listener = listener.tap_io(|_| ());
+            let service = router(observed).into_make_service_with_connect_info::<Option<IpAddr>>();
+            if let Err(error) = axum::serve(listener, service).await {
                 tracing::error!(%error, "health and metrics server failed");
             }
         }
@@ -49,14 +52,16 @@ struct Bounded(Incoming);
 
 impl Listener for Bounded {
     type Io = Connection;
-    type Addr = ();
+    type Addr = Option<IpAddr>;
 
-    async fn accept(&mut self) -> (Connection, ()) {
-        (self.0.accept().await, ())
+    async fn accept(&mut self) -> (Connection, Self::Addr) {
+        let connection = self.0.accept().await;
+        let peer = connection.peer();
+        (connection, peer)
     }
 
-    fn local_addr(&self) -> std::io::Result<()> {
-        Ok(())
+    fn local_addr(&self) -> std::io::Result<Self::Addr> {
+        Ok(None)
     }
 }
 

@@ -10,7 +10,7 @@ mod inbox;
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use journey_customer::{OutboxRow, message_address};
+use journey_customer::{EntrySource, OutboxRow, message_address};
 use journey_model::{
     Catalog, Composition, MessageLinks, MissingRecipient, Rendered, SERVICE_PURPOSE,
     fill_recipient, has_link_placeholders, has_request,
@@ -29,6 +29,11 @@ const PURPOSES_SIZE_BYTES_MAX: usize = 400;
 
 /// Starts the payload of a link whose recipient is not the customer. No channel has an empty name.
 pub const OTHER_RECIPIENT_MARK: &str = "\n";
+
+/// The key in a transactional message's data whose value makes `confirm_url` confirm a form sign-up.
+pub const SIGNUP_TOKEN_KEY: &str = "journeyd_signup_token";
+/// The path before that value.
+pub const SIGNUP_PATH: &str = "/m/s/";
 
 /// A message as it leaves the node. All fields are empty for a call or a task.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -112,7 +117,12 @@ impl Node {
         let links = message_token.as_deref().and_then(|token| {
             let confirmed = LinkScope::new(channel, [confirmed_purpose(row, catalog)]);
             let head = browser_view::payload_head(row, &confirmed);
-            self.message_links(token, (&scope, &confirmed), &head, row.is_for_other())
+            let mut links =
+                self.message_links(token, (&scope, &confirmed), &head, row.is_for_other())?;
+            if let Some(signup) = signup_token(row) {
+                links.confirm = format!("{}{SIGNUP_PATH}{signup}", self.public_url()?);
+            }
+            Some(links)
         });
         if links.is_none() && has_link_placeholders(&message.rendered) {
             return Err(ComposeError::MissingPublicUrl);
@@ -203,6 +213,18 @@ fn purposes_of<'a>(row: &'a OutboxRow, catalog: &'a Catalog) -> impl Iterator<It
         .filter_map(|item| catalog.plan(&item.instance.journey, item.instance.version))
         .map(|plan| plan.policy.purpose.as_str())
         .chain([row.purpose.as_str()])
+}
+
+/// Links are inserted without escaping, so the token must be URL-safe Base64.
+fn signup_token(row: &OutboxRow) -> Option<&str> {
+    let message = row.message().filter(|_| row.is_transactional())?;
+    let scope = message.fallback.as_ref().or(message.scope.as_ref())?;
+    let EntrySource::Enrolled(request) = &scope.entry else {
+        return None;
+    };
+    let is_safe = |it: u8| it.is_ascii_alphanumeric() || matches!(it, b'-' | b'_');
+    let token = request.input.get(SIGNUP_TOKEN_KEY)?.as_text();
+    token.filter(|it| it.bytes().all(is_safe))
 }
 
 fn confirmed_purpose<'a>(row: &'a OutboxRow, catalog: &'a Catalog) -> &'a str {

@@ -77,4 +77,5 @@ pub use decisions::decide;
 pub use messages::Inbox;
 pub use serve::{ServeError, bind, serve, serve_peers};
 pub use suppressions::token::resolve as resolve_message_token;
+pub use transactional::send as send_message;
 pub use unready::{UnreadyReason, serve_unready};

@@ -39,7 +39,10 @@ const LOOKUP_POLL_INTERVAL: Duration = Duration::from_millis(5);
 type Step = ControlFlow<wire::SendMessageResponse, CustomerId>;
 
 /// Sends a transactional message. Every attempt is idempotent, so it is retried like a read.
-pub(crate) async fn send(
+///
+/// # Errors
+/// When the request is invalid or rejected, or the customer's leader is unavailable.
+pub async fn send(
     node: &Node,
     mut scope: RequestScope,
     asked: &wire::SendMessageRequest,

@@ -110,6 +110,16 @@ pub struct Connection {
 }
 
 impl Connection {
+    /// The IP address of the peer, unless it has already disconnected.
+    #[must_use]
+    pub fn peer(&self) -> Option<std::net::IpAddr> {
+        let socket = match &self.stream {
+            NetStream::Plain(stream) => stream,
+            NetStream::Tls(stream) => stream.get_ref().0,
+        };
+        Some(socket.peer_addr().ok()?.ip())
+    }
+
     fn new(stream: NetStream, slot: ConnectionSlot) -> Self {
         if let Err(error) = stream.set_nodelay() {
             tracing::debug!(%error, "failed to set TCP_NODELAY");
