@@ -12,6 +12,7 @@ use tokio::sync::{Mutex, watch};
 use tokio::time::Instant;
 
 use crate::body::BodyBudget;
+use crate::client_limit::ClientLimit;
 use crate::webhooks::WebhookEndpoints;
 
 /// The address of the public listener as its clients see it. It can have a path prefix, which a
@@ -80,6 +81,8 @@ pub(crate) struct Backend {
     pub(crate) large_json_bodies: BodyBudget,
     /// A budget of their own keeps tracking traffic from delaying receipts and opt-outs.
     pub(crate) callback_bodies: BodyBudget,
+    /// Limits the submissions of sign-up forms.
+    pub(crate) form_clients: ClientLimit,
     /// The start of the last quorum read of the write keys, and whether it succeeded.
     pub(crate) key_refresh: Mutex<Option<(Instant, bool)>>,
 }

@@ -20,6 +20,7 @@ mod backend;
 mod body;
 mod callbacks;
 mod caller;
+mod client_limit;
 mod cors;
 mod devices;
 mod engagement;

@@ -123,3 +123,35 @@ pub(crate) const MAILGUN_SIGNATURES_MAX: usize = 100_000;
 /// Base64 characters of an image that are decoded at a time, so that a slow client holds no copy of
 /// the whole file. It is a multiple of four.
 pub(crate) const IMAGE_CHUNK_SIZE_BYTES: usize = 64 * 1024;
+/// Maximum number of form submissions that a node accepts from one client in
+/// [`FORM_CLIENT_WINDOW`]. It leaves room for an office or a shop behind one address.
+pub(crate) const FORM_CLIENT_SUBMISSIONS_MAX: u32 = 10;
+
+/// The period of that limit, from a client's first submission.
+pub(crate) const FORM_CLIENT_WINDOW: Duration = Duration::from_secs(600);
+
+/// Maximum number of clients whose submissions a node counts, in about 5 MB. Then it starts again.
+pub(crate) const FORM_CLIENTS_MAX: usize = 100_000;
+
+/// Maximum number of unconfirmed sign-ups for one mailbox in [`FORM_LINK_LIFETIME`], over all forms
+/// of a workspace and all nodes. It lets a person ask again for a lost email.
+pub(crate) const FORM_UNCONFIRMED_MAX: usize = 3;
+
+/// How long a confirmation link is valid. It covers a week's absence.
+pub(crate) const FORM_LINK_LIFETIME: TimeSpan = TimeSpan::from_days(7);
+
+/// Maximum number of characters in a form's field. The confirmation link carries the values.
+pub(crate) const FORM_VALUE_CHARS_MAX: usize = 100;
+
+/// Maximum size of an email address (RFC 5321), less the prefix of an `email:` customer id.
+pub(crate) const FORM_ADDRESS_SIZE_BYTES_MAX: usize = 248;
+
+/// Minimum duration of a submission, so that its duration does not reveal the state of the address.
+/// It is longer than the few commits that a submission takes on a healthy cluster.
+pub(crate) const FORM_RESPONSE_TIME_MIN: Duration = Duration::from_millis(500);
+
+/// Number of leading zero bits in a proof of work. A browser needs 131,072 hashes on average.
+pub(crate) const FORM_PROOF_BITS: u32 = 17;
+
+/// How long the challenge of a proof of work is valid. An older page is shown again with its input.
+pub(crate) const FORM_CHALLENGE_LIFETIME: TimeSpan = TimeSpan::from_hours(1);

@@ -1,5 +1,5 @@
 //! The hosted pages behind the links in a message: unsubscribe, preference center, double opt-in
-//! and the browser view.
+//! and the browser view. Sign-up forms are served with them, because proxies forward only `/m/`.
 //!
 //! Mail gateways fetch every link, so only a POST changes consent. A change is an ordinary consent
 //! event, and a page reports it only after the customer's state shows it.
@@ -10,6 +10,7 @@
 
 mod browser_view;
 mod choices;
+mod forms;
 mod languages;
 mod other_recipient;
 mod page;
@@ -23,7 +24,8 @@ use axum::http::{HeaderMap, Method};
 use axum::response::Response;
 use data_encoding::HEXLOWER;
 use journey_customer::{ConsentReader, CustomerState, OWN_SOURCE};
-use journey_node::outgoing::{LinkScope, OTHER_RECIPIENT_MARK};
+use journey_model::SignupForm;
+use journey_node::outgoing::{LinkScope, OTHER_RECIPIENT_MARK, SIGNUP_PATH};
 use journey_proto::v1 as wire;
 use journey_types::{Link, LinkKind, Value};
 use ring::digest::{SHA256, digest};
@@ -47,8 +49,12 @@ struct ConsentLink {
 
 /// Answers a GET, HEAD or POST for a path under `/m/`.
 pub(crate) async fn respond(backend: &Backend, request: &Parts, body: &mut Body) -> Response {
-    let link = Link::from_path(backend.node.cluster_key(), request.uri.path());
-    let served = match link {
+    let path = request.uri.path();
+    let served = match Link::from_path(backend.node.cluster_key(), path) {
+        None if path.starts_with(SignupForm::PATH) => {
+            Box::pin(forms::serve(backend, request, body)).await
+        }
+        None if path.starts_with(SIGNUP_PATH) => Box::pin(forms::confirm(backend, request)).await,
         Some(link) if link.kind == LinkKind::Browser => {
             Some(browser_view::serve(backend, &link).await)
         }

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use arc_swap::ArcSwapOption;
 use axum::body::Body;
-use axum::extract::Request;
+use axum::extract::{ConnectInfo, Request};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
 use hyper::server::conn::http1;
@@ -26,6 +26,7 @@ use tonic::transport::server::Connected as _;
 
 use crate::backend::{Backend, Port, PublicUrl};
 use crate::body::BodyBudget;
+use crate::client_limit::ClientLimit;
 use crate::engagement::Engagements;
 use crate::error::HttpError;
 use crate::json_api::{self, JsonAccess};
@@ -129,6 +130,7 @@ impl HttpServer {
             json_bodies: BodyBudget::new(SERVER_BODIES),
             large_json_bodies: BodyBudget::new(crate::limits::LARGE_BODIES),
             callback_bodies: BodyBudget::new(PUBLIC_BODIES),
+            form_clients: ClientLimit::default(),
             key_refresh: Mutex::default(),
         })));
     }
@@ -216,10 +218,11 @@ async fn accept(mut incoming: Incoming, shared: Arc<Shared>) {
 }
 
 async fn serve(connection: Connection, shared: Arc<Shared>) {
-    let slot = connection.connect_info();
+    let (slot, peer) = (connection.connect_info(), connection.peer());
     let service = service_fn(|request: Request<hyper::body::Incoming>| {
         let mut request = request.map(Body::new);
         request.extensions_mut().insert(slot.clone());
+        request.extensions_mut().insert(ConnectInfo(peer));
         let backend = shared.backend.load_full();
         let tracked = shared.engagements.respond(&request);
         Box::pin(async move {

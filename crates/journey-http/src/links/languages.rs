@@ -29,6 +29,7 @@ const ENGLISH: Words = Words {
     use_latest: "If you still receive messages from us, use the link in the latest one.",
     unavailable: "This page is temporarily unavailable",
     try_again: "Please try again in a minute.",
+    check_entries: "Please check your entries and submit the form again.",
 };
 
 const CZECH: Words = Words {
@@ -52,6 +53,7 @@ const CZECH: Words = Words {
     use_latest: "Pokud od nás stále dostáváte zprávy, použijte odkaz v té nejnovější.",
     unavailable: "Stránka je dočasně nedostupná",
     try_again: "Zkuste to prosím za minutu znovu.",
+    check_entries: "Zkontrolujte prosím údaje a odešlete formulář znovu.",
 };
 
 const DANISH: Words = Words {
@@ -75,6 +77,7 @@ const DANISH: Words = Words {
     use_latest: "Hvis du stadig modtager beskeder fra os, skal du bruge linket i den nyeste.",
     unavailable: "Siden er midlertidigt utilgængelig",
     try_again: "Prøv igen om et minut.",
+    check_entries: "Kontrollér dine oplysninger, og send formularen igen.",
 };
 
 const DUTCH: Words = Words {
@@ -98,6 +101,7 @@ const DUTCH: Words = Words {
     use_latest: "Als u nog berichten van ons ontvangt, gebruik dan de link in het nieuwste bericht.",
     unavailable: "Deze pagina is tijdelijk niet beschikbaar",
     try_again: "Probeer het over een minuut opnieuw.",
+    check_entries: "Controleer de gegevens en verstuur het formulier opnieuw.",
 };
 
 const FINNISH: Words = Words {
@@ -121,6 +125,7 @@ const FINNISH: Words = Words {
     use_latest: "Jos saat meiltä yhä viestejä, käytä uusimman viestin linkkiä.",
     unavailable: "Sivu on tilapäisesti poissa käytöstä",
     try_again: "Yritä uudelleen minuutin kuluttua.",
+    check_entries: "Tarkista tiedot ja lähetä lomake uudelleen.",
 };
 
 const FRENCH: Words = Words {
@@ -144,6 +149,7 @@ const FRENCH: Words = Words {
     use_latest: "Si vous recevez encore nos messages, utilisez le lien du plus récent.",
     unavailable: "Cette page est temporairement indisponible",
     try_again: "Veuillez réessayer dans une minute.",
+    check_entries: "Vérifiez vos informations et renvoyez le formulaire.",
 };
 
 const GERMAN: Words = Words {
@@ -167,6 +173,7 @@ const GERMAN: Words = Words {
     use_latest: "Falls Sie noch Nachrichten von uns erhalten, verwenden Sie den Link in der neuesten.",
     unavailable: "Diese Seite ist vorübergehend nicht verfügbar",
     try_again: "Bitte versuchen Sie es in einer Minute erneut.",
+    check_entries: "Bitte prüfen Sie Ihre Angaben und senden Sie das Formular erneut.",
 };
 
 const ITALIAN: Words = Words {
@@ -190,6 +197,7 @@ const ITALIAN: Words = Words {
     use_latest: "Se ricevi ancora i nostri messaggi, usa il link di quello più recente.",
     unavailable: "Questa pagina non è al momento disponibile",
     try_again: "Riprova tra un minuto.",
+    check_entries: "Controlla i dati e invia di nuovo il modulo.",
 };
 
 const NORWEGIAN: Words = Words {
@@ -213,6 +221,7 @@ const NORWEGIAN: Words = Words {
     use_latest: "Hvis du fortsatt mottar meldinger fra oss, bruk lenken i den nyeste.",
     unavailable: "Siden er midlertidig utilgjengelig",
     try_again: "Prøv igjen om et minutt.",
+    check_entries: "Kontroller opplysningene og send skjemaet på nytt.",
 };
 
 const POLISH: Words = Words {
@@ -236,6 +245,7 @@ const POLISH: Words = Words {
     use_latest: "Jeśli nadal otrzymujesz od nas wiadomości, użyj linku z najnowszej.",
     unavailable: "Strona jest chwilowo niedostępna",
     try_again: "Spróbuj ponownie za minutę.",
+    check_entries: "Sprawdź dane i wyślij formularz ponownie.",
 };
 
 const PORTUGUESE: Words = Words {
@@ -259,6 +269,7 @@ const PORTUGUESE: Words = Words {
     use_latest: "Se ainda recebe as nossas mensagens, use o link da mais recente.",
     unavailable: "Esta página está temporariamente indisponível",
     try_again: "Tente novamente dentro de um minuto.",
+    check_entries: "Verifique os dados e envie o formulário novamente.",
 };
 
 const SPANISH: Words = Words {
@@ -282,6 +293,7 @@ const SPANISH: Words = Words {
     use_latest: "Si sigue recibiendo nuestros mensajes, use el enlace del más reciente.",
     unavailable: "Esta página no está disponible temporalmente",
     try_again: "Vuelva a intentarlo dentro de un minuto.",
+    check_entries: "Revisa los datos y vuelve a enviar el formulario.",
 };
 
 const SWEDISH: Words = Words {
@@ -305,4 +317,5 @@ const SWEDISH: Words = Words {
     use_latest: "Om du fortfarande får meddelanden från oss kan du använda länken i det senaste.",
     unavailable: "Sidan är tillfälligt otillgänglig",
     try_again: "Försök igen om en minut.",
+    check_entries: "Kontrollera uppgifterna och skicka formuläret igen.",
 };

@@ -1,4 +1,4 @@
-//! The HTML of the hosted pages. They use no script, and show no personal data.
+//! The HTML of the hosted pages. They show no stored personal data, and only forms use a script.
 
 use axum::http::StatusCode;
 use axum::http::header::{CONTENT_SECURITY_POLICY, HeaderName, REFERRER_POLICY, RETRY_AFTER};
@@ -142,7 +142,12 @@ impl Page<'_> {
         }
     }
 
-    fn response(&self, title: &str, content: &Markup) -> Response {
+    pub(super) fn response(&self, title: &str, content: &Markup) -> Response {
+        self.with_policy(title, content, "frame-ancestors 'none'")
+    }
+
+    /// `directives` extend the content security policy.
+    pub(super) fn with_policy(&self, title: &str, content: &Markup, directives: &str) -> Response {
         let name = self.brand.and_then(|it| it.name.as_deref());
         let logo = self.brand.and_then(|it| it.logo.as_deref());
         // Publishing has checked that the color is `#rrggbb`.
@@ -176,7 +181,7 @@ impl Page<'_> {
         let images = logo.map_or("", |_| "; img-src https: http:");
         let policy = format!(
             "default-src 'none'; style-src 'sha256-{hash}'; form-action 'self'; base-uri 'none'; \
-             frame-ancestors 'none'{images}"
+             {directives}{images}"
         );
         let headers = [
             (CONTENT_SECURITY_POLICY, policy.as_str()),

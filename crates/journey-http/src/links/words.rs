@@ -29,6 +29,7 @@ pub(super) struct Words {
     pub(super) use_latest: &'static str,
     pub(super) unavailable: &'static str,
     pub(super) try_again: &'static str,
+    pub(super) check_entries: &'static str,
 }
 
 impl Words {

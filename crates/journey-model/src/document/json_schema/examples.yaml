@@ -1317,7 +1317,7 @@ tests:
 # The form id, which is the last part of its URL.
 form: newsletter
 # The workspace of the subscribers. Defaults to `default`.
-workspace: shop
+workspace: blog
 # The heading.
 title: Join our newsletter
 # The statement that the subscriber agrees to. It is stored with the consent.
@@ -1346,3 +1346,6 @@ confirmation: confirm_newsletter
 double_opt_in: true
 # Whether the browser must solve a proof of work, which needs JavaScript. Defaults to true.
 proof_of_work: true
+---
+content: confirm_newsletter
+variants: [ { channel: email, subject: Please confirm, body: "{{ confirm_url }}" } ]

@@ -1,0 +1,179 @@
+//! Finds the customer of a sign-up, sends the confirmation email and records the subscription.
+
+use std::sync::Arc;
+
+use journey_customer::{CustomerState, OWN_SOURCE};
+use journey_model::SignupForm;
+use journey_node::outgoing::SIGNUP_TOKEN_KEY;
+use journey_node::router::scope::RequestScope;
+use journey_proto::v1 as wire;
+use journey_proto::v1::event_result::Status;
+use journey_types::{CustomerId, CustomerKey, IDENTIFY, IdentifierKind, Timestamp};
+use serde_json::{Value, json};
+use tonic::Code;
+
+use super::signup::Signup;
+use crate::backend::Backend;
+use crate::error::HttpError;
+use crate::message;
+use crate::submit::submit;
+
+/// The name and the properties of an event.
+type Event = (&'static str, Value);
+
+/// The customer that a sign-up is about.
+pub(super) struct Subscriber<'s> {
+    backend: &'s Backend,
+    form: &'s SignupForm,
+    signup: &'s Signup,
+    key: CustomerKey,
+    /// Whether the address has a record, which also keeps suppressions without a customer.
+    has_record: bool,
+}
+
+impl<'s> Subscriber<'s> {
+    /// Finds the strongest customer id that has the address, or else takes `email:ADDRESS`.
+    pub(super) async fn find(
+        backend: &'s Backend,
+        form: &'s SignupForm,
+        signup: &'s Signup,
+    ) -> Result<Self, HttpError> {
+        let (address, workspace) = (&signup.address, form.workspace.clone());
+        let id = address.id(backend.node.cluster_key(), &workspace);
+        let record = identifier(backend, id.record_key()).await?;
+        let holders = record.iter().flat_map(|it| it.addresses.current_holders());
+        let own = CustomerId::new([IdentifierKind::Email.prefix(), address.as_str()].concat());
+        let customer = holders.max_by_key(|it| it.kind()).cloned().or(own.ok());
+        let customer = customer.ok_or_else(|| HttpError::unavailable("INTERNAL"))?;
+        Ok(Self {
+            backend,
+            form,
+            signup,
+            key: CustomerKey {
+                workspace,
+                customer,
+            },
+            has_record: record.is_some(),
+        })
+    }
+
+    /// Sends the confirmation email. Without double opt-in, subscribes an address that is new.
+    pub(super) async fn request(&self) -> Result<(), HttpError> {
+        let needs_owner = self.form.has_double_opt_in || self.has_record;
+        if needs_owner || identifier(self.backend, self.key.clone()).await?.is_some() {
+            return self.send_confirmation().await;
+        }
+        let events = self.events(&CustomerState::new(self.key.clone()), None);
+        // Concurrent sign-ups get the same event ids, so the second one overwrites nothing.
+        self.store("first", &events).await.map(drop)
+    }
+
+    /// Subscribes the owner of the address. Returns false if the link is no longer active.
+    pub(super) async fn confirm(&self) -> Result<bool, HttpError> {
+        let (node, signup) = (&self.backend.node, self.signup);
+        let (reader, key) = (Arc::clone(node), self.key.clone());
+        let read = async move { reader.person(&key).await.map(|it| it.state) };
+        let state = message::read(self.backend, Box::pin(read)).await?;
+        let state = state.unwrap_or_else(|| Arc::new(CustomerState::new(self.key.clone())));
+        let address = signup.address.id(node.cluster_key(), &self.key.workspace);
+        // The link proves only its own address, and cannot undo an opt-out since the submission.
+        let has_other_address = state.profile.traits.contains_key(SignupForm::EMAIL)
+            && !state.addresses.book.current.contains_key(&address);
+        let has_opted_out = state.contact.consents.iter().any(|(scope, answer)| {
+            let purpose = scope.purpose.as_ref();
+            let is_covered = purpose.is_none_or(|it| signup.purposes.contains(it));
+            is_covered && !answer.is_granted && answer.answered_at > signup.at
+        });
+        let events = self.events(&state, Some(node.now()));
+        let is_active = !has_other_address && !has_opted_out;
+        Ok(is_active && self.store(&signup.at.to_string(), &events).await?)
+    }
+
+    async fn send_confirmation(&self) -> Result<(), HttpError> {
+        let (node, form) = (Arc::clone(&self.backend.node), self.signup.form.clone());
+        let token = self.signup.encrypt(node.cluster_key());
+        let token = token.ok_or_else(|| HttpError::unavailable("INTERNAL"))?;
+        let request = wire::SendMessageRequest {
+            workspace: self.key.workspace.to_string(),
+            customer_id: self.key.customer.to_string(),
+            content: self.form.confirmation.to_string(),
+            idempotency_key: format!("form-{:032x}", rand::random::<u128>()),
+            data_json: json!({ SIGNUP_TOKEN_KEY: token }).to_string(),
+            to: self.signup.address.as_str().to_owned(),
+            ..Default::default()
+        };
+        let send = async move {
+            match journey_server::send_message(&node, RequestScope::default(), &request).await {
+                // These depend on the customer, such as an erased one, so the response hides them.
+                Err(it)
+                    if matches!(it.code(), Code::FailedPrecondition | Code::InvalidArgument) =>
+                {
+                    tracing::warn!(form, reason = it.message(), "confirmation was rejected");
+                    Ok(())
+                }
+                sent => sent.map(drop),
+            }
+        };
+        message::read(self.backend, Box::pin(send)).await.map(drop)
+    }
+
+    /// The trigger is the last event, so that its journeys find the address and the consent.
+    fn events(&self, state: &CustomerState, confirmed_at: Option<Timestamp>) -> Vec<Event> {
+        let (form, signup) = (self.form, self.signup);
+        // The owner of the address has not seen the submitted values, so they replace no trait.
+        let submitted = signup.traits.iter().map(|(name, it)| (&**name, &**it));
+        let submitted = submitted.chain([(SignupForm::EMAIL, signup.address.as_str())]);
+        let missing = submitted.filter(|(name, _)| !state.profile.traits.contains_key(*name));
+        let mut events = vec![(IDENTIFY, missing.collect::<Value>())];
+        for topic in signup.topics(form) {
+            events[0].1[SignupForm::proof_trait(&topic.name)] = json!({
+                "form": signup.form,
+                "topic": topic.label,
+                "text": form.consent_text,
+                "submitted_at": signup.at.to_string(),
+                "confirmed_at": confirmed_at.map(|it| it.to_string()),
+            });
+            let mut grant = json!({ "purpose": topic.name, "granted": true, "form": signup.form });
+            events.push(("consent", grant.clone()));
+            // A grant of the whole purpose does not replace an earlier opt-out from email.
+            let mut channels = state.contact.consents.keys().flat_map(|it| &it.channel);
+            if channels.any(|it| it.as_str() == "email") {
+                grant["channel"] = json!("email");
+                events.push(("consent", grant));
+            }
+        }
+        let trigger = json!({ "form": signup.form, "topics": signup.purposes });
+        events.push((SignupForm::EVENT, trigger));
+        events
+    }
+
+    /// Returns whether no event was rejected. A repeat with the same `occasion` changes nothing.
+    async fn store(&self, occasion: &str, events: &[Event]) -> Result<bool, HttpError> {
+        let event = |(name, properties): &Event| wire::CustomerEvent {
+            workspace: self.key.workspace.to_string(),
+            customer_id: self.key.customer.to_string(),
+            source: OWN_SOURCE.to_owned(),
+            id: json!([occasion, name, properties["purpose"], properties["channel"]]).to_string(),
+            name: (*name).to_owned(),
+            properties_json: properties.to_string(),
+            ..Default::default()
+        };
+        let events: Vec<_> = events.iter().map(event).collect();
+        let size_bytes = events.iter().map(prost::Message::encoded_len).sum();
+        let reservation = self.backend.public_bodies.reserve(size_bytes)?;
+        let mut sender = wire::Sender::default();
+        sender.set_kind(wire::SenderKind::Link);
+        let results = submit(self.backend, &sender, events, reservation).await?;
+        Ok(results.iter().all(|it| it.status() != Status::Rejected))
+    }
+}
+
+/// The state of an identifier or an address record, also after a merge or an erasure.
+pub(super) async fn identifier(
+    backend: &Backend,
+    key: CustomerKey,
+) -> Result<Option<Arc<CustomerState>>, HttpError> {
+    let node = Arc::clone(&backend.node);
+    let read = async move { node.identifier(&key).await.map(|it| it.state) };
+    message::read(backend, Box::pin(read)).await
+}

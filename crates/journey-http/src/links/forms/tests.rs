@@ -1,0 +1,111 @@
+//! The validation of forms and submissions, the link, the proof of work and the mailbox limit.
+
+use journey_customer::{Address, SendClaim};
+use journey_model::{Catalog, SignupForm, Source, check};
+use journey_types::{CatalogRevision, ClusterKey, StoredFormat, TimeSpan, Timestamp};
+
+use super::mailbox::{mailbox_of, n_unconfirmed, stamp};
+use super::proof_of_work::{challenge, has_zero_bits, is_solved};
+use super::read_inputs;
+use super::signup::Signup;
+
+const KEY: ClusterKey = ClusterKey::new([7; 16]);
+const NOW: Timestamp = Timestamp::from_unix_ms(1_800_000_000_000);
+const VALID: &str = "email=Ann%40Mail.example&field.name=Ann+Lee&topic.tips=on&field.plan=gold";
+const FORM: &str = "
+content: confirm
+variants: [ { channel: email, subject: Confirm, body: '{{ confirm_url }}' } ]
+---
+form: news
+title: News
+button: Join
+success: Thanks
+consent_text: I agree.
+confirmation: confirm
+fields: [ { trait: name, label: Name, required: true } ]
+topics: [ { purpose: news, label: News }, { purpose: tips, label: Tips } ]
+";
+
+fn form() -> SignupForm {
+    let report = check(&[Source::new("form.yaml", FORM)], &Catalog::default());
+    let format = report.documents[1].required_format;
+    assert_eq!(format, Some(("form", StoredFormat::SAFEGUARDS)));
+    let documents = Vec::from_iter(report.documents.into_iter().map(|it| it.published(1)));
+    let catalog = Catalog::build(CatalogRevision::default(), &documents).unwrap();
+    catalog.forms["news"][0].clone()
+}
+
+#[test]
+fn a_form_that_cannot_work_is_rejected() {
+    let schema = "schema: s\ntraits: { name: text, email: text }\n---\nform:";
+    for (old, new, error) in [
+        ("trait: name", "trait: email", "has the field `email`"),
+        ("purpose: tips", "purpose: news", "is listed twice"),
+        ("purpose: tips", "purpose: service", "needs no sign-up"),
+        ("confirmation: confirm", "confirmation: x", "no content `x`"),
+        ("I agree.", "''", "must have 1 to 1000 bytes"),
+        ("form:", schema, "`consent_proof_news`, which no schema"),
+    ] {
+        let source = Source::new("form.yaml", FORM.replace(old, new));
+        let report = check(&[source], &Catalog::default());
+        let text = report.render();
+        assert!(!report.is_publishable() && text.contains(error), "{text}");
+    }
+}
+
+#[test]
+fn invalid_submissions_are_rejected() {
+    let (form, long) = (form(), "a".repeat(250));
+    let read = |body: &str| Signup::read(&form, &read_inputs(body), NOW);
+    assert!(read(VALID).is_some());
+    for (old, new) in [
+        ("Ann%40Mail.example", "Win+now+<ann@mail.example>"),
+        ("Ann%40Mail.example", "ann@mail.example,bo@mail.example"),
+        ("Ann%40Mail.example", "ann(1)@mail.example"),
+        ("Ann%40Mail.example", "ann@192.0.2.1"),
+        ("Ann%40", "ann%0D%0Ax@"),
+        ("Ann%40", &format!("{long}@")),
+        ("Ann+Lee", "+"),
+        ("Ann+Lee", "a%0Ab"),
+        ("Ann+Lee", &long),
+        ("topic.tips", "topic.other"),
+        ("field.plan", "revision"),
+    ] {
+        assert_eq!(read(&VALID.replace(old, new)), None, "{new}");
+    }
+}
+
+#[test]
+fn a_link_keeps_the_declared_input_and_cannot_be_changed() {
+    let signup = Signup::read(&form(), &read_inputs(VALID), NOW).unwrap();
+    assert_eq!(signup.traits, [("name".into(), "Ann Lee".into())].into());
+    assert_eq!(signup.purposes, ["tips"]);
+    let token = signup.encrypt(&KEY).unwrap();
+    assert_eq!(Signup::decrypt(&ClusterKey::new([8; 16]), &token), None);
+    assert_eq!(Signup::decrypt(&KEY, &token[4..]), None);
+    assert_eq!(Signup::decrypt(&KEY, &token), Some(signup));
+}
+
+#[test]
+fn a_proof_of_work_is_bound_to_its_address_form_and_hour() {
+    let challenge = challenge(&KEY, "v1", NOW);
+    let solves = |it: &u32| has_zero_bits(&format!("{challenge} ann@mail.example {it}"));
+    let nonce = (0..u32::MAX).find(solves).unwrap();
+    let body = format!("challenge={challenge}&email=ann@mail.example&nonce={nonce}");
+    let solved = |body: &str, revision, at| is_solved(&KEY, revision, &read_inputs(body), at);
+    assert!(solved(&body, "v1", NOW));
+    assert!(!solved(&body.replace("ann@", "bo@"), "v1", NOW));
+    assert!(!solved(&body, "v2", NOW));
+    assert!(!solved(&body, "v1", NOW.plus(TimeSpan::from_hours(1))));
+}
+
+#[test]
+fn aliases_share_a_limit_that_ends_with_time_or_a_confirmation() {
+    let mailbox = |it| mailbox_of(&Address::new(it).unwrap());
+    assert_eq!(mailbox("A.nn+1@googlemail.com"), mailbox("ann@gmail.com"));
+    assert_ne!(mailbox("ann@mail.example"), mailbox("anne@mail.example"));
+    let claims =
+        [stamp(NOW), 0, stamp(NOW), stamp(NOW)].map(|sender| SendClaim { send: 1, sender });
+    assert_eq!(n_unconfirmed(&claims, NOW.plus(TimeSpan::from_days(6))), 2);
+    assert_eq!(n_unconfirmed(&claims, NOW.plus(TimeSpan::from_days(8))), 0);
+}

@@ -1,0 +1,90 @@
+//! The HTML of a form and of its confirmation page.
+
+use axum::http::{HeaderMap, StatusCode};
+use axum::response::Response;
+use data_encoding::BASE64;
+use journey_model::{Catalog, SignupForm};
+use maud::{PreEscaped, html};
+use ring::digest::{SHA256, digest};
+
+use super::Inputs;
+use super::proof_of_work::{CHALLENGE, NONCE, SCRIPT};
+use super::signup::{REVISION, Signup, field_input, topic_input};
+use crate::limits::{FORM_ADDRESS_SIZE_BYTES_MAX, FORM_PROOF_BITS, FORM_VALUE_CHARS_MAX};
+use crate::links::page::Page;
+use crate::links::words::Words;
+
+/// The pages of one version of a form.
+pub(super) struct View<'v> {
+    pub(super) form: &'v SignupForm,
+    page: Page<'v>,
+}
+
+impl<'v> View<'v> {
+    pub(super) fn new(catalog: &'v Catalog, form: &'v SignupForm, headers: &HeaderMap) -> Self {
+        let brand = Some(&catalog.within(&form.workspace).brand);
+        let words = Words::choose(None, headers);
+        let page = Page { words, brand };
+        Self { form, page }
+    }
+
+    /// The form, which any site can show in a frame. After an error, it keeps the visitor's input.
+    pub(super) fn inputs(&self, status: StatusCode, inputs: &Inputs, challenge: &str) -> Response {
+        let (form, words) = (self.form, self.page.words);
+        let content = html! {
+            @if status == StatusCode::BAD_REQUEST { p.saved role="alert" { (words.check_entries) } }
+            @if status == StatusCode::TOO_MANY_REQUESTS { p.saved role="alert" { (words.unavailable) } }
+            form.signup method="post" data-bits=(FORM_PROOF_BITS) {
+                input type="hidden" name=(REVISION) value=(form.revision);
+                label.field {
+                    (words.email) span aria-hidden="true" { " *" }
+                    input type="email" name=(SignupForm::EMAIL) value=[inputs.get(SignupForm::EMAIL)]
+                        maxlength=(FORM_ADDRESS_SIZE_BYTES_MAX) autocomplete="email" required;
+                }
+                @for field in &form.fields { @let name = field_input(field); label.field {
+                    (field.label) @if field.is_required { span aria-hidden="true" { " *" } }
+                    input name=(name) value=[inputs.get(&name)] maxlength=(FORM_VALUE_CHARS_MAX)
+                        required[field.is_required];
+                } }
+                @if form.topics.len() > 1 {
+                    @for topic in &form.topics { @let name = topic_input(topic); label.topic {
+                        input type="checkbox" name=(name) checked[inputs.contains_key(&name)];
+                        (topic.label)
+                    } }
+                }
+                p.statement { (form.consent_text) }
+                button.primary { (form.button) }
+                @if form.has_proof_of_work {
+                    input type="hidden" name=(CHALLENGE) value=(challenge);
+                    input type="hidden" name=(NONCE);
+                    noscript { p lang="en" { "This form needs JavaScript." } }
+                    script type="module" { (PreEscaped(SCRIPT)) }
+                }
+            }
+        };
+        let hash = BASE64.encode(digest(&SHA256, SCRIPT.as_bytes()).as_ref());
+        let policy = format!("script-src 'sha256-{hash}'");
+        let mut response = self.page.with_policy(&form.title, &content, &policy);
+        *response.status_mut() = status;
+        response
+    }
+
+    /// The page after a submission. It depends only on the form.
+    pub(super) fn submitted(&self) -> Response {
+        let (title, page) = (&self.form.title, &self.page);
+        let content = html! { p.saved.signup role="status" { (self.form.success) } };
+        page.with_policy(title, &content, "script-src 'none'")
+    }
+
+    pub(super) fn confirmation(&self, signup: &Signup, is_done: bool) -> Response {
+        let (form, words) = (self.form, self.page.words);
+        let content = html! {
+            ul { @for topic in signup.topics(form) { li { (topic.label) } } }
+            p.statement { (form.consent_text) }
+            @if !is_done { form method="post" { button.primary { (words.confirm) } } }
+        };
+        let title = is_done.then_some(words.confirmed);
+        let title = title.unwrap_or(words.confirm_title);
+        self.page.response(title, &content)
+    }
+}
