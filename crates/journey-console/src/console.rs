@@ -143,6 +143,7 @@ fn make_pages(app: App) -> Router {
         .merge(crate::operations::routes())
         .merge(crate::delivery::routes())
         .merge(crate::backups::routes())
+        .merge(crate::forms::routes())
         .merge(crate::settings::routes())
         .merge(crate::keys::routes())
         .merge(crate::audit::routes())

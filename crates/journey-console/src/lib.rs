@@ -36,6 +36,7 @@ mod events;
 mod fault;
 mod forecast;
 mod format;
+mod forms;
 mod gallery;
 mod graph;
 mod guard;

@@ -99,9 +99,12 @@ pub(crate) const PROVIDERS: &str = "/console/settings/providers";
 pub(crate) const RULES: &str = "/console/settings/rules";
 pub(crate) const TEAM: &str = "/console/settings/team";
 
+/// The editor of a sign-up form.
+pub(crate) const FORM_EDITOR: &str = "/console/forms/edit";
+
 /// The address of the Settings form for a document, if its kind has one.
 pub(crate) fn form_address(kind: &str, id: &str) -> Option<String> {
-    let mut tabs = [("brand", SENDER), ("policy", RULES)].into_iter();
+    let mut tabs = [("brand", SENDER), ("policy", RULES), ("form", FORM_EDITOR)].into_iter();
     let (_, address) = tabs.find(|it| it.0 == kind)?;
     Some(with_query(address, &[("id", id)]))
 }

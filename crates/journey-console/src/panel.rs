@@ -13,6 +13,7 @@ mod request;
 mod rows;
 mod schedule;
 mod settings;
+pub(crate) mod signup_form;
 mod steps;
 mod times;
 mod trigger;

@@ -1,6 +1,6 @@
 //! The Settings section: one tab for each subject.
 
-mod documents;
+pub(crate) mod documents;
 mod providers;
 mod team;
 

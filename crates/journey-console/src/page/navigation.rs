@@ -17,6 +17,7 @@ pub(crate) enum Section {
     Customers,
     Segments,
     Import,
+    Forms,
     Queues,
     Atlas,
     Forecast,
@@ -47,6 +48,7 @@ impl Section {
             Self::Customers => "docs/journeys/troubleshooting.md#find-a-customer",
             Self::Segments => "docs/journeys/console.md#segment-builder",
             Self::Import => "docs/data/import.md",
+            Self::Forms => "docs/channels/consent.md#sign-up-forms",
             Self::Queues => "docs/analytics/struggle-detection.md#support-tasks",
             Self::Atlas => "docs/analytics/journey-maps.md",
             Self::Forecast => "docs/journeys/reports.md#forecast",
@@ -80,6 +82,7 @@ const ENTRIES: [(Link, &[Link]); 8] = [
     ((Section::Messages, "Messages", "messages", Icon::Mail), &[]),
     ((Section::Customers, "Customers", "customers", Icon::Person), &[
         (Section::Import, "Import", "import", Icon::Upload),
+        (Section::Forms, "Sign-up forms", "forms", Icon::Edit),
         (Section::Queues, "Support tasks", "queues", Icon::Task),
     ]),
     ((Section::Segments, "Segments", "segments", Icon::Filter), &[]),

@@ -25,7 +25,8 @@ pub(super) fn controls(form: &mut Form<'_>, configured_url: Option<&str>) {
         form.text(field("logo", "Logo URL").hint(hint));
         form.show(&ui::image_upload("Upload logo", Some(&form.name("logo"))));
         color(form);
-        address(form);
+        let hint = "Many countries require it in marketing email.";
+        form.textarea(field("address", "Postal address").hint(hint));
     });
     if form.value.get("workspace").is_none() {
         let hint = "Unsubscribe links and tracked links start with this address.";
@@ -45,18 +46,6 @@ fn color(form: &mut Form<'_>) {
     let label = field("color", "Color").hint("For buttons and accents.");
     if let Some(color) = form.input(label.input_type("color"), brand.color_or_default()) {
         form.write("color", Some(color.into()));
-    }
-}
-
-fn address(form: &mut Form<'_>) {
-    let Some(written) = form.scalar("address") else {
-        return;
-    };
-    let control = html! { textarea name=(form.name("address")) rows="3" { (written.trim()) } };
-    let hint = "Many countries require it in marketing email.";
-    form.show(&ui::field("Postal address", hint, &control));
-    if let Some(address) = form.changed("address", written.trim()).map(str::trim) {
-        form.write("address", (!address.is_empty()).then(|| address.into()));
     }
 }
 

@@ -111,6 +111,27 @@ impl<'a> Form<'a> {
         self.parsed(field, |text| Some(text.into()));
     }
 
+    /// A text of several lines.
+    pub(super) fn textarea(&mut self, field: Field<'_>) {
+        let Some(written) = self.scalar(field.key) else {
+            return;
+        };
+        let control = html! { textarea name=(self.name(field.key)) rows="3" { (written.trim()) } };
+        self.show(&ui::field(field.label, field.hint, &control));
+        if let Some(text) = self.changed(field.key, written.trim()).map(str::trim) {
+            self.write(field.key, (!text.is_empty()).then(|| text.into()));
+        }
+    }
+
+    /// A checkbox that writes `false`, or removes the field.
+    pub(super) fn on_by_default(&mut self, field: Field<'_>) {
+        self.cover(&[field.key]);
+        let is_on = self.value.get(field.key) != Some(&Value::Bool(false));
+        if let Some(is_on) = self.checkbox(field, is_on) {
+            self.write(field.key, (!is_on).then_some(Value::Bool(false)));
+        }
+    }
+
     pub(super) fn number(&mut self, field: Field<'_>) {
         self.parsed(field, number);
     }

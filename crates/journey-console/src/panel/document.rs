@@ -1,15 +1,15 @@
-//! The forms of the Settings pages, each of which edits one brand or policy.
+//! The forms that edit one brand, policy or sign-up form.
 
 use journey_edit::Document;
 use maud::{Markup, html};
 
 use super::form::{Form, Surroundings};
-use super::{brand, others, policy};
+use super::{brand, others, policy, signup_form};
 use crate::condition::Suggestions;
 use crate::fault::Fault;
 use crate::visit::Sent;
 
-/// A brand or a policy in a text, with the facts that its form depends on.
+/// A document in a text, with the facts that its form depends on.
 pub(crate) struct DocumentForm<'d> {
     pub(crate) text: &'d str,
     pub(crate) kind: &'d str,
@@ -63,6 +63,7 @@ impl DocumentForm<'_> {
             form.cover(&[self.kind, "workspace"]);
             match self.kind {
                 "brand" => brand::controls(form, self.configured_url),
+                "form" => signup_form::controls(form),
                 _ => policy::controls(form, self.has_safe_defaults),
             }
         })

@@ -114,11 +114,7 @@ fn tracking_settings(form: &mut Form<'_>) {
     form.words(field("domains", "Link domains").hint(hint));
     let keys = ["opens", "scanner_window", "utm"];
     form.more("More tracking options", &keys, |form| {
-        form.cover(&["opens"]);
-        let is_on = form.value.get("opens") != Some(&Value::Bool(false));
-        if let Some(is_on) = form.checkbox(field("opens", "Track opens with a pixel"), is_on) {
-            form.write("opens", (!is_on).then_some(Value::Bool(false)));
-        }
+        form.on_by_default(field("opens", "Track opens with a pixel"));
         let hint = "Earlier opens and clicks count as a spam filter's. Default: 10s after sending.";
         let seconds = |it: &str| {
             it.parse::<u32>()

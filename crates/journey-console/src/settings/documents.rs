@@ -1,4 +1,4 @@
-//! The tabs that edit a document: Sender and brand, and Rules.
+//! The tabs that edit a document: Sender and brand, and Rules. Sign-up forms use the same editor.
 //!
 //! A tab shows the document's draft, or else its published version, or else a new document. The
 //! first change creates the draft.
@@ -24,7 +24,7 @@ use crate::write::draft::files_of;
 use crate::{ui, write};
 
 /// The kind of a tab's documents, and the tab's address.
-type Tab = (&'static str, &'static str);
+pub(crate) type Tab = (&'static str, &'static str);
 
 const TABS: [Tab; 2] = [("brand", SENDER), ("policy", RULES)];
 
@@ -39,12 +39,12 @@ pub(super) fn routes() -> Router<App> {
 }
 
 /// The document that a tab edits.
-struct Edited {
+pub(crate) struct Edited {
     kind: &'static str,
     id: String,
     address: String,
-    text: String,
-    draft: Option<OpenDraft>,
+    pub(crate) text: String,
+    pub(crate) draft: Option<OpenDraft>,
     /// The published version, if there is no draft.
     base: Option<wire::DraftBase>,
     /// The documents that the user can choose from, without their sources.
@@ -53,7 +53,11 @@ struct Edited {
 }
 
 impl Edited {
-    async fn read((kind, address): Tab, app: &App, visit: &Visit) -> Result<Self, Fault> {
+    pub(crate) async fn read(
+        (kind, address): Tab,
+        app: &App,
+        visit: &Visit,
+    ) -> Result<Self, Fault> {
         let client = &app.client;
         let caller = client.get_caller(wire::GetCallerRequest {}).await?;
         let request = wire::ListDocumentsRequest {
@@ -64,10 +68,14 @@ impl Edited {
         let listed = Pages::new(request, |it| client.list_documents(it));
         let listed = listed.all().await?;
         let is_first = listed.documents.is_empty();
-        let choices = choices(listed.documents, &caller.workspaces);
-        let id = match visit.asked("id") {
-            "" => choices[0].id.clone(),
-            id => id.to_owned(),
+        // Sign-up forms have their own list, on which they are created.
+        let choices = match kind {
+            "form" => Vec::new(),
+            _ => choices(listed.documents, &caller.workspaces),
+        };
+        let id = match (visit.asked("id"), choices.first()) {
+            ("", Some(first)) => first.id.clone(),
+            (id, _) => id.to_owned(),
         };
         let draft = drafts::all(app).await?.into_iter().find(|draft| {
             let documents = journey_edit::documents(&draft.text).unwrap_or_default();
@@ -178,14 +186,19 @@ fn new_text(kind: &str, new: &wire::Document, is_first: bool) -> Result<String, 
 
 async fn show(tab: Tab, app: App, visit: Visit) -> Result<Page, Fault> {
     let edited = Edited::read(tab, &app, &visit).await?;
+    Ok(super::page(tab.1, &editor(&edited, &app, &visit)?))
+}
+
+/// The form that edits the document.
+pub(crate) fn editor(edited: &Edited, app: &App, visit: &Visit) -> Result<Markup, Fault> {
     let may_change = visit.may_change();
-    let fields = edited.form(&app).fields(may_change)?;
+    let fields = edited.form(app).fields(may_change)?;
     let yaml = match &edited.draft {
         Some(draft) => drafts::address(&draft.id, Editor::Yaml),
         None => write::address_of(edited.kind, &edited.id),
     };
-    let content = html! { div.document-form {
-        div { (chooser(&edited)) (draft_notice(&edited, may_change)) }
+    Ok(html! { div.document-form {
+        div { (chooser(edited)) (draft_notice(edited, may_change)) }
         form.panel.fields method="post" action=(edited.address) data-autosave {
             // Enter submits the first button, which would otherwise remove or move a row.
             @if may_change { button hidden { "Save draft" } }
@@ -197,8 +210,7 @@ async fn show(tab: Tab, app: App, visit: Visit) -> Result<Page, Fault> {
                 a href=(yaml) { "Edit as YAML" }
             } }
         }
-    } };
-    Ok(super::page(tab.1, &content))
+    } })
 }
 
 fn chooser(edited: &Edited) -> Markup {
@@ -226,7 +238,7 @@ fn draft_notice(edited: &Edited, may_change: bool) -> Markup {
     } } }
 }
 
-async fn save(tab: Tab, app: App, sent: Sent) -> Result<Done, Fault> {
+pub(crate) async fn save(tab: Tab, app: App, sent: Sent) -> Result<Done, Fault> {
     let edited = Edited::read(tab, &app, &sent.visit).await?;
     if sent.field("revision") != edited.revision() {
         let text = "These settings were changed elsewhere, so your change was not made.";

@@ -1,0 +1,59 @@
+//! The controls of a sign-up form.
+
+use journey_edit::Value;
+
+use super::controls::field;
+use super::form::Form;
+use super::rows::Rows;
+
+/// The id of the `datalist` with the declared topics.
+pub(crate) const TOPIC_LIST: &str = "topics";
+
+pub(super) fn controls(form: &mut Form<'_>) {
+    form.cover(&["confirmation"]);
+    let hint = "The form has the logo and the color of your brand.";
+    form.section("Text", hint, |form| {
+        form.text(field("title", "Heading").required());
+        let hint = "Stored with each subscriber's consent.";
+        form.textarea(field("consent_text", "Consent text").hint(hint));
+        form.text(field("button", "Button").required());
+        let hint = "Shown after every submission, whatever the state of the address.";
+        form.text(field("success", "Success message").hint(hint).required());
+    });
+    let hint = "Every form asks for the email address. Other fields set traits that the customer \
+                does not have yet.";
+    form.section("Fields", hint, |form| {
+        form.list(&rows("fields", "Field", "trait"), |row| {
+            row.row(|row| {
+                row.text(field("label", "Label").required());
+                row.text(field("trait", "Trait").required());
+            });
+            row.toggle(field("required", "Required"), Value::Bool(true));
+        });
+    });
+    let hint = "With more than one topic, subscribers choose with checkboxes.";
+    form.section("Topics", hint, |form| {
+        form.list(&rows("topics", "Topic", "purpose"), |row| {
+            row.row(|row| {
+                row.text(field("label", "Label").required());
+                row.text(field("purpose", "Topic name").list(TOPIC_LIST).required());
+            });
+        });
+    });
+    let hint = "Sign-ups are always limited for each address and each visitor.";
+    form.section("Protection", hint, |form| {
+        let hint = "New subscribers confirm by email. Addresses that you already have always must.";
+        form.on_by_default(field("double_opt_in", "Double opt-in").hint(hint));
+        let hint = "Slows down bots with a short calculation in the browser. Needs JavaScript.";
+        form.on_by_default(field("proof_of_work", "Proof of work").hint(hint));
+    });
+}
+
+fn rows<'r>(key: &'r str, noun: &'r str, name: &str) -> Rows<'r> {
+    Rows {
+        key,
+        noun,
+        is_required: key == "topics",
+        new: Value::map([(name, "".into()), ("label", "".into())]),
+    }
+}
