@@ -26,6 +26,7 @@ mod providers;
 mod queues;
 mod review;
 mod settings_forms;
+mod signup_forms;
 mod single_sign_on;
 mod standing;
 mod tasks;

@@ -1,6 +1,7 @@
 //! Effects as e-mails: a real node, mail servers in the test, and one that others wrote.
 
 mod browser;
+mod forms;
 mod links;
 mod providers;
 pub(crate) mod real_server;

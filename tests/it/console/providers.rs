@@ -7,7 +7,7 @@ use crate::world::World;
 
 const SECRET: &str = "hunter2hunter2";
 
-async fn check(tab: &Tab<'_>) -> anyhow::Result<()> {
+pub(super) async fn check(tab: &Tab<'_>) -> anyhow::Result<()> {
     for (width, scheme) in [(390, "dark"), (1_280, "light")] {
         tab.set_screen(width, scheme)?;
         tab.check_accessibility().await?;
