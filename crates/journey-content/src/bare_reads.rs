@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
+use crate::liquid::accepts_missing;
 use crate::tags::{Token, tags};
 
 /// A name that may be missing where it is read.
@@ -110,7 +111,7 @@ fn path_at(tokens: &[Token<'_>], at: usize) -> Option<(String, usize)> {
     is_path.then(|| (tokens.iter().map(|token| token.text).collect(), n_tokens))
 }
 
-/// Whether a `default` filter follows. It replaces the missing name, or a missing field of it.
+/// Whether a filter follows that accepts a missing value, such as `default`.
 fn has_default(rest: &[Token<'_>]) -> bool {
-    matches!(rest, [bar, filter, ..] if bar.text == "|" && ["default", "d"].contains(&filter.text))
+    matches!(rest, [bar, filter, ..] if bar.text == "|" && accepts_missing(filter.text))
 }

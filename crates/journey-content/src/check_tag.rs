@@ -7,6 +7,7 @@ use crate::filters::{FILTERS, SKIP, TESTS};
 use crate::finding::{Finding, finding};
 use crate::foreign_syntax::{self, foreign_form};
 use crate::limits::TAG_SIZE_BYTES_MAX;
+use crate::liquid::{LIQUID_FILTERS, LIQUID_TESTS};
 use crate::locale_filters::{DECIMALS_MAX, check_date_format, is_currency};
 use crate::tags::{Tag, Token, TokenKind};
 
@@ -46,6 +47,14 @@ pub(crate) fn check_tag(tag: &Tag<'_>) -> Vec<Finding> {
         return vec![foreign];
     }
     let statement = tag.statement();
+    // `journeyctl migrate` writes this statement, with a reason in quotes.
+    if let (Some(_), [keyword, reason]) = (statement, tag.inner_tokens())
+        && keyword.text == "untranslated"
+    {
+        let reason = reason.text.trim_matches('"');
+        let message = format!("not translated: {reason}; rewrite or delete this tag");
+        return vec![finding(keyword.range(), message)];
+    }
     if let Some(statement) = statement
         && !STATEMENTS.contains(&statement.text)
     {
@@ -108,7 +117,7 @@ fn check_token(
     let is_called = after.first().is_some_and(|token| token.text == "(");
     match (token.kind, token.text) {
         (TokenKind::Word, name) if before == Some("|") => {
-            if FILTERS.contains(&name) {
+            if FILTERS.contains(&name) || LIQUID_FILTERS.contains(&name) {
                 return check_arguments(token, after);
             }
             Some(unknown_filter(token))
@@ -116,7 +125,7 @@ fn check_token(
         (TokenKind::Word, name) if before == Some("is") && name != "not" => {
             let suggestion = nearest(name, TESTS).map(str::to_owned);
             let message = format!("unknown test `{name}`: expected {}", one_of(TESTS));
-            (!TESTS.contains(&name)).then(|| Finding {
+            (!TESTS.contains(&name) && !LIQUID_TESTS.contains(&name)).then(|| Finding {
                 range: token.range(),
                 message,
                 suggestion,

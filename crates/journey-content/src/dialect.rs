@@ -4,6 +4,7 @@
 use crate::edits::Edits;
 use crate::filters::SKIP;
 use crate::links::BROWSER_URL;
+use crate::liquid::{LIQUID_FILTERS, LIQUID_TESTS};
 use crate::tags::{Scan, Tag, scan};
 use crate::variables::{ASSIGNED, CAPTURED, CHARGE, is_set_block};
 
@@ -127,6 +128,12 @@ pub fn safeguards_syntax(source: &str) -> Option<&'static str> {
         let texts: Vec<&str> = tag.tokens.iter().map(|it| it.text).collect();
         statement.or_else(|| {
             (0..texts.len()).find_map(|at| match &texts[at..] {
+                ["|", name, ..] if LIQUID_FILTERS.contains(name) => {
+                    LIQUID_FILTERS.into_iter().find(|it| it == name)
+                }
+                ["is", "not", name, ..] | ["is", name, ..] => {
+                    LIQUID_TESTS.into_iter().find(|it| it == name)
+                }
                 ["|", "map", ..] => Some("map"),
                 ["|", "sum", ..] => Some("sum"),
                 ["|", "date" | "time", "(", argument, ..] if *argument != ")" => {

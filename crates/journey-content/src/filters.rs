@@ -17,7 +17,7 @@ use crate::lists::{fault, too_many_items};
 use crate::marks::{HTML_START, TEXT_START, VALUE_END};
 use crate::text_filters::add_text_filters;
 use crate::typed_values::{REQUEST_SUFFIX, write_typed};
-use crate::{lists, locale_filters, variables};
+use crate::{liquid, lists, locale_filters, variables};
 
 /// Ends the names of templates whose values are escaped for HTML.
 pub(crate) const HTML_SUFFIX: &str = ".html";
@@ -96,6 +96,7 @@ pub(crate) fn environment<'s>() -> Environment<'s> {
     environment.set_formatter(write_value);
     add_filters(&mut environment);
     add_text_filters(&mut environment);
+    liquid::add_filters(&mut environment);
     variables::add_filters(&mut environment);
     // Authors cannot call methods, so each call is a translated slice.
     environment.set_unknown_method_callback(|_, value, _, bounds| lists::slice(value, bounds));

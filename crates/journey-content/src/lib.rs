@@ -41,6 +41,7 @@ mod html;
 mod layout;
 mod limits;
 mod links;
+mod liquid;
 mod lists;
 mod literals;
 mod locale;

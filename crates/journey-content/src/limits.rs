@@ -26,6 +26,9 @@ pub(crate) const FILTER_INPUT_SIZE_BYTES_MAX: usize = 1024 * 1024;
 /// Maximum number of items that `split` makes or `sort` orders: one for each byte of an event's
 /// properties. With more, rendering fails.
 pub(crate) const FILTER_ITEMS_MAX: usize = 32 * 1024;
+/// Maximum number of integers that `through` lists: more than a message can show. With more,
+/// rendering fails.
+pub(crate) const RANGE_ITEMS_MAX: usize = 1_000;
 /// Maximum size of a string that a filter produces, and of a rendered HTTP request. With a larger
 /// result, rendering fails.
 pub(crate) const VALUE_SIZE_BYTES_MAX: usize = 64 * 1024;

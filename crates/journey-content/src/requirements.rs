@@ -7,6 +7,7 @@
 use journey_expression::TriggerKinds;
 
 use crate::bare_reads::BareRead;
+use crate::liquid::accepts_missing;
 use crate::tags::{Tag, Token};
 
 /// Data that templates require and that some instances may lack.
@@ -101,7 +102,7 @@ pub(crate) fn needs_input(tags: &[Tag<'_>]) -> bool {
                 return false;
             }
             // A `default` covers a missing field, but not a field nested in it.
-            let has_default = matches!(rest, [bar, filter, ..] if bar.text == "|" && ["default", "d"].contains(&filter.text));
+            let has_default = matches!(rest, [bar, filter, ..] if bar.text == "|" && accepts_missing(filter.text));
             needs |= n_fields > 1 || (n_fields == 1 && !has_default && !is_condition(tag));
         }
     }

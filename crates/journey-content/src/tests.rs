@@ -2,6 +2,7 @@
 
 mod escaping;
 mod foreign_syntax;
+mod liquid;
 mod locale_filters;
 mod proofread;
 mod statements;

@@ -123,6 +123,12 @@ impl Lowering<'_> {
         if name == "duration" && call.target.is_none() {
             return self.duration(id, call);
         }
+        // `journeyctl migrate` writes this call in place of a condition that it cannot translate.
+        if let ("untranslated", [reason]) = (name, call.args.as_slice()) {
+            let reason = literal_text(reason).unwrap_or_default();
+            let message = format!("not translated: {reason}; replace or delete this condition");
+            return self.reject(range, message);
+        }
         // All values are dynamically typed here, so CEL's `dyn` is a no-op.
         if let ("dyn", None, [value]) = (name, &call.target, call.args.as_slice()) {
             return self.lower(value);

@@ -1,0 +1,34 @@
+//! The bounds and the stored format of the filters with Liquid's meaning. `journey-migrate` tests
+//! their results.
+
+use crate::fixture::render;
+use crate::safeguards_syntax;
+
+#[test]
+fn undefined_results_fail_the_message() {
+    for (source, reason) in [
+        ("{{ 1 | through(5000) | text }}", "at most 1000 numbers"),
+        ("{{ 1 | divided_by(vars.nothing) }}", "division by zero"),
+        (
+            "{{ '9999999999999999999999999999999999999999' | plus(1) }}",
+            "too many digits",
+        ),
+        ("{{ customer.traits | text }}", "a map is not text"),
+        ("{{ customer.traits | each | text }}", "a map has no order"),
+        ("{{ '2' is gt(1) }}", "cannot be compared"),
+        ("{{ [1, 'a'] | sorted | text }}", "items of one type"),
+    ] {
+        let error = render("sms", &[("body", source)]).expect_err(source);
+        assert!(error.reason.contains(reason), "{source}: {}", error.reason);
+    }
+}
+
+#[test]
+fn filters_and_tests_need_stored_format_5() {
+    assert_eq!(safeguards_syntax("{{ vars.a | text }}"), Some("text"));
+    assert_eq!(
+        safeguards_syntax("{{ vars.a is not blank }}"),
+        Some("blank")
+    );
+    assert_eq!(safeguards_syntax("{{ vars.text }} {{ vars.blank }}"), None);
+}
