@@ -20,6 +20,7 @@ const PURE: &[&str] = &[
     "crates/journey-model/",
     "crates/journey-customer/",
     "crates/journey-edit/",
+    "crates/journey-migrate/",
 ];
 
 const ABSENCES: &[Absence] = &[

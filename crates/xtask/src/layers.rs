@@ -19,6 +19,7 @@ const LAYERS: &[(&str, u8)] = &[
     ("journey-edit", 4),
     ("journey-event-files", 4),
     ("journey-transport", 4),
+    ("journey-migrate", 5),
     ("journey-storage", 5),
     ("journey-codec", 5),
     ("journey-wire", 5),
