@@ -8,10 +8,12 @@
     reason = "foreign values are matched for the few kinds that fit"
 )]
 
+mod campaign;
 mod error;
 pub mod limits;
 mod template;
 
+pub use campaign::{Campaign, CampaignProblem, Export, translate_campaigns};
 pub use error::MigrateError;
 pub use template::{Dialect, Problem, Translation, detect, is_valid, translate};
 

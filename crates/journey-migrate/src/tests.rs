@@ -1,3 +1,4 @@
 //! Tests through the crate's public functions.
 
+mod campaigns;
 mod templates;

@@ -1,0 +1,65 @@
+//! Translates an invented campaign of each tool, also with parts that need a person.
+
+use serde_json::{Value as Json, json};
+
+use crate::{Campaign, Export, MigrateError, translate_campaigns};
+
+const CUSTOMER_IO: &str = include_str!("customer_io.json");
+const KLAVIYO: &str = include_str!("klaviyo.json");
+
+fn translated(text: &str) -> Result<Campaign, MigrateError> {
+    let (name, text) = ("a.json".to_owned(), text.to_owned());
+    let campaigns = translate_campaigns(&[Export { name, text }], Some("outlet"));
+    campaigns.map(|mut it| it.remove(0))
+}
+
+#[test]
+fn campaigns_become_valid_documents() {
+    for (export, expected) in [
+        (CUSTOMER_IO, include_str!("customer_io.yaml")),
+        (KLAVIYO, include_str!("klaviyo.yaml")),
+    ] {
+        let campaign = translated(export).unwrap();
+        assert!(campaign.problems.is_empty(), "{campaign:#?}");
+        assert!(campaign.text == expected, "{}", campaign.text);
+    }
+}
+
+/// Each line of the table sets one field of an export, and names the one place that this blocks.
+#[test]
+fn no_condition_is_dropped() {
+    for case in include_str!("blocked.txt").lines() {
+        let [pointer, value, place] = case.split(" | ").collect::<Vec<_>>()[..] else {
+            panic!("{case}")
+        };
+        let is_flow = pointer.starts_with("/flow");
+        let mut export: Json = (if is_flow { KLAVIYO } else { CUSTOMER_IO })
+            .parse()
+            .unwrap();
+        let pointer = pointer.replace("/flow", "/data/attributes/definition");
+        let (parent, key) = pointer.rsplit_once('/').unwrap();
+        export.pointer_mut(parent).unwrap()[key] = value.parse().unwrap();
+        let problems = translated(&export.to_string()).unwrap().problems;
+        assert!(!problems.is_empty(), "{case}");
+        for problem in problems {
+            let is_clear = problem.message.starts_with("not translated: ");
+            assert!(is_clear && problem.place == place, "{case}: {problem:?}");
+        }
+    }
+}
+
+#[test]
+fn other_files_are_rejected() {
+    let large = json!({ "campaign": {}, "actions": vec![json!({}); 501] }).to_string();
+    for (text, error) in [
+        ("{}", "no campaign found"),
+        (&"[".repeat(100_000), "a.json is not valid JSON"),
+        (r#"{"data": [{"type": "flow"}]}"#, "has no definition"),
+        (&large, "more than 500 steps"),
+    ] {
+        assert!(
+            translated(text).unwrap_err().to_string().contains(error),
+            "{error}"
+        );
+    }
+}

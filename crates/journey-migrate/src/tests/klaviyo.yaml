@@ -1,0 +1,38 @@
+# Note: the purpose is `marketing`, and a customer has one instance at a time
+# Note: events have the names of Klaviyo's metrics; check that yours do
+# Note: a delay waits its full length before its time of day, and can end a day later
+# Note: Smart Sending is on in Klaviyo; add a frequency cap to the policy
+journey: abandoned_cart_f1
+workspace: outlet
+title: Abandoned cart
+policy: { purpose: marketing }
+entry:
+  - event: Started Checkout
+    where: "true"
+reentry: { min_gap: 7d }
+start: time_delay
+steps:
+  time_of_day:
+    delay: { zone: customer, until_local: "09:00" }
+    next: trigger_split
+  time_delay: { delay: 1d, next: time_of_day }
+  trigger_split:
+    split:
+      - when: isTrue(entry.properties["$value"] > 50) || !(isTrue(customer.traits.Tier == "basic"))
+        next: reminder
+    next: update_profile
+  reminder:
+    message: { content: abandoned_cart_f1_reminder, channels: [email] }
+    only_if: '!(isTrue(history.last("Placed Order") > entry.occurred_at))'
+    next: update_profile
+  update_profile:
+    update: { traits.left_cart: "true" }
+    only_if: '!(isTrue(history.last("Placed Order") > entry.occurred_at))'
+---
+content: abandoned_cart_f1_reminder
+workspace: outlet
+variants:
+  - channel: email
+    subject: Still there, {{ customer.traits.first_name | default("friend", true) | text }}?
+    sender: '"Corner shop" <hello@shop.example>'
+    html: '<p>Your cart is waiting. <a href="{{ unsubscribe_url }}">Unsubscribe</a></p>'
