@@ -22,6 +22,7 @@ mod insights;
 mod keys;
 mod message_editor;
 mod operations;
+mod paste;
 mod providers;
 mod queues;
 mod review;

@@ -35,6 +35,7 @@ transcripts! {
     invalid_documents,
     message_log,
     messages,
+    migrate,
     operations,
     overviews,
     prune,

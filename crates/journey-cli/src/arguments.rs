@@ -23,6 +23,7 @@ mod journey;
 mod mail;
 mod mcp;
 mod message;
+mod migrate;
 mod operation;
 mod queue;
 mod report;
@@ -86,6 +87,7 @@ pub(crate) use self::journey::{
 pub(crate) use self::mail::MailCommand;
 pub(crate) use self::mcp::McpArguments;
 pub(crate) use self::message::{MessageArguments, MessageCommand, TestArguments};
+pub(crate) use self::migrate::MigrateCommand;
 pub(crate) use self::operation::{
     AskerArguments, CareArguments, InsideArguments, LaunchArguments, OperationCommand,
     PublishArguments,
@@ -226,6 +228,12 @@ pub enum Command {
   journeyctl schema gaps
   journeyctl schema infer events.jsonl > schema.yaml")]
     Schema(SchemaCommand),
+    /// Translate the templates and campaigns of another tool.
+    #[command(subcommand)]
+    #[command(after_help = "Examples:
+  journeyctl migrate template welcome.liquid
+  journeyctl migrate campaign campaign.json templates.json")]
+    Migrate(MigrateCommand),
     /// List, claim and complete the tasks in human task queues.
     #[command(subcommand)]
     #[command(after_help = "Examples:

@@ -38,7 +38,7 @@ pub(crate) fn read(paths: &[PathBuf]) -> anyhow::Result<Vec<SourceFile>> {
 const NO_UTF8: &str = "stream did not contain valid UTF-8; save the file as UTF-8";
 
 /// The text of a file: UTF-8, or UTF-16 as some editors of Windows save it, with its mark in front.
-fn text_of(bytes: Vec<u8>) -> anyhow::Result<String> {
+pub(crate) fn text_of(bytes: Vec<u8>) -> anyhow::Result<String> {
     let to_unit: fn([u8; 2]) -> u16 = match bytes.get(..2) {
         Some([0xff, 0xfe]) => u16::from_le_bytes,
         Some([0xfe, 0xff]) => u16::from_be_bytes,

@@ -47,6 +47,7 @@ mod mail;
 mod mcp;
 mod message;
 mod message_text;
+mod migrate;
 mod node;
 mod nodes;
 mod operation;

@@ -83,6 +83,7 @@ async fn carry_out(arguments: Arguments, given: Given) -> anyhow::Result<ExitCod
         Command::Segment(command) => segment::run(command, nodes, workspace, &output).await,
         Command::Context(command) => context::run(command, nodes, &output).await,
         Command::Document(command) => document::run(command, nodes, &output).await,
+        Command::Migrate(it) => crate::migrate::run(it, nodes, workspace, output).await,
         Command::Mcp(arguments) => crate::mcp::run(arguments, &target).await,
         Command::Console => console::run(nodes, &output).await,
         Command::Doctor => crate::doctor::run(nodes, workspace, output).await,

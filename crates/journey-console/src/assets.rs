@@ -41,6 +41,7 @@ pub(crate) static SCRIPT: Asset = Asset {
         include_str!("assets/scripts/forms.js"),
         include_str!("assets/scripts/condition.js"),
         include_str!("assets/scripts/images.js"),
+        include_str!("assets/scripts/paste.js"),
     ),
 };
 pub(crate) static EDITOR: Asset = Asset {

@@ -138,6 +138,7 @@ fn make_pages(app: App) -> Router {
         .merge(crate::review::routes())
         .merge(crate::segment_builder::routes())
         .merge(crate::import::routes())
+        .merge(crate::paste::routes())
         .merge(crate::message_editor::routes())
         .merge(crate::broadcasts::routes())
         .merge(crate::operations::routes())

@@ -56,6 +56,7 @@ mod operations;
 mod page;
 mod pages;
 mod panel;
+mod paste;
 mod policies;
 mod privacy_page;
 mod prose;

@@ -21,6 +21,7 @@ const GROUPS: &[(&str, &[&str])] = &[
             "context",
             "document",
             "image",
+            "migrate",
             "console",
             "mcp",
         ],
