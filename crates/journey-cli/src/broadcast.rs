@@ -184,6 +184,8 @@ async fn show(client: &Client, id: &str, output: Output) -> anyhow::Result<()> {
     let status = Status::read(client, id).await?;
     let results = Results::read(client, id).await?;
     let reasons = broadcast::skip_reasons(client, id).await?;
+    let n_before = results.conversions_before_message;
+    let revenue_before = results.revenue_before_message_millionths as f64 / 1e6;
     let counts = [
         ("sent", results.sent),
         ("delivered", results.delivered),
@@ -195,17 +197,11 @@ async fn show(client: &Client, id: &str, output: Output) -> anyhow::Result<()> {
         ("skipped", results.skipped),
         ("failed", results.failed),
         ("conversions", results.conversions),
-        (
-            "conversions_before_message",
-            results.conversions_before_message,
-        ),
+        ("conversions_before_message", n_before),
     ];
     let amounts = [
         ("revenue", results.revenue()),
-        (
-            "revenue_before_message",
-            results.revenue_before_message_millionths as f64 / 1e6,
-        ),
+        ("revenue_before_message", revenue_before),
     ];
     let mut json = status.json();
     for (name, count) in counts {

@@ -84,7 +84,7 @@ async fn editor(app: &App, visit: &Visit, draft: &OpenDraft, documents: &[Docume
         counts,
         problems::check(&app.client, &draft.text),
         condition::suggestions(app),
-        Box::pin(Rates::read_or_empty(app, &journey.id)),
+        Box::pin(Rates::read_or_empty(app, &journey.id, false)),
     );
     let diagram = Diagram::of(&journey.value, &subjects);
     let suggestions = suggestions.with_draft(documents);

@@ -21,7 +21,7 @@ use maud::{Markup, html};
 use crate::address::path;
 use crate::app::App;
 use crate::format::instant;
-use crate::links::JOURNEYS;
+use crate::links::{JOURNEYS, RECIPIENTS};
 use crate::live::{change, view};
 
 pub(crate) fn routes() -> Router<App> {
@@ -34,10 +34,7 @@ pub(crate) fn routes() -> Router<App> {
         )
         .route("/console/journeys/{id}/report", view(report::page))
         .route("/console/journeys/{id}/report.csv", get(report::csv))
-        .route(
-            report::recipients::RECIPIENTS,
-            view(report::recipients::page),
-        )
+        .route(RECIPIENTS, view(report::recipients::page))
         .route("/console/journeys/{id}/steps/{step}", view(step::customers))
         .route(
             "/console/journeys/{id}/steps/{step}/retry",

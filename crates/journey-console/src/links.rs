@@ -97,6 +97,8 @@ pub(crate) fn learn_more(page: &str) -> Markup {
 pub(crate) const SENDER: &str = "/console/settings";
 pub(crate) const PROVIDERS: &str = "/console/settings/providers";
 pub(crate) const RULES: &str = "/console/settings/rules";
+/// The customers behind a number of a report.
+pub(crate) const RECIPIENTS: &str = "/console/recipients";
 pub(crate) const TEAM: &str = "/console/settings/team";
 
 /// The editor of a sign-up form.

@@ -65,9 +65,8 @@ impl Trends {
         html! { div.cards { @for (metric, label) in CARDS {
             (stat(label, &on_day(metric, 0), &html! {
                 (on_day(metric, 1)) " yesterday" (self.line(metric, label))
-                (before_message(metric, self.on_day(Metric::RevenueBeforeMessage, 0).into()))
             }))
-        } } }
+        } } (before_message(self.on_day(Metric::RevenueBeforeMessage, 0).into())) }
     }
 }
 
@@ -80,14 +79,12 @@ pub(crate) async fn of_journey(app: &App, journey: &str) -> Markup {
     html! { div.cards { @for (metric, label, total) in totals { @if total != 0 {
         (stat(label, &number(metric, total), &html! {
             "last " (DAYS) " days" (trends.line(metric, label))
-            (before_message(metric, trends.0.total(Metric::RevenueBeforeMessage)))
         }))
-    } } } }
+    } } } (before_message(trends.0.total(Metric::RevenueBeforeMessage))) }
 }
 
-/// The note on the revenue's card about the part that no message has caused.
-fn before_message(metric: Metric, micros: i128) -> Markup {
-    html! { @if metric == Metric::Revenue && micros != 0 {
-        (number(metric, micros)) " of it before first message"
-    } }
+/// The note about the part of the revenue that no message has caused.
+fn before_message(micros: i128) -> Markup {
+    let amount = number(Metric::Revenue, micros);
+    html! { @if micros != 0 { p.hint { "Revenue includes " (amount) " from before the first message." } } }
 }

@@ -61,27 +61,20 @@ async fn send_offer() -> anyhow::Result<World> {
             ("effect_id", Value::Text(effect_id(&world, id).await?)),
             ("url", Value::text(url)),
         ];
-        accept(
-            &world.client,
-            event_with(id, &format!("r{idx}"), name, &named),
-        )
-        .await?;
+        let reaction = event_with(id, &format!("r{idx}"), name, &named);
+        accept(&world.client, reaction).await?;
     }
     Ok(world)
 }
 
 /// The id of the customer's only email.
 async fn effect_id(world: &World, customer: &str) -> anyhow::Result<String> {
-    let request = wire::ListInboxEmailsRequest {
-        search: format!("{customer}@"),
-        ..Default::default()
-    };
+    let search = format!("{customer}@");
+    let request = wire::ListInboxEmailsRequest { search };
     let id = world.client.list_inbox_emails(request).await?.emails[0].id;
-    let email = world
-        .client
-        .get_inbox_email(wire::GetInboxEmailRequest { id })
-        .await?;
-    let mut headers = email.email.unwrap_or_default().headers.into_iter();
+    let request = wire::GetInboxEmailRequest { id };
+    let email = world.client.get_inbox_email(request).await?.email;
+    let mut headers = email.unwrap_or_default().headers.into_iter();
     let token = headers.find(|it| it.name == "X-Journeyd-Message-Token");
     let request = wire::ResolveMessageTokenRequest {
         message_token: token.unwrap().value,
@@ -101,11 +94,8 @@ async fn expect_customers(
     name: &str,
     expected: &[&str],
 ) -> anyhow::Result<()> {
-    tab.visit(&format!(
-        "http://{}/console/journeys/{page}",
-        world.node.http()
-    ))
-    .await?;
+    let address = format!("http://{}/console/journeys/{page}", world.node.http());
+    tab.visit(&address).await?;
     let href = tab.evaluate(&format!("document.querySelector('{link}').href"))?;
     tab.visit(href.as_str().unwrap()).await?;
     let export = tab.evaluate("document.querySelector('a[download]').getAttribute('href')")?;
@@ -141,11 +131,8 @@ async fn each_number_leads_to_its_customers() -> anyhow::Result<()> {
     let tab = open(&browser, &world).await?;
     tab.click("offer").await?;
     tab.wait_for_text("Message rates").await?;
-    assert!(
-        words(&tab, ".graph .rates")
-            .await?
-            .ends_with("Not tracked opened 75 % clicked")
-    );
+    let of_box = words(&tab, ".graph .rates").await?;
+    assert!(of_box.ends_with("Not tracked opened 75 % clicked"));
     tab.click("Report").await?;
     let results = words(&tab, "#results").await?;
     for part in [
@@ -164,14 +151,8 @@ async fn each_number_leads_to_its_customers() -> anyhow::Result<()> {
     assert!(!words(&tab, ".funnel").await?.contains("Conversion"));
     tab.check_accessibility().await?;
 
-    expect_customers(
-        &world,
-        &tab,
-        ("offer/report", "#links a"),
-        "sale",
-        &["ann", "bob"],
-    )
-    .await?;
+    let of_link = ("offer/report", "#links a");
+    expect_customers(&world, &tab, of_link, "sale", &["ann", "bob"]).await?;
     let of_arm = ("offer", ".experiment a[href*=complained]");
     expect_customers(&world, &tab, of_arm, "spam", &["dan"]).await
 }

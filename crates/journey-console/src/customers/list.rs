@@ -36,13 +36,8 @@ impl Choice {
     /// What an address asks for.
     pub(crate) fn asked(visit: &Visit) -> Self {
         let asked = |name| visit.asked(name).to_owned();
-        let labels = Dimension::ALL.iter();
-        let labels = labels.map(|it| {
-            (
-                it.to_string(),
-                visit.asked(&format!("sent_{it}")).to_owned(),
-            )
-        });
+        let label = |it: &Dimension| visit.asked(&format!("sent_{it}")).to_owned();
+        let labels = Dimension::ALL.iter().map(|it| (it.to_string(), label(it)));
         let message = MessageFilter {
             journey: asked("sent_by"),
             metric: asked("metric"),

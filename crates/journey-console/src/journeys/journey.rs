@@ -46,8 +46,8 @@ pub(super) async fn journey(app: App, visit: Visit) -> Result<Page, Fault> {
         marks::diagram(&app.client, &id, &read.source),
         trends::of_journey(&app, &id),
         purpose::warning(&app.client, &journey, &read.source),
-        Box::pin(Rates::read_or_empty(&app, &id)),
-        Box::pin(arm_rates(&app, &id, &results)),
+        Box::pin(Rates::read_or_empty(&app, &id, false)),
+        Box::pin(Rates::read_or_empty(&app, &id, true)),
     );
     let is_one_version = version > 0 || journey.version == 1;
     let mut marks = marks::marks(&id, &diagram, &counts, is_one_version);
@@ -84,13 +84,6 @@ pub(super) async fn journey(app: App, visit: Visit) -> Result<Page, Fault> {
         }
     };
     Ok(Page::new(Section::Journeys, title_of(&journey), main).live())
-}
-
-async fn arm_rates(app: &App, id: &str, results: &wire::GetJourneyResultsResponse) -> Rates {
-    if results.experiments.is_empty() {
-        return Rates::default();
-    }
-    Rates::read_arms(app, id).await
 }
 
 fn title_of(journey: &wire::Journey) -> &str {

@@ -1,4 +1,4 @@
-//! The report of a journey: totals, message rates, charts over time, a breakdown, the funnel and a CSV download.
+//! The report of a journey: totals, message rates, charts, a breakdown, the funnel and a CSV file.
 
 mod chart;
 mod choice;
@@ -109,12 +109,9 @@ async fn results(app: &App, journey: &str, choice: &Choice) -> Result<Markup, Fa
         app.client.report(choice.request(&by_label)),
         app.client.funnel(choice.funnel_request()),
     )?;
-    let filter = choice
-        .filter()
-        .map(|(it, label)| (it, label.to_owned()))
-        .collect();
+    let filter = choice.filter().map(|(it, label)| (it, label.to_owned()));
     let range = choice.funnel_request().range;
-    let rates = Rates::read_range(app, journey, filter, range, false).await?;
+    let rates = Rates::read_range(app, journey, filter.collect(), range, false).await?;
     let names = Names::load(app).await;
     let day = |at| bucket_name(at, Interval::Day, &over_time.zone);
     let starts = report.buckets.starts();

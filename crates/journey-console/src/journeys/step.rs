@@ -68,7 +68,7 @@ pub(super) async fn customers(app: App, visit: Visit) -> Result<Page, Fault> {
     let names = Names::load(&app).await;
     let step = names.step(&place.journey, &place.step);
     let title = format!("{}: {step}", names.journey(&place.journey));
-    let rates = Rates::read_or_empty(&app, &place.journey).await;
+    let rates = Rates::read_or_empty(&app, &place.journey, false).await;
     let rates = rates.select(Dimension::Step, &place.step);
     let actions = html! {
         @if now > 0 { (step_buttons(&place.journey, &place.step, &visit)) }

@@ -4,9 +4,10 @@ use journey_types::report::{Dimension, Metric, OTHER_LINKS};
 use maud::{Markup, html};
 
 use super::rates::{RATES, Rate, Rates};
-use super::recipients;
 use super::tables::{number, title};
+use crate::address::with_query;
 use crate::format::{channel_label, count, counted};
+use crate::links::RECIPIENTS;
 use crate::ui::stat;
 
 impl Rates {
@@ -43,8 +44,17 @@ impl Rates {
     }
 
     fn link(&self, metric: Metric, n: u64, text: &Markup) -> Markup {
-        let address = recipients::address_of(&self.journey, metric, &self.filter);
-        html! { @if n == 0 { (text) } @else { a href=(address) { (text) } } }
+        html! { @if n == 0 { (text) } @else { a href=(self.address(metric, "")) { (text) } } }
+    }
+
+    /// The list of the customers. `customers::Choice` reads its parameters.
+    fn address(&self, metric: Metric, link: &str) -> String {
+        let pairs = [("sent_by", &*self.journey), ("metric", metric.as_str())];
+        let mut address = with_query(with_query(RECIPIENTS, &pairs), &[("sent_link", link)]);
+        for (dimension, label) in &self.filter {
+            address = with_query(address, &[(&format!("sent_{dimension}"), label)]);
+        }
+        address
     }
 
     /// One row for each label of a dimension and channel. Empty without messages.
@@ -99,11 +109,6 @@ impl Rates {
         let (Rate::Measured { n_sent, .. }, [_, ..]) = (clicked, links.as_slice()) else {
             return html! {};
         };
-        let address_of = |link: &str| {
-            let mut filter = self.filter.clone();
-            filter.insert(Dimension::Link, link.to_owned());
-            recipients::address_of(&self.journey, Metric::LinkClicked, &filter)
-        };
         html! { section.panel #links aria-label="Clicks per link" {
             h2 { "Clicks per link" }
             table.stacked {
@@ -112,7 +117,7 @@ impl Rates {
                 } }
                 tbody { @for (link, n) in links { tr {
                     th scope="row" { @if link == OTHER_LINKS { "Other links" } @else { (link) } }
-                    td.n data-label="Unique clicks" { a href=(address_of(link)) { (count(n)) } }
+                    td.n data-label="Unique clicks" { a href=(self.address(Metric::LinkClicked, link)) { (count(n)) } }
                     td.n data-label="Of sent" { (Rate::Measured { n, n_sent }.text()) }
                 } } }
             }

@@ -82,16 +82,11 @@ impl Rates {
         Self::read_range(app, journey, filter, whole_range(), false).await
     }
 
-    /// Like [`Self::read`], for a page that is also shown without rates.
-    pub(crate) async fn read_or_empty(app: &App, journey: &str) -> Self {
-        let rates = Self::read(app, journey, Labels::new()).await;
-        rates.unwrap_or_default()
-    }
-
-    /// The totals of all experiments. Select one arm before reading a rate.
-    pub(crate) async fn read_arms(app: &App, journey: &str) -> Self {
-        let rates = Self::read_range(app, journey, Labels::new(), whole_range(), true).await;
-        rates.unwrap_or_default()
+    /// Like [`Self::read`], for a page that is also shown without rates. With `is_by_arm`, select
+    /// one arm before reading a rate.
+    pub(crate) async fn read_or_empty(app: &App, journey: &str, is_by_arm: bool) -> Self {
+        let rates = Self::read_range(app, journey, Labels::new(), whole_range(), is_by_arm);
+        rates.await.unwrap_or_default()
     }
 
     pub(super) async fn read_range(
@@ -113,16 +108,13 @@ impl Rates {
             ..Default::default()
         };
         let report = app.client.report(request).await?;
-        let compiled = app
-            .published
-            .compiled(&app.client)
-            .await
-            .unwrap_or_default();
-        let workspace = compiled.catalog.owners.of(DocumentKind::Journey, journey);
+        let compiled = app.published.compiled(&app.client).await;
+        let catalog = compiled.unwrap_or_default().catalog;
+        let workspace = catalog.owners.of(DocumentKind::Journey, journey);
         Ok(Self {
             journey: journey.to_owned(),
             filter,
-            lines: lines_of(&report, compiled.catalog.around(workspace)),
+            lines: lines_of(&report, catalog.around(workspace)),
         })
     }
 

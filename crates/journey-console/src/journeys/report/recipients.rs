@@ -1,6 +1,5 @@
 //! The customers behind a number of a report, to export or to save as a segment.
 
-use journey_client::wire::MessageFilter;
 use journey_customer::engagement::METRIC_PREFIX;
 use journey_types::report::{Dimension, Metric};
 use maud::{Markup, html};
@@ -12,25 +11,12 @@ use crate::app::App;
 use crate::customers::{self, Choice, table_if_available};
 use crate::fault::Fault;
 use crate::format::counted;
+use crate::links::RECIPIENTS;
 use crate::operations::Names;
 use crate::page::Page;
 use crate::segment_builder::NEW_SEGMENT;
 use crate::ui::{field, heading};
 use crate::visit::Visit;
-
-pub(crate) const RECIPIENTS: &str = "/console/recipients";
-
-pub(super) fn address_of(journey: &str, metric: Metric, filter: &Labels) -> String {
-    let choice = Choice {
-        message: Some(MessageFilter {
-            journey: journey.to_owned(),
-            metric: metric.to_string(),
-            filter: (filter.iter().map(|it| (it.0.to_string(), it.1.clone()))).collect(),
-        }),
-        ..Choice::default()
-    };
-    choice.with_query(RECIPIENTS)
-}
 
 pub(crate) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     let mut choice = Choice::asked(&visit);
@@ -44,9 +30,7 @@ pub(crate) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     let filter: Labels =
         (labels.filter_map(|it| Some((it.0.parse().ok()?, it.1.clone())))).collect();
     let journey = asked.journey.as_str();
-    let n = Rates::read(&app, journey, filter.clone())
-        .await?
-        .total(metric);
+    let rates = Rates::read(&app, journey, filter.clone()).await?;
     let names = Names::load(&app).await;
     if choice.workspace.is_empty() {
         names.workspace(journey).clone_into(&mut choice.workspace);
@@ -61,12 +45,8 @@ pub(crate) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     let table =
         (table.await).unwrap_or_else(|it| html! { p.callout.warn { (Fault::from(it).text()) } });
     let name = format!("{}: {}", title(metric.as_str()), names.journey(journey));
-    let noun = if metric == Metric::LinkClicked {
-        "unique click"
-    } else {
-        "message"
-    };
-    let subtitle = format!("{} on all dates and in all workspaces.", counted(n, noun));
+    let total = counted(rates.total(metric), "message");
+    let subtitle = format!("{total} on all dates and in all workspaces.");
     let (section, back) = super::home_of(journey);
     let main = html! {
         p.tools {
@@ -128,7 +108,6 @@ fn condition(journey: &str, metric: Metric, filter: &Labels) -> Option<String> {
         tests.push(format!("event.{path} == {}", quoted(label)));
     }
     let tests = serde_json::Value::from(tests.join(" && "));
-    Some(format!(
-        "history.last('{METRIC_PREFIX}{metric}', {tests}) != null"
-    ))
+    let name = format!("{METRIC_PREFIX}{metric}");
+    Some(format!("history.last('{name}', {tests}) != null"))
 }
