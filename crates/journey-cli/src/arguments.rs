@@ -19,6 +19,7 @@ mod given;
 mod help;
 mod image;
 mod incidents;
+mod ingest;
 mod journey;
 mod mail;
 mod mcp;
@@ -80,6 +81,7 @@ pub(crate) use self::image::ImageCommand;
 pub(crate) use self::incidents::{
     DeadLetterCommand, DeadLetterFilter, IncidentArguments, QuarantineCommand,
 };
+pub(crate) use self::ingest::IngestArguments;
 pub(crate) use self::journey::{
     ApproveArguments, ControlArguments, EnrollArguments, JourneyCommand, JourneyTestArguments,
     JsonObject, PreviewArguments, RecipientArguments, RetryArguments, SimulateArguments,
@@ -580,27 +582,4 @@ pub struct WatchArguments {
     /// Seconds between refreshes with --watch.
     #[arg(long, default_value_t = 2, requires = "watch", value_parser = number::<u32>(1..=3_600, 5))]
     pub interval: u32,
-}
-
-/// `journeyctl ingest …`
-#[derive(Debug, Args)]
-pub struct IngestArguments {
-    /// Event files, or `-` for standard input.
-    ///
-    /// A file contains JSON (native, CloudEvents or Segment, in any mix), XES, or delimited text such as
-    /// CSV with --map. It may be compressed with gzip.
-    ///
-    /// Invalid and rejected lines are reported by number, counted and skipped; the exit code is
-    /// then 1. It is safe to repeat the command, because accepted events are deduplicated.
-    #[arg(required = true)]
-    pub files: Vec<PathBuf>,
-    /// YAML file with a `map` document, for CSV and other delimited files.
-    #[arg(long)]
-    pub map: Option<PathBuf>,
-    /// Backfill: update profiles and aggregates, but trigger no journeys and send no messages.
-    #[arg(long)]
-    pub history: bool,
-    /// Maximum number of events per request, 1 to 1,000.
-    #[arg(long, default_value_t = 256, value_parser = number::<u32>(1..=1_000, 500))]
-    pub batch: u32,
 }
