@@ -106,7 +106,9 @@ pub fn relative_links(source: &str) -> impl Iterator<Item = Range<usize>> {
         let after_name = rest.trim_start_matches(is_plain);
         let name = &rest[..rest.len() - after_name.len()];
         let is_relative = (name.contains('.') || after_name.starts_with('/'))
-            && !after_name.starts_with([':', '{']);
+            && !after_name.starts_with([':', '{'])
+            // A dispatch adds the public URL to the path of an uploaded image.
+            && !rest.starts_with("/m/i/");
         is_relative.then(|| start..start + name.len().max(1))
     })
 }
