@@ -80,6 +80,7 @@ mod dead_letters;
 mod decisions;
 #[cfg(long_tests)]
 mod demo;
+mod denials;
 #[cfg(long_tests)]
 mod dev;
 #[cfg(long_tests)]
