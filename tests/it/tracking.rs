@@ -4,6 +4,7 @@ mod cloud_events;
 mod inbox;
 mod keys;
 mod limits;
+mod opt_outs;
 mod received;
 pub(crate) mod sdks;
 mod web_example;

@@ -12,6 +12,7 @@ pub(crate) mod reservation;
 pub(crate) mod spelling;
 mod statement;
 mod tracking;
+mod trait_opt_outs;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -27,6 +28,7 @@ pub(crate) use self::statement::CONSENT_EVENTS;
 pub(super) use self::statement::category_preferences;
 pub use self::statement::{ConsentStatement, ConsentWarning};
 pub use self::tracking::{LogEntry, SendRecord, TrackedMessage};
+pub(crate) use self::trait_opt_outs::is_opt_out_trait;
 use super::address::Address;
 use super::effect::BatchedMessage;
 use super::inbox::Inbox;

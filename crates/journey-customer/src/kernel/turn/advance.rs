@@ -48,6 +48,8 @@ impl Turn<'_> {
         self.set_depth(incoming.depth);
         self.forget_aggregates();
         let feeds = self.feeds(&incoming.event);
+        // Before the event sets its traits, whose earlier values reveal a repetition.
+        let opt_outs = self.new_trait_opt_outs(&incoming.event);
         let size_before = self.budget.size_bytes();
         self.record(HistoryFact::EventAccepted {
             fingerprint: incoming.fingerprint,
@@ -71,7 +73,7 @@ impl Turn<'_> {
             return;
         }
         self.merge_identified(&incoming.event);
-        self.record_contact(&incoming.event, incoming.mode);
+        self.record_contact(&incoming.event, incoming.mode, opt_outs);
         self.update_care(incoming);
         self.learn_from(incoming);
         match incoming.mode {

@@ -8,7 +8,7 @@ use journey_types::report::Metric;
 use journey_types::{CustomerEvent, Timestamp, Value};
 
 use super::fact::ContactFact;
-use super::{ConsentAnswer, ConsentScope, ConsentStatement, Contact, spelling};
+use super::{ConsentAnswer, ConsentScope, ConsentStatement, Contact, spelling, trait_opt_outs};
 use crate::kernel::Turn;
 use crate::kernel::limits::CONSENT_NAMES_MAX;
 use crate::messaging::arbiter::counted_until;
@@ -36,7 +36,38 @@ impl<'a> Turn<'a> {
         };
         ConsentStatement::of(event, self.context.catalog).is_some_and(|it| !it.is_granted)
             || reports_opt_out(event)
-            || (self.state.merged_into().is_none() && preferences(event).any(is_new_refusal))
+            || (self.state.merged_into().is_none()
+                && (preferences(event).any(is_new_refusal)
+                    || !self.new_trait_opt_outs(event).is_empty()))
+    }
+
+    /// The opt-outs in the traits of an event that is not yet applied. A backend repeats its traits
+    /// in every call, so an unchanged trait whose opt-out is recorded must not undo a later opt-in.
+    pub(crate) fn new_trait_opt_outs(&self, event: &CustomerEvent) -> Vec<ConsentScope> {
+        let is_repeated = |name: &str, scope: &ConsentScope| {
+            let has_it = |it: &Contact| it.consents.get(scope).is_some_and(|it| !it.is_granted);
+            self.state.profile.traits.get(name) == event.properties.get(name)
+                && has_it(&self.state.contact)
+                && self.source_contact().is_none_or(has_it)
+        };
+        let all = trait_opt_outs::of(event, self.context.catalog).into_iter();
+        let new = all.filter(|(name, scope)| !is_repeated(name, scope));
+        new.map(|(_, scope)| scope).collect()
+    }
+
+    fn record_trait_opt_outs(&mut self, event: &CustomerEvent, scopes: Vec<ConsentScope>) -> bool {
+        if scopes.is_empty() {
+            return false;
+        }
+        // Traits such as `address` do not mean what the properties of an opt-out mean.
+        let mut event = event.clone();
+        event.properties.clear();
+        let statement = ConsentStatement {
+            scopes,
+            is_granted: false,
+            warnings: Vec::new(),
+        };
+        self.record_statement(&event, statement)
     }
 
     /// Applies an opt-out to the addresses of a merged identifier that forwards the event. A merge
@@ -136,12 +167,19 @@ impl<'a> Turn<'a> {
         granted.collect()
     }
 
-    /// Applies the event's consent and address changes, also to waiting messages.
-    pub(crate) fn record_contact(&mut self, event: &CustomerEvent, mode: IngestMode) {
+    /// Applies the event's consent and address changes, also to waiting messages. `opt_outs` are
+    /// from [`Self::new_trait_opt_outs`].
+    pub(crate) fn record_contact(
+        &mut self,
+        event: &CustomerEvent,
+        mode: IngestMode,
+        opt_outs: Vec<ConsentScope>,
+    ) {
         let has_suppressed = self.record_report(event, mode);
         self.track_open_or_click(event);
         self.mark_inbox_message(event);
-        if self.record_consent(event) || has_suppressed {
+        let has_opted_out = self.record_trait_opt_outs(event, opt_outs);
+        if self.record_consent(event) || has_suppressed || has_opted_out {
             self.withdraw_ineligible();
         }
     }

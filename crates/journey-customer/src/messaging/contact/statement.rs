@@ -10,10 +10,10 @@ use journey_model::Catalog;
 use journey_model::limits::PURPOSE_SIZE_BYTES_MAX;
 use journey_types::{Channel, CustomerEvent, IDENTIFY, Value};
 
-use super::ConsentScope;
 use super::spelling::{
     boolean, known_channel, known_purpose, property, published_purposes, text_of,
 };
+use super::{ConsentScope, trait_opt_outs};
 use crate::kernel::limits::{CONSENT_NAMES_MAX, CONSENT_QUOTE_SIZE_BYTES_MAX};
 
 /// `{ purpose, granted, channel? }`.
@@ -108,7 +108,7 @@ impl ConsentStatement {
     }
 
     /// Whether an event must be accepted although it does not fit its schema: it is an opt-out, an
-    /// `identify` that carries one in its `context`, or an email receipt.
+    /// `identify` that carries one in its traits or `context`, or an email receipt.
     #[must_use]
     pub fn overrides_schema(event: &CustomerEvent, catalog: &Catalog) -> bool {
         let (source, name) = (event.source.as_str(), event.name.as_str());
@@ -119,7 +119,8 @@ impl ConsentStatement {
             let mut answers = category_preferences(event)
                 .into_iter()
                 .flat_map(BTreeMap::values);
-            return answers.any(|answer| boolean(answer) == Some(false));
+            return answers.any(|answer| boolean(answer) == Some(false))
+                || !trait_opt_outs::of(event, catalog).is_empty();
         }
         Self::of(event, catalog).is_some_and(|statement| !statement.is_granted)
     }
