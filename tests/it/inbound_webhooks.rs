@@ -1,5 +1,6 @@
 //! Inbound webhooks: signatures, mapping, durability and the samples.
 
+mod opt_outs;
 mod signatures;
 
 use std::fmt::Write as _;

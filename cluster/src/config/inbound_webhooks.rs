@@ -22,7 +22,7 @@ use super::units::Millis;
 
 /// The replay tolerance in the libraries of Stripe and Standard Webhooks.
 const TOLERANCE_DEFAULT: Millis = Millis::new(5 * 60 * 1_000);
-/// SendGrid and Mailgun retry for up to a day, and do not promise to sign a retry again.
+/// SendGrid, Mailgun and Customer.io retry for hours, and do not promise to sign a retry again.
 const TOLERANCE_RETRIES: Millis = Millis::new(24 * 60 * 60 * 1_000);
 /// Signed times have whole seconds. The maximum is far below the deduplication window, so a request
 /// that is replayed within it is a duplicate.
@@ -67,6 +67,7 @@ enum Preset {
     Postmark,
     Mailgun,
     Resend,
+    CustomerIo,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
@@ -128,6 +129,7 @@ impl InboundWebhookConfig {
             Preset::Stripe
             | Preset::Shopify
             | Preset::StandardWebhooks
+            | Preset::CustomerIo
             | Preset::Hmac
             | Preset::SecretUrl => None,
         }
@@ -222,6 +224,7 @@ impl InboundWebhookConfig {
         Ok(Some(match self.verify {
             Preset::Hmac => SignatureScheme::Hmac(self.hmac_header()?),
             Preset::Stripe => SignatureScheme::Stripe,
+            Preset::CustomerIo => SignatureScheme::CustomerIo,
             Preset::Shopify => SignatureScheme::Shopify,
             Preset::StandardWebhooks | Preset::Resend => SignatureScheme::StandardWebhooks,
             Preset::SecretUrl | Preset::Postmark => SignatureScheme::SecretUrl,
@@ -245,11 +248,18 @@ impl InboundWebhookConfig {
     }
 
     fn tolerance(&self) -> Result<Millis, &'static str> {
-        use Preset::{Mailgun, Resend, Sendgrid, StandardWebhooks, Stripe};
-        let signs_time =
-            [Stripe, StandardWebhooks, Sendgrid, Mailgun, Resend].contains(&self.verify);
+        use Preset::{CustomerIo, Mailgun, Resend, Sendgrid, StandardWebhooks, Stripe};
+        let signs_time = [
+            Stripe,
+            StandardWebhooks,
+            Sendgrid,
+            Mailgun,
+            Resend,
+            CustomerIo,
+        ]
+        .contains(&self.verify);
         match self.tolerance {
-            None if [Sendgrid, Mailgun].contains(&self.verify) => Ok(TOLERANCE_RETRIES),
+            None if [Sendgrid, Mailgun, CustomerIo].contains(&self.verify) => Ok(TOLERANCE_RETRIES),
             None => Ok(TOLERANCE_DEFAULT),
             Some(_) if !signs_time => Err("this sender signs no time; remove `tolerance`"),
             Some(tolerance) if TOLERANCE_MS.contains(&tolerance.get()) => Ok(tolerance),

@@ -91,6 +91,7 @@ impl<'p> Route<'p> {
 
     const fn method(self) -> &'static str {
         match self {
+            Self::Webhook(_, Some(_)) => "GET, POST",
             Self::Events(_) | Self::CloudEvents | Self::Webhook(..) | Self::Callback => "POST",
             Self::SegmentSettings(_) | Self::RudderSettings | Self::Ready => "GET",
             Self::Link => "GET, HEAD, POST",

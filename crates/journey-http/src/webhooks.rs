@@ -4,6 +4,7 @@
 //! A sender retries after any status but 2xx. A request that cannot be mapped therefore gets an
 //! error, so that a corrected document can still receive it.
 
+mod form;
 mod mailgun;
 mod receipts;
 mod verifier;
@@ -13,7 +14,7 @@ use std::sync::Arc;
 
 use axum::body::Body;
 use axum::http::request::Parts;
-use axum::http::{HeaderMap, StatusCode};
+use axum::http::{HeaderMap, Method, StatusCode};
 use axum::response::Response;
 use journey_model::{Catalog, DocumentKind, InboundWebhook, LineDefaults, WebhookRequest};
 use journey_proto::v1 as wire;
@@ -75,6 +76,11 @@ pub(crate) async fn receive(
     })?;
     let endpoint = match endpoint {
         WebhookEndpoint::Mapped(endpoint) => endpoint,
+        WebhookEndpoint::Receipts(_) if request.method != Method::POST => {
+            let message = "this webhook accepts only POST requests";
+            let status = StatusCode::METHOD_NOT_ALLOWED;
+            return Err(HttpError::new(status, "method_not_allowed", message));
+        }
         WebhookEndpoint::Receipts(endpoint) => {
             return Box::pin(endpoint.receive(backend, request, body, (name, url_secret))).await;
         }
@@ -83,6 +89,10 @@ pub(crate) async fn receive(
     let (bytes, mut reservation) = backend.public_bodies.read(&request.headers, body).await?;
     let now = backend.node.now();
     endpoint.verifier.verify(&proof, &bytes, now)?;
+    // Mailchimp accepts a new URL only if such a probe gets status 200.
+    if request.method == Method::GET || bytes.is_empty() {
+        return respond(&[]);
+    }
     // Until here the connection counted as idle, so slow clients are the first to be evicted.
     let connection = request.extensions.get::<CallConnection>();
     let _active = connection.map(CallConnection::begin_call);
@@ -102,7 +112,12 @@ pub(crate) async fn receive(
     let catalog = backend.node.catalog();
     let document = endpoint.document_in(&catalog);
     let document = document.map_err(|error| reject(error, None))?;
-    let json = parse_json(bytes, &mut reservation).map_err(|error| match error.status {
+    let parsed = if form::is_form(&request.headers, &bytes) {
+        form::parse(&bytes, &mut reservation)
+    } else {
+        parse_json(bytes, &mut reservation)
+    };
+    let json = parsed.map_err(|error| match error.status {
         StatusCode::TOO_MANY_REQUESTS => error,
         _ => reject(error, None),
     })?;

@@ -35,6 +35,9 @@ def headers_of(sender: str, secret: str, body: str, age_seconds: int) -> dict[st
     if sender == "standard":
         signature = Webhook(secret).sign("msg_1", time, body)
         return {"webhook-id": "msg_1", "webhook-timestamp": str(seconds), "webhook-signature": signature}
+    if sender == "customer_io":
+        signature = hmac.digest(secret.encode(), f"v0:{seconds}:{body}".encode(), "sha256").hex()
+        return {"X-CIO-Timestamp": str(seconds), "X-CIO-Signature": signature}
     if sender == "shopify":
         return shopify_headers(secret, body)
     digest = hmac.digest(secret.encode(), body.encode(), sender)

@@ -11,7 +11,7 @@ use crate::world::publish;
 type Headers = BTreeMap<String, String>;
 
 /// Each name is also a sender of `sign.py`.
-const ENDPOINTS: [(&str, &str); 6] = [
+const ENDPOINTS: [(&str, &str); 7] = [
     ("stripe", "document = 'seen'\nverify = 'stripe'"),
     (
         "standard",
@@ -30,6 +30,10 @@ const ENDPOINTS: [(&str, &str); 6] = [
         "sha512",
         "document = 'seen'\nverify = 'hmac'\nheader = 'X-Signature'\nalgorithm = 'sha512'",
     ),
+    (
+        "customer_io",
+        "document = 'seen'\nverify = 'customer-io'\ntolerance = '30m'",
+    ),
 ];
 
 /// Its spacing and escapes would not survive parsing and printing.
@@ -42,7 +46,7 @@ const INVALID: &str = "401 signature_invalid";
 const EXPIRED: &str = "401 signature_expired";
 
 /// The secret and the age in seconds of each request, with the responses for Stripe, for Standard
-/// Webhooks and for the senders that sign no time.
+/// Webhooks and Customer.io, and for the senders that sign no time.
 const CASES: [(&str, i64, [&str; 3]); 6] = [
     (OTHER_SECRET, 0, [INVALID; 3]),
     (SECRETS[0], 0, [ACCEPTED; 3]),
@@ -99,7 +103,7 @@ async fn only_what_a_sender_has_signed_is_accepted() -> anyhow::Result<()> {
         for (headers, (_, _, expected)) in requests.iter().zip(CASES) {
             assert_eq!(
                 post(name, headers, BODY)?,
-                expected[idx.min(2)],
+                expected[if name == "customer_io" { 1 } else { idx.min(2) }],
                 "{name} {headers:?}"
             );
         }

@@ -31,6 +31,8 @@ pub enum SignatureScheme {
     Shopify,
     /// `webhook-signature: v1,BASE64`, over `ID.TIME.BODY`.
     StandardWebhooks,
+    /// `X-CIO-Signature: HEX`, over `v0:TIME:BODY`.
+    CustomerIo,
     /// An HMAC of the body, in a header of the operator's choice.
     Hmac(HmacHeader),
     /// No signature: the last segment of the path is the secret.
@@ -140,6 +142,7 @@ impl Verifier {
             }
             (SignatureScheme::Stripe, None) => stripe_proof(headers),
             (SignatureScheme::StandardWebhooks, None) => standard_proof(headers),
+            (SignatureScheme::CustomerIo, None) => customer_io_proof(headers),
             (SignatureScheme::Sendgrid, None) => sendgrid_proof(headers),
             (SignatureScheme::Mailgun, None) => Ok(Proof::default()),
             (SignatureScheme::Shopify, None) => {
@@ -203,9 +206,11 @@ impl Verifier {
 impl SignatureScheme {
     fn algorithm(&self) -> Option<hmac::Algorithm> {
         match self {
-            Self::Stripe | Self::Shopify | Self::StandardWebhooks | Self::Mailgun => {
-                Some(hmac::HMAC_SHA256)
-            }
+            Self::Stripe
+            | Self::Shopify
+            | Self::StandardWebhooks
+            | Self::CustomerIo
+            | Self::Mailgun => Some(hmac::HMAC_SHA256),
             Self::Hmac(header) => Some(header.algorithm),
             Self::SecretUrl | Self::Sendgrid => None,
         }
@@ -215,7 +220,7 @@ impl SignatureScheme {
         let is_url_safe = |it: char| it.is_ascii_alphanumeric() || "-_".contains(it);
         let key = match self {
             // Stripe's secrets also start with `whsec_`, but the whole text is the key.
-            Self::Stripe | Self::Shopify | Self::Hmac(_) | Self::Mailgun => {
+            Self::Stripe | Self::Shopify | Self::CustomerIo | Self::Hmac(_) | Self::Mailgun => {
                 secret.as_bytes().to_vec()
             }
             Self::Sendgrid => from_base64(secret)
@@ -267,6 +272,16 @@ fn standard_proof(headers: &HeaderMap) -> Result<Proof, HttpError> {
         preamble: format!("{id}.{time}."),
         signed_at: Some(seconds_of(time)?),
         candidates: signatures.collect(),
+    })
+}
+
+fn customer_io_proof(headers: &HeaderMap) -> Result<Proof, HttpError> {
+    let signature = header(headers, &["x-cio-signature"])?;
+    let time = header(headers, &["x-cio-timestamp"])?;
+    Ok(Proof {
+        preamble: format!("v0:{time}:"),
+        signed_at: Some(seconds_of(time)?),
+        candidates: Vec::from_iter(from_hex(signature)),
     })
 }
 

@@ -1,0 +1,32 @@
+//! Reads a webhook's body as an HTML form, which Mailchimp sends.
+
+use axum::http::HeaderMap;
+use journey_types::{Value, percent_decode};
+
+use crate::body::{Reservation, media_type};
+use crate::error::HttpError;
+
+/// The memory of one parsed field without its texts: two allocations and a slot in a map.
+const FIELD_SIZE_BYTES: usize = 128;
+
+/// Whether the body is a form. curl and some senders also label JSON as a form.
+pub(super) fn is_form(headers: &HeaderMap, body: &[u8]) -> bool {
+    let body = body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(body);
+    media_type(headers) == "application/x-www-form-urlencoded"
+        && body.contains(&b'=')
+        && !matches!(body.trim_ascii_start().first(), Some(b'{' | b'['))
+}
+
+/// Returns the fields as texts, under their whole names such as `data[email]`. Of repeated fields,
+/// the last counts. An undecodable text stays encoded, so that it cannot cost an opt-out.
+pub(super) fn parse(body: &[u8], reservation: &mut Reservation) -> Result<Value, HttpError> {
+    let text = String::from_utf8_lossy(body);
+    let fields = text.split('&').filter_map(|it| it.split_once('='));
+    reservation.grow(2 * text.len() + fields.clone().count() * FIELD_SIZE_BYTES)?;
+    let decode = |text: &str| {
+        let spaced = text.replace('+', " ");
+        percent_decode(&spaced).unwrap_or(spaced)
+    };
+    let fields = fields.map(|(name, value)| (decode(name), Value::Text(decode(value))));
+    Ok(Value::Map(fields.collect()))
+}
