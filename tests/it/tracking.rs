@@ -1,6 +1,7 @@
 //! The HTTP tracking API: its ports, its paths, and the events that its calls become.
 
 mod cloud_events;
+mod customer_io;
 mod inbox;
 mod keys;
 mod limits;

@@ -107,17 +107,29 @@ impl Caller {
 /// The write key in the `Authorization` header, or else in the query.
 pub(crate) fn key_text_in(request: &Parts) -> Option<String> {
     let of_header = || {
-        let header = request.headers.get(AUTHORIZATION)?.to_str().ok()?;
-        let (scheme, value) = header.split_once(' ')?;
+        let (scheme, value) = authorization(request)?;
         if scheme.eq_ignore_ascii_case("bearer") {
             return Some(value.trim().to_owned());
         }
-        let login = BASE64_NOPAD.decode(value.trim().trim_end_matches('=').as_bytes());
-        let login = String::from_utf8(login.ok()?).ok()?;
-        let user = login.split(':').next()?;
-        (!user.is_empty()).then(|| user.to_owned())
+        let (user, _) = basic_login(request)?;
+        (!user.is_empty()).then_some(user)
     };
     of_header().or_else(|| key_text_in_query(request))
+}
+
+/// The scheme and the value of the `Authorization` header.
+fn authorization(request: &Parts) -> Option<(&str, &str)> {
+    let header = request.headers.get(AUTHORIZATION)?.to_str().ok()?;
+    header.split_once(' ')
+}
+
+/// The user name and the password of Basic authentication.
+pub(crate) fn basic_login(request: &Parts) -> Option<(String, String)> {
+    let (_, value) = authorization(request)?;
+    let login = BASE64_NOPAD.decode(value.trim().trim_end_matches('=').as_bytes());
+    let login = String::from_utf8(login.ok()?).ok()?;
+    let (user, password) = login.split_once(':').unwrap_or((&login, ""));
+    Some((user.to_owned(), password.to_owned()))
 }
 
 /// The write key in the query.

@@ -12,7 +12,7 @@ use tonic::Code;
 use crate::backend::{Backend, Port};
 use crate::error::HttpError;
 use crate::me::{self, MeRoute};
-use crate::tracking::{self, cloud_events, settings};
+use crate::tracking::{self, cloud_events, customer_io, settings};
 use crate::{body, callbacks, cors, images, links, webhooks};
 
 /// The types of Segment's calls. Each has its own path, and its first letter as a short path.
@@ -25,6 +25,10 @@ pub(crate) enum Route<'p> {
     Events(Option<&'static str>),
     /// CloudEvents in any content mode.
     CloudEvents,
+    /// A customer in Customer.io's Track API, with the encoded id.
+    CustomerIoProfile(&'p str),
+    /// The events of such a customer.
+    CustomerIoEvents(&'p str),
     /// An inbound webhook, with its name and the secret in its URL.
     Webhook(&'p str, Option<&'p str>),
     /// A callback of a connector's provider.
@@ -54,6 +58,8 @@ impl<'p> Route<'p> {
                 Some(Self::Events(None))
             }
             ["v1", "cloudevents"] => Some(Self::CloudEvents),
+            ["api", "v1", "customers", id] => Some(Self::CustomerIoProfile(id)),
+            ["api", "v1", "customers", id, "events"] => Some(Self::CustomerIoEvents(id)),
             ["v1", "journeyd.js"] => Some(Self::Script),
             ["v1", "me", ..] => MeRoute::of(&segments[2..]).map(Self::Me),
             ["v1", name] => {
@@ -83,6 +89,7 @@ impl<'p> Route<'p> {
     const fn operation(self) -> Option<&'static str> {
         match self {
             Self::Events(_) | Self::CloudEvents => Some("HttpTracking"),
+            Self::CustomerIoProfile(_) | Self::CustomerIoEvents(_) => Some("HttpTracking"),
             Self::Webhook(..) | Self::Callback => Some("HttpWebhook"),
             Self::Me(_) | Self::Script | Self::Image(_) => None,
             Self::Link | Self::SegmentSettings(_) | Self::RudderSettings | Self::Ready => None,
@@ -93,6 +100,8 @@ impl<'p> Route<'p> {
         match self {
             Self::Webhook(_, Some(_)) => "GET, POST",
             Self::Events(_) | Self::CloudEvents | Self::Webhook(..) | Self::Callback => "POST",
+            Self::CustomerIoProfile(_) => "PUT, DELETE",
+            Self::CustomerIoEvents(_) => "POST",
             Self::SegmentSettings(_) | Self::RudderSettings | Self::Ready => "GET",
             Self::Link => "GET, HEAD, POST",
             Self::Me(route) => route.method(),
@@ -117,7 +126,7 @@ pub(crate) async fn respond(backend: Option<&Backend>, port: Port, request: Requ
     };
     let route = Route::of(request.uri.path());
     if let (Some(backend), Some(operation)) = (backend, route.and_then(Route::operation))
-        && request.method == Method::POST
+        && [Method::POST, Method::PUT].contains(&request.method)
     {
         let (code, took) = (code_of(response.status()), started_at.elapsed());
         backend.node.metrics().answered(operation, code, took);
@@ -177,6 +186,9 @@ async fn dispatch(
             tracking::receive(backend, port, request, body, call_type).await
         }
         Route::CloudEvents => cloud_events::receive(backend, port, request, body).await,
+        Route::CustomerIoProfile(id) | Route::CustomerIoEvents(id) => {
+            Box::pin(customer_io::receive(backend, port, request, body, id)).await
+        }
         Route::Webhook(name, secret) => {
             webhooks::receive(backend, request, body, name, secret).await
         }

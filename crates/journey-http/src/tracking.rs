@@ -4,6 +4,7 @@
 mod browser;
 mod call;
 pub(crate) mod cloud_events;
+pub(crate) mod customer_io;
 pub(crate) mod customer_token;
 mod invalid;
 pub(crate) mod outcome;
@@ -20,6 +21,7 @@ use self::call::CallReader;
 use self::outcome::Outcome;
 use self::payload::Payload;
 use crate::backend::{Backend, Port};
+use crate::body::Reservation;
 use crate::caller::{Caller, key_text_in};
 use crate::error::HttpError;
 use crate::submit::submit;
@@ -51,6 +53,18 @@ pub(crate) async fn receive(
         Some(caller) => caller,
         None => Caller::authenticate(backend, port, request, payload.key_text.as_deref()).await?,
     };
+    ingest(backend, request, &caller, payload, (bytes, reservation)).await
+}
+
+/// Ingests the calls of an authenticated caller. `payload` was parsed from `bytes`.
+async fn ingest(
+    backend: &Backend,
+    request: &Parts,
+    caller: &Caller,
+    payload: Payload,
+    (bytes, reservation): (Vec<u8>, Reservation),
+) -> Result<Response, HttpError> {
+    let call_type = payload.call_type;
     caller.admit(backend, payload.calls.len().max(1))?;
     // Until here the connection counted as idle, so slow clients are the first to be evicted.
     let connection = request.extensions.get::<CallConnection>();
@@ -60,7 +74,7 @@ pub(crate) async fn receive(
     let is_mobile = |call: &Value| call.field("channel").and_then(Value::as_text) == Some("mobile");
     outcome.repeats_after_error =
         call_type.is_none() && (caller.is_browser() || payload.calls.iter().any(is_mobile));
-    let mut reader = CallReader::new(&backend.node, &caller);
+    let mut reader = CallReader::new(&backend.node, caller);
     let (mut indexes, mut events) = (Vec::new(), Vec::new());
     let mut rejected = Vec::new();
     for (index, call) in payload.calls.into_iter().enumerate() {
@@ -72,7 +86,7 @@ pub(crate) async fn receive(
             Err(error) => rejected.push((index, error)),
         }
     }
-    invalid::record_calls(backend, &caller, bytes, call_type, &rejected);
+    invalid::record_calls(backend, caller, bytes, call_type, &rejected);
     for (index, error) in rejected {
         outcome.reject(index, error);
     }

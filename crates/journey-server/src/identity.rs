@@ -1,6 +1,7 @@
 //! Merges, splits, erasures and exports. Any node can coordinate a call: it sends commands to the
 //! customers' partition leaders and polls until they are applied.
 
+mod deletion;
 mod erasures;
 mod export;
 mod import;
@@ -20,6 +21,7 @@ use journey_proto::v1::identity_service_server::IdentityService;
 use journey_types::{CustomerKey, StoredFormat};
 use tonic::{Request, Response, Status};
 
+pub use self::deletion::erase_customer;
 pub(crate) use self::privacy_page::PrivacyPageApi;
 use crate::access::caller_of;
 use crate::audit::audit;

@@ -74,6 +74,7 @@ pub use connections::{
     ActiveCall, CallConnection, Connection, ConnectionMetrics, Connections, Incoming,
 };
 pub use decisions::decide;
+pub use identity::erase_customer;
 pub use messages::Inbox;
 pub use serve::{ServeError, bind, serve, serve_peers};
 pub use suppressions::token::resolve as resolve_message_token;

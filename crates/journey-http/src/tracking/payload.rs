@@ -15,6 +15,8 @@ const SHARED: [&str; 3] = ["context", "sentAt", "channel"];
 #[derive(Debug)]
 pub(super) struct Payload {
     pub(super) key_text: Option<String>,
+    /// The type in the path, and `None` for a batch.
+    pub(super) call_type: Option<&'static str>,
     pub(super) calls: Vec<Value>,
     /// Default fields for each call.
     pub(super) shared: BTreeMap<String, Value>,
@@ -24,19 +26,16 @@ impl Payload {
     /// Reserves the memory of the parsed values, and then parses the body.
     pub(super) fn parse(
         bytes: Vec<u8>,
-        call_type: Option<&str>,
+        call_type: Option<&'static str>,
         reservation: &mut Reservation,
     ) -> Result<Self, HttpError> {
-        let value = parse_json(bytes, reservation)?;
-        let kind = value.kind();
-        let Value::Map(mut fields) = value else {
-            return Err(not_json(&format!("found {kind}")));
-        };
+        let mut fields = parse_object(bytes, reservation)?;
         let key_text = fields.get("writeKey").and_then(Value::as_text);
         let key_text = key_text.map(str::to_owned);
         if let Some(call_type) = call_type {
             return Ok(Self {
                 key_text,
+                call_type: Some(call_type),
                 calls: vec![Value::Map(fields)],
                 shared: [("type".to_owned(), Value::text(call_type))].into(),
             });
@@ -52,10 +51,24 @@ impl Payload {
         reservation.grow(copy_size_bytes.saturating_mul(calls.len()))?;
         Ok(Self {
             key_text,
+            call_type,
             calls,
             shared: fields,
         })
     }
+}
+
+/// As [`parse_json`], for a body that must be an object.
+pub(super) fn parse_object(
+    bytes: Vec<u8>,
+    reservation: &mut Reservation,
+) -> Result<BTreeMap<String, Value>, HttpError> {
+    let value = parse_json(bytes, reservation)?;
+    let kind = value.kind();
+    let Value::Map(fields) = value else {
+        return Err(not_json(&format!("found {kind}")));
+    };
+    Ok(fields)
 }
 
 /// Reserves the memory of the parsed values, and then parses a body as JSON.

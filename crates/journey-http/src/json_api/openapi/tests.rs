@@ -46,6 +46,8 @@ fn the_public_routes_are_described() {
         Route::Events(Some(_)) => "Tracking_Call",
         Route::Events(None) => "Tracking_Batch",
         Route::CloudEvents => "CloudEvents_Send",
+        Route::CustomerIoProfile(_) => "Tracking_CustomerIoIdentify",
+        Route::CustomerIoEvents(_) => "Tracking_CustomerIoTrack",
         Route::Webhook(_, None) => "Webhooks_Receive",
         Route::Webhook(_, Some(_)) => "Webhooks_ReceiveWithSecret",
         Route::SegmentSettings(_) => "Tracking_SegmentSettings",
@@ -69,8 +71,8 @@ fn the_public_routes_are_described() {
     let paths = document["paths"].as_object().unwrap();
     for (path, item) in paths.iter().filter(|it| it.1.get("servers").is_some()) {
         let path = path.replace("{type}", "track");
-        let operation = item.get("post").or_else(|| item.get("get")).unwrap();
+        let operation = ["post", "get", "put"].iter().find_map(|it| item.get(it));
         let expected = operation_of(Route::of(&path).unwrap());
-        assert_eq!(operation["operationId"], expected);
+        assert_eq!(operation.unwrap()["operationId"], expected);
     }
 }
