@@ -28,6 +28,8 @@ pub struct PublicConfig {
     pub cert_file: Option<PathBuf>,
     /// The certificate's private key in PEM.
     pub key_file: Option<PathBuf>,
+    /// Whether verified server keys can erase customers. Default false.
+    pub allow_erasure: bool,
 }
 
 impl Default for PublicConfig {
@@ -37,6 +39,7 @@ impl Default for PublicConfig {
             url: None,
             cert_file: None,
             key_file: None,
+            allow_erasure: false,
         }
     }
 }

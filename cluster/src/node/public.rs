@@ -31,6 +31,7 @@ pub(super) fn start(
     let options = HttpOptions {
         url: config.public.parsed_url(),
         has_tls: security.public_tls.is_some(),
+        allows_erasure: config.public.allow_erasure,
         webhooks: webhook_endpoints(&config.inbound_webhooks)
             .map_err(|problems| NodeError::Config(problems.join("; ").into()))?,
         is_console_open: security.access.mode == AccessMode::Open && is_local,

@@ -74,6 +74,7 @@ pub(crate) struct Backend {
     pub(crate) serving: watch::Receiver<bool>,
     pub(crate) url: Option<PublicUrl>,
     pub(crate) has_tls: bool,
+    pub(crate) allows_erasure: bool,
     pub(crate) webhooks: WebhookEndpoints,
     pub(crate) public_bodies: BodyBudget,
     pub(crate) server_bodies: BodyBudget,

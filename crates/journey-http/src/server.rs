@@ -43,6 +43,8 @@ pub struct HttpOptions {
     pub has_tls: bool,
     /// Whether the console's port accepts events without a write key.
     pub is_console_open: bool,
+    /// Whether verified server keys can erase customers.
+    pub allows_erasure: bool,
     /// The inbound webhooks.
     pub webhooks: WebhookEndpoints,
     /// Who can use the JSON API on the console's port.
@@ -124,6 +126,7 @@ impl HttpServer {
             serving,
             url: self.shared.options.url.clone(),
             has_tls: self.shared.options.has_tls,
+            allows_erasure: self.shared.options.allows_erasure,
             webhooks: self.shared.options.webhooks.clone(),
             public_bodies: BodyBudget::new(PUBLIC_BODIES),
             server_bodies: BodyBudget::new(SERVER_BODIES),

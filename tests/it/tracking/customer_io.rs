@@ -11,6 +11,8 @@ use super::{Shop, VERIFIED, parsed, verdict};
 use crate::denials::{POLICY, denial};
 use crate::world::{publish, write_file};
 
+const ERASURE: &str = "[public]\nallow-erasure = true\n";
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_clients_identify_track_and_delete() -> anyhow::Result<()> {
     if !has_tool("customerio", "python3", &["-c", "import customerio"])
@@ -31,7 +33,7 @@ async fn the_clients_identify_track_and_delete() -> anyhow::Result<()> {
         file("tls.crt", &issued.certificate)?,
         file("tls.key", &issued.key)?,
     );
-    let config = format!("[public]\ncert-file = '{certificate}'\nkey-file = '{key}'\n");
+    let config = format!("{ERASURE}cert-file = '{certificate}'\nkey-file = '{key}'\n");
     let shop = Shop::start(&["--config", &file("node.toml", &config)?]).await?;
     let (client, root) = (&shop.world.client, file("ca.crt", &root.certificate)?);
     publish(client, VERIFIED).await?;
@@ -69,7 +71,9 @@ async fn the_clients_identify_track_and_delete() -> anyhow::Result<()> {
 
 #[tokio::test]
 async fn a_deletion_needs_a_verified_key_and_keeps_the_opt_out() -> anyhow::Result<()> {
-    let shop = Shop::start(&[]).await?;
+    let directory = tempfile::tempdir()?;
+    let config = write_file(directory.path(), "node.toml", ERASURE)?;
+    let shop = Shop::start(&["--config", &config]).await?;
     let client = &shop.world.client;
     publish(client, POLICY).await?;
     let send_to = |address: &str, key: &str, method: &str, id: &str, body: &Value| {
@@ -127,5 +131,16 @@ async fn a_deletion_needs_a_verified_key_and_keeps_the_opt_out() -> anyhow::Resu
         it.call == "Erase" && it.caller == "write key backend" && it.outcome == "OK"
     };
     assert!(audit.entries.iter().any(is_erasure), "{audit:?}");
+    Ok(())
+}
+
+#[tokio::test]
+async fn no_key_deletes_by_default() -> anyhow::Result<()> {
+    let shop = Shop::start(&[]).await?;
+    publish(&shop.world.client, VERIFIED).await?;
+    let login = base64::engine::general_purpose::STANDARD.encode(format!("site:{}", shop.server));
+    let headers = [("Authorization", &*format!("Basic {login}"))];
+    let answer = http_request(&shop.public, "DELETE /api/v1/customers/ann", &headers, b"")?;
+    assert_eq!(verdict(&parsed(&answer)?), "403 erasure_disabled");
     Ok(())
 }

@@ -121,6 +121,11 @@ async fn delete(backend: &Backend, caller: &Caller, id: String) -> Result<Respon
                        list the key's name under `verified` in an `identity` document";
         return Err(HttpError::forbidden("verified_key_required", message));
     }
+    if !backend.allows_erasure {
+        let message =
+            "deleting customers is turned off; set `allow-erasure = true` under `[public]`";
+        return Err(HttpError::forbidden("erasure_disabled", message));
+    }
     // Customer.io also finds a customer by these, so here the customer can exist under another id.
     let may_be_alias = id.contains('@') || id.starts_with("cio_");
     let (node, name) = (
