@@ -64,7 +64,7 @@ pub(crate) use self::arbiter::{claimed_address, reach};
 #[cfg(test)]
 pub(crate) use self::contact::DEVICES_MAX;
 pub(crate) use self::contact::reservation::sender_name;
-pub(crate) use self::contact::{CONSENT_EVENTS, external, is_opt_out_trait, reservation};
+pub(crate) use self::contact::{CONSENT_EVENTS, external, reservation};
 pub(crate) use self::effect::apply::extend_deadlines;
 pub(crate) use self::effect::{ADDRESS_TRAITS, assign, claim, settle, work};
 pub(crate) use self::incident::{dead_letters, discard};

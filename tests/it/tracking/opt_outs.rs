@@ -64,19 +64,23 @@ async fn only_a_new_opt_out_from_a_backend_changes_consent() -> anyhow::Result<(
     };
     assert_eq!(in_browser(1, true)?.0, 200);
     assert_eq!(opted_out(&shop, "ann").await?, "");
+    assert_eq!(shop.traits("ann").await?["unsubscribed"], true);
     shop.accept("/v1/identify", &call(2, true))?;
     assert_eq!(opted_out(&shop, "ann").await?, "email push");
 
     let yes = json!({ "purpose": "marketing", "granted": true });
     let yes = json!({ "userId": "ann", "event": "consent", "timestamp": at(3), "properties": yes });
     shop.accept("/v1/track", &yes)?;
-    assert_eq!(in_browser(4, false)?.0, 200);
     for (day, value, expected) in [
-        (5, true, ""),
-        (6, false, ""),
+        (4, true, ""),
+        (5, false, ""),
         (7, true, "email push"),
         (8, false, "email push"),
     ] {
+        // The browser reports the new opt-out before the backend does.
+        if day == 7 {
+            assert_eq!(in_browser(6, true)?.0, 200);
+        }
         shop.accept("/v1/identify", &call(day, value))?;
         assert_eq!(opted_out(&shop, "ann").await?, expected, "day {day}");
     }

@@ -11,7 +11,7 @@ use journey_types::{
 use super::event_names;
 use super::rejection::Rejection;
 use crate::messaging::inbox::ARCHIVED;
-use crate::messaging::{ADDRESS_TRAITS, CONSENT_EVENTS, is_opt_out_trait};
+use crate::messaging::{ADDRESS_TRAITS, CONSENT_EVENTS};
 use crate::profile::ALSO_KNOWN_AS;
 
 /// The events that report on a message or change the suppression list.
@@ -38,12 +38,8 @@ pub fn is_server_only(event: &CustomerEvent) -> bool {
     names.any(|name| name.eq_ignore_ascii_case(event.name.as_str()))
 }
 
-/// Removes `context.consent`, which would otherwise count as the customer's choice, and the opt-out
-/// traits, whose stored values decide whether a backend's opt-out is a repetition.
+/// Removes `context.consent`, which would otherwise count as the customer's choice.
 pub fn remove_consent(event: &mut CustomerEvent) {
-    if event.name.as_str() == IDENTIFY {
-        event.properties.retain(|name, _| !is_opt_out_trait(name));
-    }
     if let Some(Value::Map(context)) = event.properties.get_mut("context") {
         context.remove("consent");
     }

@@ -28,7 +28,6 @@ pub(crate) use self::statement::CONSENT_EVENTS;
 pub(super) use self::statement::category_preferences;
 pub use self::statement::{ConsentStatement, ConsentWarning};
 pub use self::tracking::{LogEntry, SendRecord, TrackedMessage};
-pub(crate) use self::trait_opt_outs::is_opt_out_trait;
 use super::address::Address;
 use super::effect::BatchedMessage;
 use super::inbox::Inbox;

@@ -43,15 +43,20 @@ impl<'a> Turn<'a> {
 
     /// The opt-outs in the traits of an event that is not yet applied. A backend repeats its traits
     /// in every call, so an unchanged trait whose opt-out is recorded must not undo a later opt-in.
+    ///
+    /// A browser can only renew a recorded opt-out. Its value would otherwise make the backend's
+    /// next call look like a repetition.
     pub(crate) fn new_trait_opt_outs(&self, event: &CustomerEvent) -> Vec<ConsentScope> {
-        let is_repeated = |name: &str, scope: &ConsentScope| {
+        let is_new = |name: &str, scope: &ConsentScope| {
             let has_it = |it: &Contact| it.consents.get(scope).is_some_and(|it| !it.is_granted);
-            self.state.profile.traits.get(name) == event.properties.get(name)
-                && has_it(&self.state.contact)
-                && self.source_contact().is_none_or(has_it)
+            if has_it(&self.state.contact) && self.source_contact().is_none_or(has_it) {
+                self.state.profile.traits.get(name) != event.properties.get(name)
+            } else {
+                !event.source.is_browser()
+            }
         };
         let all = trait_opt_outs::of(event, self.context.catalog).into_iter();
-        let new = all.filter(|(name, scope)| !is_repeated(name, scope));
+        let new = all.filter(|(name, scope)| is_new(name, scope));
         new.map(|(_, scope)| scope).collect()
     }
 

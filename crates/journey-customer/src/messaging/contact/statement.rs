@@ -120,7 +120,7 @@ impl ConsentStatement {
                 .into_iter()
                 .flat_map(BTreeMap::values);
             return answers.any(|answer| boolean(answer) == Some(false))
-                || !trait_opt_outs::of(event, catalog).is_empty();
+                || (!event.source.is_browser() && !trait_opt_outs::of(event, catalog).is_empty());
         }
         Self::of(event, catalog).is_some_and(|statement| !statement.is_granted)
     }

@@ -24,11 +24,6 @@ const NEUTRAL_WORDS: [&str; 5] = ["", "null", "subscribed", "opted_in", "never_s
 /// A list import sends its own consent events, which follow the user's mapping of the columns.
 const LIST_IMPORT_SOURCE: &str = "import_list";
 
-/// Whether a trait of this name can opt out.
-pub(crate) fn is_opt_out_trait(name: &str) -> bool {
-    is_preference(name) || TRAITS.iter().any(|it| it.0.eq_ignore_ascii_case(name))
-}
-
 fn is_preference(name: &str) -> bool {
     name.split('.').next() == Some(PREFERENCES)
 }
@@ -36,10 +31,7 @@ fn is_preference(name: &str) -> bool {
 /// The event's opt-outs, each with the name of its trait.
 pub(super) fn of<'e>(event: &'e CustomerEvent, catalog: &Catalog) -> Vec<(&'e str, ConsentScope)> {
     let mut found = Vec::new();
-    if event.name.as_str() != IDENTIFY
-        || event.source.is_browser()
-        || event.source.as_str() == LIST_IMPORT_SOURCE
-    {
+    if event.name.as_str() != IDENTIFY || event.source.as_str() == LIST_IMPORT_SOURCE {
         return found;
     }
     for (name, value) in &event.properties {
