@@ -12,7 +12,7 @@ use journey_node::progress::STANDSTILL_MAX;
 const RECOVERY_TIME: Duration = Duration::from_secs(1);
 
 /// The latest period of faults without time to recover between them, in virtual time.
-#[derive(Default)]
+#[derive(Debug, Default)]
 pub(super) struct Outage(Range<Duration>);
 
 impl Outage {

@@ -146,7 +146,12 @@ impl<S: Subscriber> Layer<S> for NodeLog {
         let line = format!("node-{}: {level} {}", self.node, fields.join(" "));
         self.report.trace(&line);
         if self.report.forbids(event.metadata()) {
-            self.report.fail(format!("invariant quiet_logs: {line}"));
+            // A seed may not fail again, so the violation has the facts that the rule depends on.
+            let state = self.report.0.lock();
+            let when = format!("at {:?}, after {:?}", state.now, state.outage);
+            drop(state);
+            self.report
+                .fail(format!("invariant quiet_logs: {line} ({when})"));
         }
     }
 }
