@@ -1,8 +1,8 @@
 //! Runs a replica's Raft timers only while they can have an effect.
 //!
 //! openraft does not see keepalives, so it would start an election in every quiescent group.
-//! Elections are therefore enabled only on a readmitted replica whose leader has fallen silent. A
-//! group with one replica needs no heartbeats, so it causes no wake-ups.
+//! Elections are therefore enabled only on a readmitted replica that leads or whose leader has
+//! fallen silent. A group with one replica needs no heartbeats, so it causes no wake-ups.
 
 use std::future::pending;
 use std::sync::Arc;
@@ -74,7 +74,8 @@ pub(super) async fn run(
                 | ServerState::Shutdown => Timer::Election,
             }
         };
-        let may_elect = timer == Timer::Election && admission.is_whole();
+        // A leader starts an election only to end a leadership transfer that has failed.
+        let may_elect = matches!(timer, Timer::Election | Timer::Heartbeat) && admission.is_whole();
         // Each call wakes the Raft core, and each append changes a follower's server metrics.
         if raft.runtime_config().is_elect_enabled() != may_elect {
             raft.runtime_config().elect(may_elect);

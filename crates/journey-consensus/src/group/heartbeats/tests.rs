@@ -107,6 +107,24 @@ async fn an_idle_group_transfers_its_leadership_and_changes_its_voters() {
     assert_eq!(group.membership().learners.len(), 2);
 }
 
+#[tokio::test]
+async fn a_leader_leads_again_after_a_failed_transfer_if_no_other_replica_can_win() {
+    let mut cluster = TestCluster::with_voters(3).await;
+    let index = cluster.applied_among(&ALL, "one").await;
+    cluster.same_everywhere(index).await;
+    let old = cluster.leader_among(&ALL).await;
+    let target = old % 3 + 1;
+    cluster.kill(target % 3 + 1);
+    cluster.cut_off(&[target]);
+    let to = ReplicaId::new(target);
+    assert!(cluster.group(old).transfer_leadership(to).await.is_err());
+
+    // The target can answer, but cannot ask for votes.
+    cluster.heal();
+    cluster.cut(target, old);
+    cluster.applied_among(&[old, target], "two").await;
+}
+
 #[test]
 fn a_leader_without_a_quorum_alternates_between_silence_and_heartbeats() {
     let options = timings();
