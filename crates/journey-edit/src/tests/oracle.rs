@@ -6,7 +6,11 @@ use crate::Value;
 
 /// The documents as serde-saphyr reads them.
 pub(super) fn read(text: &str) -> Vec<Json> {
-    serde_saphyr::from_multiple(text).unwrap_or_else(|error| panic!("{error}\n{text}"))
+    // With comments, the reader limits how many may follow each other. The product's reader omits
+    // them too, and a removed value leaves all of its comments behind.
+    let options = serde_saphyr::options! { emit_comments: false };
+    serde_saphyr::from_multiple_with_options(text, options)
+        .unwrap_or_else(|error| panic!("{error}\n{text}"))
 }
 
 pub(super) fn json_of(value: &Value) -> Json {
@@ -117,4 +121,11 @@ pub(super) fn n_lines_differing(old: &Json, new: &Json) -> usize {
             .sum(),
         _ => n_lines(old),
     }
+}
+
+#[test]
+fn any_number_of_comments_may_precede_a_value() {
+    let text = format!("journey: a\nsteps:\n{}  - b\n", "# note\n".repeat(1_000));
+    assert_eq!(read(&text)[0]["steps"][0], "b");
+    assert_eq!(crate::documents(&text).unwrap().len(), 1);
 }
