@@ -81,12 +81,15 @@ fn run_clippy(root: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
+/// The variable that seeds the property tests.
+const PROPTEST_SEED: &str = "PROPTEST_RNG_SEED";
+
 /// Runs the README's test command, and lists the skipped checks and the slowest tests.
 fn run_tests(root: &Path) -> anyhow::Result<()> {
     let report = root.join("target/skipped-tests.tsv");
     std::fs::write(&report, "")?;
     let seed = configured_seed().unwrap_or_else(|| commit_seed(root));
-    let repeat = format!("{SEED_VARIABLE}={seed} {TEST_COMMAND}");
+    let repeat = format!("{SEED_VARIABLE}={seed} {PROPTEST_SEED}={seed} {TEST_COMMAND}");
     eprintln!("Seeds start at {seed}. To repeat this run: {repeat}");
     let n_threads = match std::env::var_os("RUST_TEST_THREADS") {
         Some(number) => number.to_string_lossy().parse()?,
@@ -94,6 +97,7 @@ fn run_tests(root: &Path) -> anyhow::Result<()> {
     };
     let mut tests = command(root, TEST_COMMAND)?
         .env(SEED_VARIABLE, seed.to_string())
+        .env(PROPTEST_SEED, seed.to_string())
         .env(SKIP_REPORT_VARIABLE, &report)
         .stdout(Stdio::piped())
         .spawn()?;

@@ -15,6 +15,8 @@ pub(super) fn on_all_samples<S: Strategy>(
 ) {
     let (n_tried, n_made) = (Cell::new(0), Cell::new(0));
     let is_long = journey_test_env::long_tests_wanted();
+    // Runners that each start from the configured seed would all make the same choices.
+    let mut seeds = TestRunner::default();
     for (file_idx, (name, text)) in samples::files().iter().enumerate() {
         let styles = samples::styles(text);
         for (style_idx, sample) in styles.iter().enumerate() {
@@ -25,12 +27,13 @@ pub(super) fn on_all_samples<S: Strategy>(
             let comments = oracle::comments(sample);
             // `PROPTEST_CASES=25600` runs 100 sequences per sample and style.
             let cases = (Config::default().cases / 256).max(1);
-            let mut runner = TestRunner::new(Config {
+            let config = Config {
                 cases,
                 max_shrink_iters: 0,
                 failure_persistence: None,
                 ..Config::default()
-            });
+            };
+            let mut runner = TestRunner::new_with_rng(config, seeds.new_rng());
             let result = runner.run(&prop::collection::vec(strategy(), 8), |choices| {
                 let mut text = sample.clone();
                 for choice in choices {
