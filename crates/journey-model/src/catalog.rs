@@ -8,6 +8,7 @@ pub(crate) mod deletion;
 mod earlier_contents;
 mod index;
 pub(crate) mod operation;
+mod parallel_runs;
 mod proofread;
 mod references;
 mod schedule_edits;

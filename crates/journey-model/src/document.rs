@@ -214,6 +214,7 @@ impl Document {
             let syntax = || plan.requests().find_map(|it| it.safeguards_syntax());
             let skips = plan.messages().any(|(_, it)| !it.skip_if.is_empty());
             let key = omits_inputs.then_some("given: []");
+            let key = plan.parallel_run.as_ref().map(|_| "parallel_run").or(key);
             key.or(skips.then_some("skip_if")).or_else(syntax)
         } else {
             None

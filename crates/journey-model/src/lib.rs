@@ -97,7 +97,7 @@ pub use plan::{
     EntryTrigger, Eta, EventListeners, EventMatch, EventReads, ExitRule, ExitTrigger, Expectation,
     ExpectedRequest, Experiment, ExperimentArm, Given, GivenKind, Goal, HOLDOUT_WHOLE,
     JourneyPolicy, Listeners, MILESTONES, MatchKey, MessageAwait, MessageStep, Migration,
-    MigrationChoice, Milestone, OnConflict, ParallelStep, Place, Plan, Recipient, Reentry,
-    SharedPlan, SplitArm, StartStep, Step, StepIdx, StepKind, StepTimeout, Target, TaskSla,
-    TaskStep, TimerRule, ValueSource, WaitBranch, WaitSince, WaitTrigger,
+    MigrationChoice, Milestone, OnConflict, ParallelRun, ParallelStep, Place, Plan, Recipient,
+    Reentry, SharedPlan, SplitArm, StartStep, Step, StepIdx, StepKind, StepTimeout, Target,
+    TaskSla, TaskStep, TimerRule, ValueSource, WaitBranch, WaitSince, WaitTrigger,
 };

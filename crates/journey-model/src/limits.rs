@@ -69,7 +69,7 @@ pub const DOCUMENT_TEXT_SIZE_BYTES_MAX: usize = 512 * 1024;
 pub(crate) const DIAGNOSTIC_TEXT_SIZE_BYTES_MAX: usize = 4 * 1024;
 /// Maximum size of a title, an owner, an exit reason or an outcome. Each is displayed as one line
 /// or table cell. A longer text fails validation.
-pub(crate) const LINE_SIZE_BYTES_MAX: usize = 256;
+pub const LINE_SIZE_BYTES_MAX: usize = 256;
 
 const _: () = assert!(
     STEPS_PER_JOURNEY_MAX <= u16::MAX as usize,

@@ -15,6 +15,7 @@ mod goal_values;
 pub(crate) mod graph;
 mod listeners;
 mod migration;
+mod parallel_run;
 mod reachability;
 pub(crate) mod schedule;
 
@@ -34,6 +35,7 @@ pub use self::event_reads::EventReads;
 pub use self::experiment::{Experiment, ExperimentArm, HOLDOUT_WHOLE};
 pub use self::listeners::{EventListeners, Listeners};
 pub use self::migration::{Migration, MigrationChoice, TimerRule};
+pub use self::parallel_run::ParallelRun;
 use self::schedule::Schedule;
 use crate::document::care::Restraint;
 use crate::document::learning::{DecideStep, PredictionRule};
@@ -80,6 +82,8 @@ pub struct Plan {
     pub steps: Vec<Step>,
     /// The rules for migrating instances from earlier versions, if any.
     pub migration: Option<Migration>,
+    /// The campaign of another tool that the journey replaces, if any.
+    pub parallel_run: Option<ParallelRun>,
     /// The settings of `prediction`, if the journey configures or reads it.
     pub prediction: Option<PredictionRule>,
     /// Which of its goals, exits and waits listen to which events.
@@ -371,8 +375,7 @@ pub struct StepTimeout {
     pub next: Target,
 }
 
-/// The action of a step. Each kind has its own file in `step/` on the authoring side and in the
-/// interpreter.
+/// The action of a step. Each kind has a file in `step/`, both in the reader and in the interpreter.
 #[derive(Debug, Clone)]
 pub enum StepKind {
     /// Requests a message to the customer.

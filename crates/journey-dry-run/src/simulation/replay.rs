@@ -50,7 +50,7 @@ impl Replay {
             decide: journey_customer::decide,
             cluster_key: ClusterKey::new([0; 16]),
             start,
-            catalog: Arc::clone(catalog),
+            catalog: Arc::new(catalog.with_parallel_runs_live()),
             hosted_customers_max: HOSTED_CUSTOMERS_MAX,
             dirty_size_bytes_max: DIRTY_SIZE_BYTES_MAX,
             answers: AnsweredEffects::Everything,

@@ -10,10 +10,10 @@ use crate::plan::{EmbeddedTest, HOLDOUT_WHOLE, Plan, StepKind, ValueSource};
 
 impl Catalog {
     /// The catalog without holdouts, in which experiments take their first arm and decisions follow
-    /// their score. The test can override this for its own journey.
+    /// their score. The test can override this for its own journey. Parallel runs are live.
     #[must_use]
     pub fn as_drawn_by(&self, journey: &JourneyId, test: &EmbeddedTest) -> Self {
-        let mut drawn = self.clone();
+        let mut drawn = self.with_parallel_runs_live();
         drawn.policies.global_holdout = None;
         for own in drawn.by_workspace.values_mut() {
             Arc::make_mut(own).policies.global_holdout = None;

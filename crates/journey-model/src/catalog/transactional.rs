@@ -95,6 +95,7 @@ fn plan_of(content: &Content, purpose: &str) -> Plan {
         start: StepIdx(0),
         steps: vec![step],
         migration: None,
+        parallel_run: None,
         prediction: None,
         listeners: Listeners::default(),
         event_reads: BTreeMap::new(),

@@ -9,6 +9,7 @@ pub(crate) mod goal;
 mod graph;
 mod holdout;
 mod migration;
+mod parallel_run;
 pub(crate) mod policy;
 mod reentry;
 mod schedules;
@@ -56,6 +57,7 @@ struct Parts<'n> {
     start: Option<&'n Node>,
     steps: Option<&'n Node>,
     migrate: Option<&'n Node>,
+    parallel_run: Option<&'n Node>,
     predict: Option<&'n Node>,
     tests: Option<&'n Node>,
 }
@@ -99,12 +101,11 @@ pub(crate) fn read_journey(reader: &mut Reader<'_, '_>, root: &Node) -> Option<P
     let tests: Vec<EmbeddedTest> = (tests.into_iter().flatten())
         .filter_map(|item| embedded_test::read(reader, item, tested))
         .collect();
-    let migration = parts
-        .migrate
-        .and_then(|node| migration::read(reader, node, &names));
+    let migration = (parts.migrate).and_then(|node| migration::read(reader, node, &names));
     let steps = steps?;
     let plan = Plan {
         prediction: read_prediction(reader, parts.predict, &steps),
+        parallel_run: (parts.parallel_run).and_then(|it| parallel_run::read(reader, it, &steps)),
         listeners: Listeners::of(&goals, &exits, &steps).with_milestones(&customer_view),
         customer_view,
         event_reads: BTreeMap::new(),
@@ -153,6 +154,7 @@ fn take_parts<'n>(reader: &mut Reader<'_, '_>, root: &'n Node) -> Option<Parts<'
         start: fields.take("start"),
         steps: fields.take("steps"),
         migrate: fields.take("migrate"),
+        parallel_run: fields.take("parallel_run"),
         predict: fields.take("predict"),
         view: ViewParts::take(&mut fields),
         tests: fields.take("tests"),

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use journey_types::Value;
 
-use super::{entry, exit, goal, migration, policy, reentry};
+use super::{entry, exit, goal, migration, parallel_run, policy, reentry};
 use crate::document::canonical::optional_text;
 use crate::document::step::{self, StepNames};
 use crate::plan::{Plan, Target};
@@ -51,6 +51,9 @@ pub(crate) fn canonical(plan: &Plan) -> Value {
     }
     if let Some(policy) = policy::canonical(&plan.policy) {
         fields.insert("policy".to_owned(), policy);
+    }
+    if let Some(run) = &plan.parallel_run {
+        fields.insert("parallel_run".to_owned(), parallel_run::canonical(run));
     }
     if let Some(rules) = &plan.migration {
         fields.insert("migrate".to_owned(), migration::canonical(rules, &names));

@@ -72,6 +72,16 @@ migrate:
   timers: keep
   # For instances at a step that was removed: keep them on their version, restart or exit.
   unknown: exit
+# Runs the journey without sending, to compare it with the campaign of another tool that it replaces.
+parallel_run:
+  # The campaign's ids or names in the tool's send log. The journey's id always matches.
+  campaigns: ["7", Orders]
+  # Maps message steps to their ids or names in the send log. A step's id always matches.
+  messages:
+    # The ids or names of this step's message.
+    receipt: ["101"]
+  # Whether the journey sends. It then skips the messages that the other tool has already sent.
+  live: true
 # The conversion goals. Each counts once per instance.
 goals:
   # The goal id. It is also the outcome of instances that the goal ends.
