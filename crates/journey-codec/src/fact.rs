@@ -10,6 +10,7 @@ mod envelope;
 mod experiments;
 mod identity;
 mod learning;
+mod parallel_run;
 mod profile;
 mod reservation;
 mod skip_reasons;

@@ -21,6 +21,7 @@ mod learning;
 mod merges;
 mod messaging;
 mod packed;
+mod parallel_runs;
 mod pauses;
 mod pending;
 mod producers;
@@ -284,9 +285,9 @@ fn every_kind_of_fact_has_its_golden_bytes() {
         .chain(identity::facts())
         .chain(merges::facts())
         .chain(devices::facts())
-        .chain([transactional::fact()])
-        .chain([purchases::fact()])
+        .chain([transactional::fact(), purchases::fact()])
         .chain(reservations::facts())
+        .chain(parallel_runs::facts())
         .chain([inbox::fact()])
         .chain(contact::facts().into_iter().map(|(_, body)| body))
         .collect();

@@ -93,6 +93,7 @@ pub(crate) fn contact() -> BoxedStrategy<Contact> {
             digests,
             messages: Default::default(),
             reservations: Vec::new(),
+            run_records: Vec::new(),
             inbox: Default::default(),
             devices: Default::default(),
         })

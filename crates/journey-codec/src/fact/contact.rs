@@ -89,6 +89,10 @@ kinds! {
                 3 => channels,
                 4 => reason,
             },
+            236 => RunRecorded as "RunRecorded" {
+                1 => instance,
+                2 => record,
+            },
             138 => OptOutWidened as "OptOutWidened" {
                 1 => warning,
             },
@@ -240,6 +244,7 @@ message! {
         230 => reservations,
         210 => inbox,
         200 => devices,
+        236 => run_records,
     }
 }
 

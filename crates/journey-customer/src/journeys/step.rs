@@ -20,7 +20,7 @@ pub(crate) mod wait_until;
 
 use std::collections::BTreeMap;
 
-use journey_model::{StepKind, WaitBranch, WaitTrigger};
+use journey_model::{Recipient, StepKind, WaitBranch, WaitTrigger};
 use journey_types::Value;
 
 pub(super) use self::due::{date_timers, is_date};
@@ -54,6 +54,11 @@ fn act<'a>(
             return Ok(None);
         }
     }
+    if is_withheld(turn, position) {
+        let how = Departure::Refused("parallel_run".to_owned());
+        turn.go_to(position, how, position.step.next);
+        return Ok(None);
+    }
     let done = match &position.step.kind {
         StepKind::Message(message) => turn.run_message_step(position, message),
         StepKind::Parallel(parallel) => turn.fork(position, parallel),
@@ -72,6 +77,27 @@ fn act<'a>(
         StepKind::Emit(emit) => emit::run(turn, position, emit),
     };
     done.map(|()| None)
+}
+
+/// Whether a parallel run skips the step, because it would reach another system or a live journey.
+fn is_withheld(turn: &Turn<'_>, position: &Position<'_>) -> bool {
+    let catalog = turn.context.catalog;
+    let acts_outside = match &position.step.kind {
+        StepKind::Call(_) | StepKind::Task(_) => true,
+        StepKind::StartJourney(start) => !catalog.is_parallel_run(&start.journey),
+        StepKind::Emit(emit) => {
+            !matches!(&emit.to, Recipient::Journey(it) if catalog.is_parallel_run(it))
+        }
+        StepKind::Message(_)
+        | StepKind::Parallel(_)
+        | StepKind::Decide(_)
+        | StepKind::Delay(_)
+        | StepKind::WaitUntil(_)
+        | StepKind::Split(_)
+        | StepKind::Experiment(_)
+        | StepKind::Update(_) => false,
+    };
+    acts_outside && catalog.is_parallel_run(&position.instance.journey)
 }
 
 /// The variables that count toward the size limit. Events that ended waits have a separate limit.

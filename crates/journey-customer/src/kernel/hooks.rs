@@ -11,6 +11,7 @@ use journey_types::{
 };
 
 use super::instance_ref::InstanceRef;
+use super::skip_reason::SkipReason;
 use super::state::CustomerState;
 use super::turn::{Position, Turn};
 use crate::identity::{MergePeriod, shred};
@@ -133,11 +134,26 @@ impl CustomerState {
         extend_deadlines(self, number, delayed_by);
     }
 
+    pub(crate) fn on_journey_forgotten(&mut self, journey: &JourneyId) {
+        // The other tool's sends remain true for a new journey with the same id.
+        if !self.contact.run_records.is_empty() {
+            (self.contact.run_records).retain(|it| it.journey != *journey || it.is_external());
+        }
+    }
+
     pub(crate) fn on_redacted(&mut self, stretch: &MergePeriod) {
         // This entry also preserves the segment marks, which an empty timeline does not store.
         let told = "left out what may tell of somebody who was split off and is erased";
         self.timeline
             .push_text(self.stamp, self.last_sequence, None, told);
         self.timeline.remove_period(stretch);
+    }
+
+    // Called by `messaging`.
+
+    pub(crate) fn latest_skip_reason(&self, journey: &JourneyId) -> Option<SkipReason> {
+        let items = self.timeline_items(&[]).into_iter().rev();
+        let mut items = items.filter(|it| it.journey == journey.as_str());
+        items.find_map(|it| it.skip_reason())
     }
 }

@@ -343,3 +343,7 @@ const _: () = assert!(
     LOOP_STEPS_MAX as usize == 17 * INSTANCE_STEPS_PER_TURN_MAX,
     "a loop ends with a whole share of steps"
 );
+
+/// Maximum size of a message name or a reason in a record of a parallel run. It equals the longest
+/// name in `parallel_run.messages`. A longer text is truncated.
+pub const RUN_TEXT_SIZE_BYTES_MAX: usize = 256;

@@ -18,6 +18,7 @@ mod channel;
 mod consent;
 mod contact;
 mod exclusive;
+mod external_send;
 mod gate;
 mod named_recipients;
 mod quiet_hours;
@@ -35,6 +36,7 @@ pub use self::caps::{CapUse, cap_uses};
 pub(super) use self::caps::{counted_until, reservation_counted_until};
 pub(super) use self::consent::{address_opt_out, is_granted};
 pub(super) use self::contact::rule_on_contact;
+pub(super) use self::external_send::broken_rules;
 pub(crate) use self::gate::{Clearance, Dispatch};
 pub(super) use self::gate::{gate, permission};
 pub(super) use self::named_recipients::{permission_in, screen_copies};
@@ -122,6 +124,10 @@ pub(crate) enum Reason {
     Unpublished,
     /// Another customer with the same address sends this broadcast or scheduled message.
     DuplicateAddress,
+    /// The journey is in a parallel run.
+    ParallelRun,
+    /// The tool that the journey replaces has sent the message.
+    AlreadySent,
     /// The maximum deferral for this reason has passed.
     DeferredTooLong(Box<Self>),
 }
@@ -173,6 +179,8 @@ impl Reason {
             Self::Paused => "paused".to_owned(),
             Self::Unpublished => "unpublished".to_owned(),
             Self::DuplicateAddress => "duplicate_address".to_owned(),
+            Self::ParallelRun => "parallel_run".to_owned(),
+            Self::AlreadySent => "already_sent".to_owned(),
             Self::BetterHour => "better_hour".to_owned(),
             Self::SplitPending => "split_pending".to_owned(),
             Self::Struggle(words) => format!("{STRUGGLE}{words}"),
@@ -227,6 +235,10 @@ const N_PERMISSION_RULES: usize = 3;
 
 /// Evaluates an intent against the customer's state, including the turn's earlier grants.
 pub(super) fn rule(turn: &Turn<'_>, intent: &Intent<'_>) -> Ruling {
+    // A fallback or a digest item can be older than the parallel run.
+    if !intent.holds_its_instance() && turn.is_in_parallel_run(intent) {
+        return Ruling::Refuse(Reason::ParallelRun);
+    }
     if waits_for_split(turn, intent) {
         return Ruling::Defer {
             until: turn.stamp.plus(HOLD_RECHECK_MIN),

@@ -31,6 +31,7 @@ pub use self::tracking::{LogEntry, SendRecord, TrackedMessage};
 use super::address::Address;
 use super::effect::BatchedMessage;
 use super::inbox::Inbox;
+use super::parallel_run::record::RunRecord;
 use crate::kernel::{Empty, Measure, MeasureInMemory, RECORD_SIZE_BYTES};
 
 /// Maximum number of a customer's devices, on all channels together. A person has a few, and each
@@ -58,6 +59,8 @@ pub struct Contact {
     pub inbox: Inbox,
     /// Push devices, and recent removals of devices.
     pub devices: BTreeMap<AddressId, DeviceEntry>,
+    /// The records of parallel runs, oldest first.
+    pub run_records: Vec<RunRecord>,
 }
 
 /// Why a channel is not used.
@@ -96,6 +99,7 @@ impl Empty for Contact {
         reservations: Vec::new(),
         inbox: BTreeMap::new(),
         devices: BTreeMap::new(),
+        run_records: Vec::new(),
     };
 }
 
@@ -160,6 +164,7 @@ impl Measure for Contact {
             + self.devices.size_bytes()
             + digests.sum::<usize>()
             + self.reservations.size_bytes()
+            + self.run_records.size_bytes()
             + self.inbox.values().map(Measure::size_bytes).sum::<usize>()
             + self
                 .messages
@@ -178,6 +183,7 @@ impl MeasureInMemory for Contact {
         self.size_bytes()
             + n_records * 2 * size_of::<CountedMessage>()
             + self.reservations.len() * size_of::<Reservation>()
+            + self.run_records.len() * size_of::<RunRecord>()
             + self.messages.len() * size_of::<TrackedMessage>()
     }
 }

@@ -169,6 +169,15 @@ impl Holdings {
         gone.contact.counted.clone_from(&self.contact.counted);
         (gone.contact.reservations).clone_from(&self.contact.reservations);
         gone.journeys.timers.clone_from(&self.journeys.timers);
+        // Like its memory, a journey's records go to each side that has entered it.
+        let records = &mut self.contact.run_records;
+        let of_taken = records
+            .iter()
+            .filter(|it| taken.journeys.contains(&it.journey));
+        gone.contact.run_records = of_taken.cloned().collect();
+        records.retain(|it| {
+            left.journeys.contains(&it.journey) || !taken.journeys.contains(&it.journey)
+        });
         self.move_instances(&taken.instances, &mut gone);
         for journey in &taken.journeys {
             let memory = if left.journeys.contains(journey) {

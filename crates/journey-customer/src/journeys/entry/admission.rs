@@ -65,7 +65,8 @@ impl<'a> Turn<'a> {
 
     /// Entries triggered by the end of an instance. Held-out and restarted instances trigger none.
     pub(in crate::journeys) fn enter_after(&mut self, ended: &Instance, ending: &Ending) {
-        let Some(journeys) = self.context.catalog.entries_after.get(&ended.journey) else {
+        let catalog = self.context.catalog;
+        let Some(journeys) = catalog.entries_after.get(&ended.journey) else {
             return;
         };
         let outcome = ending.outcome();
@@ -80,8 +81,11 @@ impl<'a> Turn<'a> {
         }
         let journey = ended.journey.clone();
         let entry = &EntrySource::AfterJourney(Arc::new(EndedJourney { journey, outcome }));
+        // A parallel run triggers no live journey.
+        let is_parallel = |it: &JourneyId| catalog.is_parallel_run(it);
+        let follows = |it: &&JourneyId| !is_parallel(&ended.journey) || is_parallel(it);
         self.enter_for(ended.number, |turn| {
-            for journey in journeys {
+            for journey in journeys.iter().filter(follows) {
                 turn.enter_by_state(journey, entry);
             }
         });

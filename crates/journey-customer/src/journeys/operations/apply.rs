@@ -67,7 +67,10 @@ impl OverrideFact {
                 state.overrides.savepoints.remove(&(*instance, *operation));
                 forget_ended(state, *instance);
             }
-            Self::JourneyForgotten { journey } => forget_journey(state, journey),
+            Self::JourneyForgotten { journey } => {
+                forget_journey(state, journey);
+                state.on_journey_forgotten(journey);
+            }
             Self::Placed(placement) => place(state, placement),
             Self::Restored(restoration) => restore(state, restoration),
         }

@@ -77,6 +77,14 @@ const REFUSALS: &[(&str, &str)] = &[
     ("launch_cancelled", "the launch was cancelled or reverted"),
     ("min_gap", "the last entry was less than `min_gap` ago"),
     ("no_consent", "the customer has no consent for this purpose"),
+    (
+        "parallel_run",
+        "the journey is in a parallel run, and sends nothing",
+    ),
+    (
+        "already_sent",
+        "the tool that the journey replaces had already sent the message",
+    ),
     ("paused", "the journey was paused"),
     ("quiet_hours", "quiet hours were in effect"),
     (

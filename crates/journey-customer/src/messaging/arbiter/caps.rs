@@ -26,6 +26,7 @@ use crate::kernel::{CustomerState, Turn};
 use crate::messaging::contact::reservation::Reservation;
 use crate::messaging::contact::{CountedMessage, FreedCapSlot};
 use crate::messaging::effect::OutboxRow;
+use crate::messaging::parallel_run::record::{RunRecord, RunRecordKind};
 
 /// The customer and the time for which caps are evaluated.
 #[derive(Clone, Copy)]
@@ -66,7 +67,8 @@ pub(super) fn check_caps(
     }
     let sender = candidate.sender;
     let look = CapContext::of(turn, sender);
-    let counted = counted(look);
+    let mut counted = counted(look);
+    counted.extend(of_runs(look, |it| counts_for(look, sender, it)));
     let mut free = Vec::new();
     let mut first: Option<Hold> = None;
     for channel in channels {
@@ -135,6 +137,50 @@ fn counted(look: CapContext<'_>) -> Vec<Counted<'_>> {
         at: it.at,
     });
     waiting.chain(dispatched).chain(reserved(look)).collect()
+}
+
+/// A parallel run counts the messages that parallel runs would have sent. After going live, the
+/// journey counts the other tool's sends of its campaign. No other sender counts either.
+fn counts_for(look: CapContext<'_>, sender: Sender<'_>, record: &RunRecord) -> bool {
+    if look.catalog.is_parallel_run(sender.journey) {
+        record.kind == RunRecordKind::WouldSend
+    } else {
+        record.is_external() && record.journey == *sender.journey
+    }
+}
+
+/// The selected records of parallel runs, as messages of their journeys.
+fn of_runs(
+    look: CapContext<'_>,
+    is_selected: impl Fn(&RunRecord) -> bool,
+) -> impl Iterator<Item = Counted<'_>> {
+    let records = look.state.contact.run_records.iter();
+    records
+        .filter(move |it| is_selected(it))
+        .filter_map(move |it| {
+            let message = CapQuery {
+                journey: &it.journey,
+                purpose: &look.catalog.newest_plan(&it.journey)?.policy.purpose,
+                channel: &it.channel,
+            };
+            Some(Counted { message, at: it.at })
+        })
+}
+
+/// The cap that the other tool's earlier sends had filled at the time of this row.
+pub(super) fn exceeded_by(turn: &Turn<'_>, sender: Sender<'_>, row: &RunRecord) -> Option<Reason> {
+    let look = CapContext {
+        at: row.at,
+        ..CapContext::of(turn, sender)
+    };
+    let earlier: Vec<_> = of_runs(look, |it| it.is_external() && it.at < row.at).collect();
+    let held = hold(
+        look,
+        sender.caps,
+        CapQuery::of(sender, &row.channel),
+        &earlier,
+    )?;
+    matches!(held.reason, Reason::CapReached(_)).then_some(held.reason)
 }
 
 /// The open reservations, whose contacts can be made at any moment.

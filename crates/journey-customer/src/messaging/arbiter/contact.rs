@@ -67,6 +67,8 @@ fn denial_reason(reason: Reason, reach: impl FnOnce() -> Reach) -> DenialReason 
         | Reason::DigestChanged
         | Reason::Unpublished
         | Reason::DuplicateAddress
+        | Reason::ParallelRun
+        | Reason::AlreadySent
         | Reason::DeferredTooLong(_) => unreachable!("only an intent is refused for {reason:?}"),
     }
 }

@@ -22,10 +22,14 @@ pub(super) fn check_precedence(
     };
     let journey = &intent.instance.journey;
     let own_rank = rank(turn, intent.plan, intent.instance.number);
+    // A parallel run holds back no live journey.
+    let catalog = turn.context.catalog;
+    let competes =
+        |it: &Instance| !catalog.is_parallel_run(&it.journey) || catalog.is_parallel_run(journey);
     for (name, group) in turn.context.catalog.policies.groups_of(journey) {
         let check_recovery = |instance: &Instance| {
             let is_active = instance.parked.is_none() && !instance.held_out;
-            let is_other = is_active && instance.journey != *journey;
+            let is_other = is_active && instance.journey != *journey && competes(instance);
             let is_in = || {
                 group
                     .journeys

@@ -46,6 +46,14 @@ pub(in crate::messaging) fn gate(turn: &Turn<'_>, dispatch: &Dispatch<'_>) -> Cl
     if permission != Clearance::Go {
         return permission;
     }
+    // The message can be older than the parallel run.
+    if turn
+        .context
+        .catalog
+        .is_parallel_run(dispatch.request.journey)
+    {
+        return Clearance::Suppress(Reason::ParallelRun);
+    }
     if queries::is_held_out(turn, dispatch.purpose) {
         return Clearance::Suppress(Reason::GlobalHoldout);
     }

@@ -43,6 +43,11 @@ pub(super) fn hold(turn: &Turn<'_>, sender: Sender<'_>) -> Option<Hold> {
     })
 }
 
+/// Whether quiet hours apply to the sender at an instant.
+pub(super) fn is_quiet_at(turn: &Turn<'_>, sender: Sender<'_>, at: Timestamp) -> bool {
+    hours_of(turn, sender).any(|it| end_after(turn, sender, it, at) > at)
+}
+
 /// When quiet hours next begin for a message, or for any item of a digest.
 pub(in crate::messaging) fn quiet_hours_at(turn: &Turn<'_>, row: &OutboxRow) -> Option<Timestamp> {
     row.message()?;

@@ -86,7 +86,7 @@ impl Contact {
     }
 
     /// The answer that [`Self::allows`] follows; `None` if the default applies.
-    pub(super) fn deciding_answer(
+    pub(in crate::messaging) fn deciding_answer(
         &self,
         purpose: &str,
         channel: ResolvedChannel<'_>,

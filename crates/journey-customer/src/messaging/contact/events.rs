@@ -183,6 +183,7 @@ impl<'a> Turn<'a> {
         let has_suppressed = self.record_report(event, mode);
         self.track_open_or_click(event);
         self.mark_inbox_message(event);
+        self.record_external_send(event);
         let has_opted_out = self.record_trait_opt_outs(event, opt_outs);
         if self.record_consent(event) || has_suppressed || has_opted_out {
             self.withdraw_ineligible();

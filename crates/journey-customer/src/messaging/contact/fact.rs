@@ -17,6 +17,7 @@ use crate::kernel::{Change, Count, CustomerState, FactMeta};
 use crate::messaging::contact;
 use crate::messaging::effect::{BatchedMessage, OutboxRow};
 use crate::messaging::inbox::InboxMessage;
+use crate::messaging::parallel_run::record::{self, RunRecord, RunRecordKind};
 
 /// A change to the customer's contact state.
 #[derive(Debug, Clone, PartialEq)]
@@ -157,6 +158,13 @@ pub enum ContactFact {
         /// The reason code.
         reason: String,
     },
+    /// A parallel run decided on a message, or a row of its send log arrived.
+    RunRecorded {
+        /// The instance that asked for the message; `None` for a row.
+        instance: Option<InstanceNumber>,
+        /// The record.
+        record: Box<RunRecord>,
+    },
     /// The timeline entry for an opt-out that was applied in its widest sense.
     OptOutWidened {
         /// The part of the event that was not understood.
@@ -216,6 +224,11 @@ impl ContactFact {
             Self::ReservationDenied {
                 purpose, reason, ..
             } => FactMeta::new().shown().payload(purpose).and_payload(reason),
+            // Other facts show skips, deferrals and rows in the timeline.
+            Self::RunRecorded { instance, record } => instance
+                .filter(|_| record.kind == RunRecordKind::WouldSend)
+                .map_or(FactMeta::new(), |it| FactMeta::new().shown_for(it))
+                .payload(record),
             Self::OptOutWidened { warning } => FactMeta::new().shown().payload(warning),
         }
     }
@@ -286,6 +299,7 @@ impl ContactFact {
                 reservation,
                 keep_since,
             } => reservation::store(&mut contact.reservations, reservation, *keep_since),
+            Self::RunRecorded { record, .. } => record::store(&mut contact.run_records, record),
             Self::OptOutWidened { .. }
             | Self::AnswerKeptForSplit { .. }
             | Self::ReservationDenied { .. } => {}

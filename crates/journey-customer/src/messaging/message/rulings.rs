@@ -21,6 +21,7 @@ use crate::messaging::effect::fact::{EffectFact, MessageGranted};
 use crate::messaging::effect::{DigestItems, FallbackScope, Recipient};
 use crate::messaging::intent::{Intent, IntentOrigin};
 use crate::messaging::message;
+use crate::messaging::parallel_run::RunRecordKind;
 use crate::messaging::receipts::status::SkippedMessage;
 use crate::messaging::transactional::ADDRESS_SUPPRESSED;
 
@@ -96,8 +97,14 @@ impl<'a> Turn<'a> {
             self.queues.depth = intent.depth;
             if self.budget.is_spent() && intent.holds_its_instance() {
                 self.queues.intents.push(intent);
+            } else if self.claim_external_send(&intent) {
+                let cause = SkipCause::Rule(Reason::AlreadySent);
+                self.record_skipped(&intent, &cause);
+                self.continue_as_sent(&intent, Departure::Refused(cause.code()));
             } else {
-                self.join_global_holdout_by(&intent);
+                if !self.is_in_parallel_run(&intent) {
+                    self.join_global_holdout_by(&intent);
+                }
                 let ruling = arbiter::rule(self, &intent);
                 self.apply_ruling(&intent, ruling);
             }
@@ -119,6 +126,7 @@ impl<'a> Turn<'a> {
                 n_fallbacks,
                 held,
             } => match self.write_unless_skipped(intent, &channel) {
+                Ok(_) if self.is_in_parallel_run(intent) => self.withhold(intent, channel),
                 Ok((variant, message)) => {
                     let why = match variant.why {
                         Some(notes) => format!("{why}; {notes}"),
@@ -148,6 +156,12 @@ impl<'a> Turn<'a> {
                 }
             },
             Ruling::Defer { until, reason } => self.defer(intent, until, &reason),
+            // A digest is shared with live journeys.
+            Ruling::Gather { reason, .. } if self.is_in_parallel_run(intent) => {
+                let cause = SkipCause::Rule(reason);
+                self.record_skipped(intent, &cause);
+                self.continue_as_sent(intent, Departure::Refused(cause.code()));
+            }
             Ruling::Gather { cap, until, reason } => {
                 self.add_to_digest(intent, &cap, until, &reason)
             }
@@ -159,12 +173,31 @@ impl<'a> Turn<'a> {
         }
     }
 
+    /// Records the message of a parallel run instead of granting it.
+    fn withhold(&mut self, intent: &Intent<'a>, channel: Channel) {
+        if let Err(reason) = self.allow_message(intent)
+            && let Some(position) = self.position(intent.instance.number)
+        {
+            return self.park(&position.instance, reason);
+        }
+        self.record_would_send(intent, channel);
+        self.continue_as_sent(intent, Departure::Done);
+    }
+
+    /// Continues at `next`, as after a delivery.
+    fn continue_as_sent(&mut self, intent: &Intent<'a>, how: Departure) {
+        if let Some(position) = self.position(intent.instance.number) {
+            self.go_to(&position, how, position.step.next);
+        }
+    }
+
     /// Keeps the instance at its step until the next ruling on the message.
     fn defer(&mut self, intent: &Intent<'a>, until: Timestamp, reason: &Reason) {
         let Some(position) = self.position(intent.instance.number) else {
             return;
         };
         self.record_deferred(intent, until, reason);
+        self.record_run_decision(intent, RunRecordKind::Deferred, &reason.code());
         let timer = ArmedTimer {
             due_at: (intent
                 .scope
@@ -189,6 +222,7 @@ impl<'a> Turn<'a> {
     /// Records why a message is not granted; for a digest, once for each item.
     pub(in crate::messaging) fn record_skipped(&mut self, intent: &Intent<'a>, cause: &SkipCause) {
         let (status, reason) = (cause.status(), &cause.code());
+        self.record_run_decision(intent, RunRecordKind::Skipped, reason);
         let instances = match intent.digest() {
             Some(digest) => digest
                 .messages

@@ -4,6 +4,7 @@ use journey_types::{CapId, Channel, EffectKey, Timestamp};
 
 use super::{effect_number, number};
 use crate::messaging::inbox::InboxMessage;
+use crate::messaging::parallel_run::record::{RunRecord, RunRecordKind};
 use crate::messaging::{
     AddressFact, Assignee, BatchedMessage, ConsentScope, ContactFact, Digest, EffectFact,
     MessageGranted, Outcome, Reservation, WorkEmitted, sender_name,
@@ -70,6 +71,7 @@ pub(super) fn contact(fact: &ContactFact, out: &mut Phrases) {
             let parts: [&str; 4] = [sender_name(sender), &channels, purpose, reason];
             out.push(Phrase::ReservationDenied, &parts.map(PhraseValue::Text));
         }
+        ContactFact::RunRecorded { record, .. } => run_record(record, out),
         ContactFact::SendAccepted { .. } => {
             out.push(Phrase::Text, &["transactional message accepted".into()]);
         }
@@ -105,6 +107,16 @@ fn inbox(effect: EffectKey, message: Option<&InboxMessage>, out: &mut Phrases) {
         Phrase::StatusChanged,
         &[effect_number(effect), place.into()],
     );
+}
+
+fn run_record(record: &RunRecord, out: &mut Phrases) {
+    let (message, channel) = (&record.message, &record.channel);
+    let text = if record.kind == RunRecordKind::WouldSend {
+        format!("parallel run: step {message} would send on {channel}; nothing was sent")
+    } else {
+        "parallel run updated".to_owned()
+    };
+    out.push(Phrase::Text, &[text.as_str().into()]);
 }
 
 fn reservation_set(reservation: &Reservation, out: &mut Phrases) {
