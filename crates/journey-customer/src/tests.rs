@@ -48,6 +48,7 @@ mod message_log;
 mod needed_versions;
 mod operations;
 mod opt_outs;
+mod parallel_runs;
 mod pauses;
 mod policies;
 mod policy_laws;

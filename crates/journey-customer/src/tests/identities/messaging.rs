@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::people::People;
+use crate::tests::parallel_runs::{REST, WELCOME, queued};
 use crate::tests::reservations::{command, summary};
 use crate::tests::transactional::{DOCUMENTS, attempts, reset};
 use crate::{Command, Rejection, Reply, SendRejection};
@@ -152,4 +153,26 @@ fn the_privacy_page_does_not_opt_out_an_address_that_another_customer_has() {
         people.script(&format!("a unsubscribed @source={source}"));
         assert_eq!(people.states["c"].outbox.len(), n_queued, "{source}");
     }
+}
+
+#[test]
+fn the_records_of_a_parallel_run_follow_merges_splits_and_erasures() {
+    let sent = "external_message_sent campaign=7 message=2";
+    let script = format!("anonymous:1 signed_up; anonymous:1 {sent}; b seen; anonymous:1 merge b");
+    let mut people = People::after(&format!("{WELCOME}{REST}"), &script);
+    let n_records = |people: &People, id: &str| people.states[id].contact.run_records.len();
+    assert_eq!(n_records(&people, "b"), 2);
+
+    let mut live = people.clone();
+    live.catalog = Arc::new(live.catalog.with_parallel_runs_live());
+    live.script("b after 3h");
+    assert!(live.states["b"].instances.is_empty() && queued(&live.states["b"]).is_empty());
+
+    people.script("anonymous:1 split");
+    assert_eq!(
+        ["anonymous:1", "b"].map(|it| n_records(&people, it)),
+        [2, 0]
+    );
+    people.script("anonymous:1 erase");
+    assert!(people.states.keys().all(|it| n_records(&people, it) == 0));
 }
