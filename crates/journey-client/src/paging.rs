@@ -116,6 +116,7 @@ macro_rules! paged {
 
 paged! {
     ChangeRejectedEventsRequest => ChangeRejectedEventsResponse, add_page;
+    CompareParallelRunRequest => CompareParallelRunResponse, crate::add_comparison;
     CountAudienceRequest => CountAudienceResponse;
     ForecastRequest => ForecastResponse;
     ProofreadRequest => ProofreadResponse, crate::add_proofreading;

@@ -6,6 +6,7 @@ mod inside;
 mod list;
 mod message_log;
 mod one;
+mod parallel_run;
 mod predictions;
 mod recipients;
 mod search;
@@ -185,6 +186,15 @@ impl CustomerService for CustomerApi {
         let scope = RequestScope::of(request.metadata())?;
         let attempt = || search::search(&self.node, &scope, request.get_ref());
         self.node.read(&scope, attempt).await.map(Response::new)
+    }
+
+    async fn compare_parallel_run(
+        &self,
+        request: Request<wire::CompareParallelRunRequest>,
+    ) -> Result<Response<wire::CompareParallelRunResponse>, Status> {
+        let scope = RequestScope::of(request.metadata())?;
+        let page = Box::pin(parallel_run::page(&self.node, &scope, request.get_ref()));
+        page.await.map(Response::new)
     }
 
     async fn list_messages(

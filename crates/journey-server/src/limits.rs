@@ -68,6 +68,8 @@ pub(crate) const RETRY_PAGE_MAX: Duration = Duration::from_secs(2);
 /// Time budget for one page of a proofreading: long compared with compiling the request's files, and
 /// short enough for a progress bar.
 pub(crate) const PROOFREAD_PAGE_MAX: Duration = Duration::from_secs(1);
+/// Time budget for one page of the report of a parallel run: short enough for a progress bar.
+pub(crate) const COMPARISON_PAGE_MAX: Duration = Duration::from_secs(1);
 /// Maximum length of the example of a proofreading problem. A render error can quote a long value.
 pub(crate) const PROOFREAD_EXAMPLE_CHARS_MAX: usize = 256;
 /// Interval at which a worker's credit is rebalanced across nodes. A broken stream to another node

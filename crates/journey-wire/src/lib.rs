@@ -17,6 +17,7 @@ mod exact;
 mod finding;
 mod instant;
 mod message_status;
+mod parallel_run;
 mod report;
 mod slots;
 mod stream;
@@ -29,6 +30,7 @@ pub use exact::{ExactFault, exact_map, exact_value, read_map, read_value};
 pub use finding::{FindingSubject, are_nodes_healthy, restore_source};
 pub use instant::{timestamp_from_wire, timestamp_to_wire};
 pub use message_status::{message_status_name, message_status_to_wire};
+pub use parallel_run::add_comparison;
 pub use report::{
     funnel_from_wire, funnel_to_wire, labels_from_wire, report_from_wire, report_query_from_wire,
     report_range_from_wire, report_to_wire,

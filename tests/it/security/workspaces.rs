@@ -176,6 +176,7 @@ async fn nothing_is_seen_or_changed_across_workspaces() -> anyhow::Result<()> {
         "AudienceService/Proofread" proofread ProofreadRequest
         "ForecastService/Forecast" forecast ForecastRequest
         "CareService/ListQueues" list_queues ListQueuesRequest
+        "CustomerService/CompareParallelRun" compare_parallel_run CompareParallelRunRequest
         "CustomerService/FindCustomers" find_customers FindCustomersRequest
         "CustomerService/SearchCustomers" search_customers SearchCustomersRequest
         "CustomerService/ListCustomers" list_customers ListCustomersRequest

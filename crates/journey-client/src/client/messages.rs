@@ -35,6 +35,11 @@ impl Client {
         get_inbox_email, message_service, GetInboxEmailRequest => GetInboxEmailResponse
     );
     unary!(
+        /// Compares one page of a parallel run with the other tool's send log.
+        compare_parallel_run, customer_service,
+        CompareParallelRunRequest => CompareParallelRunResponse
+    );
+    unary!(
         /// Lists one page of the message log of a customer or a journey.
         list_messages, customer_service, ListMessagesRequest => ListMessagesResponse
     );

@@ -67,6 +67,7 @@ pub(super) async fn export(
         ("care", read_json(&care).map_err(internal)?),
         ("inbox", read_json(&inbox).map_err(internal)?),
         ("reservations", reservations(state)),
+        ("parallel_runs", run_records(state)),
         ("transactional_messages", transactional_messages(state)),
         ("format", text(FORMAT)),
         ("exported_at", text(node.now())),
@@ -368,6 +369,19 @@ fn suppressions(state: &CustomerState) -> Value {
         ])
     });
     Value::List(suppressed.collect())
+}
+
+fn run_records(state: &CustomerState) -> Value {
+    let records = state.contact.run_records.iter().map(|it| {
+        object([
+            ("journey", text(&it.journey)),
+            ("message", text(&it.message)),
+            ("at", text(it.at)),
+            ("sent_by_other_tool", Value::Bool(it.is_external())),
+            ("reason", text(&it.reason)),
+        ])
+    });
+    Value::List(records.collect())
 }
 
 fn reservations(state: &CustomerState) -> Value {

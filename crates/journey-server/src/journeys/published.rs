@@ -237,6 +237,10 @@ fn journey_to_wire(
             .canary(id)
             .map(|it| it.size().to_string())
             .unwrap_or_default(),
+        parallel_run: plan.parallel_run.as_ref().map(|it| wire::ParallelRun {
+            campaigns: it.campaigns.clone(),
+            live: it.is_live,
+        }),
         archived: catalog.is_archived(DocumentKind::Journey, id.as_str()),
         workspace: workspace_of(&catalog.owners, DocumentKind::Journey, id.as_str()),
     })

@@ -253,6 +253,11 @@ impl Edit {
                 let triggers: Vec<_> = plan.entry.iter().map(|rule| &rule.trigger).collect();
                 (triggers, plan.qualification().map(Expression::source))
             });
+            if live.is_parallel_run() != new.is_parallel_run() {
+                return Err(format!(
+                    "journey `{id}` would start or stop sending for all customers at once; publish the change of `parallel_run` separately from the canary"
+                ));
+            }
             if ways != new_ways {
                 return Err(format!(
                     "journey `{id}` has different triggers from its live version, so the two cannot be compared; publish the change of `entry` separately from the canary"
