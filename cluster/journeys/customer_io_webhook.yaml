@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=journeyd.schema.json
-# Takes over the opt-outs in Customer.io's reporting webhook. Use `verify = "customer-io"`. See
-# docs/data/inbound-webhooks.md.
+# Takes over the opt-outs in Customer.io's reporting webhook, and its sends for a parallel run. Use
+# `verify = "customer-io"`. See docs/data/inbound-webhooks.md.
 #
 # A topic that is turned off opts out of every purpose except `service`. To keep a topic apart, add a rule with the
 # property `purpose`.
@@ -24,7 +24,33 @@ events:
     customer_id: body.data.customer_id
     id: body.event_id
     occurred_at: timestamp(body.timestamp)
+  # The send log of a parallel run. Broadcasts and transactional messages have no campaign.
+  - where: >-
+      body.metric == 'sent' && body.data.campaign_id != null
+      && !(body.?object_type.orValue('') in ['webhook', 'slack'])
+    name: "'external_message_sent'"
+    customer_id: >-
+      body.data.?customer_id.orValue(null) in [null, ''] ? 'email:' + body.data.recipient.lowerAscii()
+      : body.data.customer_id
+    id: body.event_id
+    occurred_at: timestamp(body.timestamp)
+    properties: { campaign: body.data.campaign_id, message: "body.data.?action_id.orValue('')" }
 tests:
+  - name: a sent message is a row of the send log
+    body:
+      event_id: d
+      timestamp: 1767258000
+      metric: sent
+      object_type: email
+      data: { customer_id: "42", campaign_id: 7, action_id: 1, recipient: ann@example.org }
+    expect: [{ name: external_message_sent, customer_id: "42", properties: { campaign: 7, message: 1 } }]
+  - name: a row without an id belongs to the address
+    body:
+      event_id: e
+      timestamp: 1767258000
+      metric: sent
+      data: { customer_id: null, campaign_id: 7, recipient: Ann@example.org }
+    expect: [{ name: external_message_sent, customer_id: "email:ann@example.org" }]
   - name: an unsubscribe opts out the address and the customer
     body:
       event_id: 01E4C4CT6YDC7Y5M7FE1GWWPQJ

@@ -89,7 +89,7 @@ pub(crate) use self::journey::{
 pub(crate) use self::mail::MailCommand;
 pub(crate) use self::mcp::McpArguments;
 pub(crate) use self::message::{MessageArguments, MessageCommand, TestArguments};
-pub(crate) use self::migrate::MigrateCommand;
+pub(crate) use self::migrate::{MigrateCommand, RunReportArguments, SendLogArguments};
 pub(crate) use self::operation::{
     AskerArguments, CareArguments, InsideArguments, LaunchArguments, OperationCommand,
     PublishArguments,
@@ -230,11 +230,12 @@ pub enum Command {
   journeyctl schema gaps
   journeyctl schema infer events.jsonl > schema.yaml")]
     Schema(SchemaCommand),
-    /// Translate the templates and campaigns of another tool.
+    /// Translate the templates and campaigns of another tool, and compare both tools.
     #[command(subcommand)]
     #[command(after_help = "Examples:
   journeyctl migrate template welcome.liquid
-  journeyctl migrate campaign campaign.json templates.json")]
+  journeyctl migrate campaign campaign.json templates.json
+  journeyctl migrate report welcome")]
     Migrate(MigrateCommand),
     /// List, claim and complete the tasks in human task queues.
     #[command(subcommand)]

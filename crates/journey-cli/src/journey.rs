@@ -14,6 +14,7 @@ mod verdicts;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
+use journey_client::parallel_run::is_parallel_run;
 use journey_client::wire::diagnostic::Severity;
 use journey_client::{Client, Pages, wire};
 use journey_model::{DirectiveText, Verb};
@@ -408,6 +409,7 @@ fn state_of(journey: &wire::Journey) -> String {
         (None, None) => "running in part",
     };
     let mut parts = vec![state.to_owned()];
+    parts.extend(is_parallel_run(journey).then(|| "parallel run (sends nothing)".to_owned()));
     parts.extend((!journey.canary.is_empty()).then(|| format!("canary for {}", journey.canary)));
     let earlier = journey.inside_by_version.range(..journey.version);
     parts.extend(earlier.map(|(version, n)| format!("{n} on version {version}")));

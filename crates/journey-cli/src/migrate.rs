@@ -1,5 +1,8 @@
 //! `journeyctl migrate`: translates the templates and campaigns of other tools.
 
+mod report;
+mod send_log;
+
 use std::io::Read as _;
 use std::path::Path;
 use std::process::ExitCode;
@@ -26,6 +29,8 @@ pub(crate) async fn run(
     let (files, dry_run) = match command {
         MigrateCommand::Template { file, from } => return template(&file, from, output),
         MigrateCommand::Campaign { files, dry_run } => (files, dry_run),
+        MigrateCommand::SendLog(it) => return send_log::run(it, nodes, workspace, output).await,
+        MigrateCommand::Report(it) => return report::run(it, nodes, workspace, output).await,
     };
     let mut exports = Vec::new();
     for file in files {

@@ -9,7 +9,7 @@
 //!                                └► XML elements ────────► traces ─────────────────────► events
 //! ```
 //!
-//! Entry points: [`read_events`], [`read_customers`] and [`read_import_list`].
+//! Entry points: [`read_events`], [`read_customers`], [`read_import_list`] and [`read_send_log`].
 
 mod input_file;
 
@@ -17,6 +17,7 @@ mod events;
 mod format;
 
 mod customers;
+mod send_logs;
 
 mod error;
 mod remark;
@@ -35,10 +36,11 @@ pub use events::{BadLine, read_events, read_events_with_defaults};
 pub use format::{LineFormat, MapError};
 pub use input_file::{InputFile, IsOver, ensure_readable, size_bytes};
 pub use remark::Remark;
+pub use send_logs::read_send_log;
 pub use sorter::{Sortable, Sorted, Sorter};
 pub use table::{
     CustomerListReader, ImportColumn, ImportDoubt, ImportKind, ImportMapping, ImportOptions,
-    ImportPlan, ImportRole, ImportScope, ImportTable, MapReader, RowPlace,
+    ImportPlan, ImportRole, ImportScope, ImportTable, LoggedSend, MapReader, RowPlace,
 };
 
 #[cfg(test)]

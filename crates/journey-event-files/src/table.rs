@@ -9,6 +9,7 @@ mod import;
 mod layout;
 mod map_reader;
 mod row;
+mod send_log;
 
 pub use self::customer_list::CustomerListReader;
 pub use self::import::{
@@ -17,6 +18,8 @@ pub use self::import::{
 };
 pub use self::map_reader::MapReader;
 pub use self::row::RowPlace;
+pub use self::send_log::LoggedSend;
+pub(crate) use self::send_log::SendLogReader;
 
 #[cfg(test)]
 mod tests;

@@ -66,6 +66,8 @@ const state = () => JSON.stringify([
 ]);
 
 async function readOnlyTools() {
+  const withheld = 'journey: withheld\nparallel_run: {}\nentry: [ { event: moved } ]\nsteps: { rest: { delay: 1d } }\n';
+  ctl('admin', 'journey', 'publish', file('withheld.yaml', withheld));
   const before = state();
   const agent = await connect('admin');
   const yaml = withContent(withTest(journey('2d'), 'hello'));
@@ -80,6 +82,7 @@ async function readOnlyTools() {
     list_skip_reasons: [{}, /^[{[]/],
     list_operations: [{}, /^[{[]/],
     explain_customer: [{ customer: signUp.customer_id }, /"journey":"welcome"/],
+    compare_parallel_run: [{ journey: 'withheld' }, /Nothing to compare/],
     check: [{ yaml }, /"id":"welcome"/],
     test: [{ yaml }, /"passed":true/],
     plan: [{ yaml }, /"planId"/],

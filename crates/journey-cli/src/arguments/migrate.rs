@@ -2,8 +2,9 @@
 
 use std::path::PathBuf;
 
-use clap::Subcommand;
+use clap::{Args, Subcommand};
 use journey_migrate::Dialect;
+use journey_types::TimeSpan;
 
 /// `journeyctl migrate …`
 #[derive(Debug, Subcommand)]
@@ -38,4 +39,52 @@ pub enum MigrateCommand {
         #[arg(long)]
         dry_run: bool,
     },
+    /// Load the old tool's send log for the journeys that have a `parallel_run`.
+    ///
+    /// The CSV file needs a column for the time (`sent`, `sent_at` or `timestamp`), for the customer
+    /// (`customer_id`, `email` or `recipient`) and for the campaign (`campaign_id`, `campaign` or
+    /// `flow_id`). A column for the message (`action_id`, `message` or `step`) makes the comparison
+    /// exact. Loading a row again changes nothing. Unreadable rows and unknown customers are listed,
+    /// and the exit code is 1. Needs the role `care`.
+    #[command(after_help = "Examples:
+  journeyctl migrate send-log deliveries.csv
+  journeyctl migrate send-log recipients.csv --journey welcome --zone Europe/Berlin")]
+    SendLog(SendLogArguments),
+    /// Compare a journey's parallel run with the old tool's send log.
+    ///
+    /// Lists each difference, and the sends that broke an opt-out, quiet hours or a frequency cap.
+    /// Needs the role `care`.
+    #[command(after_help = "Examples:
+  journeyctl migrate report welcome
+  journeyctl migrate report welcome --since 2026-01-05 --until 2026-01-12 --tolerance 1h -o json")]
+    Report(RunReportArguments),
+}
+
+/// `journeyctl migrate send-log …`
+#[derive(Debug, Args)]
+pub struct SendLogArguments {
+    /// The CSV file.
+    pub file: PathBuf,
+    /// The journey of the rows that name no campaign.
+    #[arg(long, value_name = "ID")]
+    pub journey: Option<String>,
+    /// The time zone of times without an offset.
+    #[arg(long, default_value = "UTC")]
+    pub zone: String,
+}
+
+/// `journeyctl migrate report …`
+#[derive(Debug, Args)]
+pub struct RunReportArguments {
+    /// The journey.
+    pub journey: String,
+    /// Sends that are at most this far apart count as the same [default: 15m].
+    #[arg(long, value_name = "DURATION", value_parser = TimeSpan::parse)]
+    pub tolerance: Option<TimeSpan>,
+    /// Compare from this time on, and take the log as complete from then [default: its first row].
+    #[arg(long, value_name = "TIME")]
+    pub since: Option<String>,
+    /// Compare up to this time, and take the log as complete until then [default: its last row].
+    #[arg(long, value_name = "TIME")]
+    pub until: Option<String>,
 }

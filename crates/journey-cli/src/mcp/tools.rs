@@ -99,6 +99,12 @@ pub(super) const READ_ONLY: &[Tool] = &[
         required("customer", Text, Positional, "The customer's ID."),
         optional("journey", Text, Flag("--journey"), "Only this journey, also if the customer never entered it."),
     ]),
+    tool("compare_parallel_run", "migrate report",
+        "Compares a journey's parallel run with the send log of the tool that it replaces, and explains each \
+         difference. Needs the role `care`.", &[
+        JOURNEY,
+        optional("tolerance", Text, Flag("--tolerance"), "Sends this close count as the same. Default: 15m."),
+    ]),
     tool("check", "journey check --online",
         "Validates YAML against the published documents, and returns errors and warnings.", &[YAML]),
     tool("test", "journey test --online",

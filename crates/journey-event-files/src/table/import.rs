@@ -28,6 +28,7 @@ pub use self::mapping::ImportMapping;
 pub use self::plan::ImportPlan;
 pub use self::role::{ImportRole, ImportScope};
 pub use self::values::ImportKind;
+pub(super) use self::values::read_date;
 use self::vendors::Vendor;
 use super::customer_list::is_fence;
 use super::layout::{Layout, Wanted};

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use journey_edit::{Value, append, id_from_title, locate};
+use journey_model::limits::LINE_SIZE_BYTES_MAX;
 use journey_model::{Catalog, Severity, Source};
 use serde::Serialize;
 use serde_json::Value as Json;
@@ -48,6 +49,12 @@ pub(super) struct Draft {
     /// Step ids by the ids of the tool.
     pub(super) ids: BTreeMap<String, String>,
     steps: Value,
+    /// The campaign's id and name in the tool's send log.
+    campaign: Value,
+    /// The same for each action, by its id.
+    log_names: BTreeMap<String, Value>,
+    /// The entries of `log_names` that are messages, by step.
+    messages: Value,
     contents: BTreeMap<String, Value>,
     notes: Vec<String>,
 }
@@ -60,7 +67,7 @@ impl Draft {
         dialect: Dialect,
         actions: impl ExactSizeIterator<Item = (&'j Json, &'j Json)>,
     ) -> Result<Self, MigrateError> {
-        let title = excerpt(&text(title));
+        let (campaign, title) = (log_names([id, title]), excerpt(&text(title)));
         if actions.len() > STEPS_MAX {
             return Err(MigrateError::LargeCampaign(title));
         }
@@ -75,13 +82,19 @@ impl Draft {
             dialect,
             ids: BTreeMap::new(),
             steps: Value::Map(Vec::new()),
+            campaign,
+            log_names: BTreeMap::new(),
+            messages: Value::Map(Vec::new()),
             contents: BTreeMap::new(),
             notes: Vec::new(),
         };
         // Without a purpose, the journey would ignore unsubscribes.
         draft.set("policy", one("purpose", "marketing"));
         draft.note("the purpose is `marketing`, and a customer has one instance at a time");
+        draft.note("this is a parallel run, which sends nothing until you set `parallel_run.live`");
         for (action, name) in actions {
+            let names = log_names([&action["id"], &action["data"]["message"]["id"], name]);
+            draft.log_names.insert(text(&action["id"]), names);
             let name = if is_set(name) { name } else { &action["type"] };
             draft.name_step(&action["id"], text(name).trim_end_matches("_action"));
         }
@@ -148,6 +161,11 @@ impl Draft {
             translation.notes.iter().for_each(|it| self.note(it));
             variant.set(name, translation.text.replace("\r\n", "\n").into());
         }
+        let names = self.log_names.get(&text(step));
+        if let Some(names) = names.filter(|it| !it.items().is_empty()) {
+            let step = self.target(step).scalar_text();
+            self.messages.set(&step, names.clone());
+        }
         let title = format!("{} {}", self.id, self.target(step).scalar_text());
         let id = id_from_title(&title, |it| self.contents.contains_key(it));
         let content = one("content", id.as_str());
@@ -158,6 +176,10 @@ impl Draft {
     }
 
     pub(super) fn finish(mut self, workspace: Option<&str>) -> Result<Campaign, MigrateError> {
+        let campaigns = Some(self.campaign).filter(|it| !it.items().is_empty());
+        let run = with(one("live", Value::Bool(false)), "campaigns", campaigns);
+        let messages = Some(self.messages).filter(|it| !it.entries().is_empty());
+        (self.journey).set("parallel_run", with(run, "messages", messages));
         self.journey.set("steps", self.steps);
         let mut text = format!("# Note: {}\n", self.notes.join("\n# Note: "));
         let documents = [self.journey]
@@ -177,6 +199,13 @@ impl Draft {
             notes: self.notes,
         })
     }
+}
+
+/// The ids and names that fit into `parallel_run`.
+fn log_names<const N: usize>(names: [&Json; N]) -> Value {
+    let names = names.into_iter().map(|it| text(it).trim().to_owned());
+    let names = names.filter(|it| (1..=LINE_SIZE_BYTES_MAX).contains(&it.len()));
+    names.map(Value::from).collect::<Vec<_>>().into()
 }
 
 fn problems(text: &str) -> Vec<CampaignProblem> {

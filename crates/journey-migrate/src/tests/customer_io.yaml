@@ -1,4 +1,5 @@
 # Note: the purpose is `marketing`, and a customer has one instance at a time
+# Note: this is a parallel run, which sends nothing until you set `parallel_run.live`
 # Note: the goal counts from the entry, and not from a message
 journey: trial_onboarding_7
 workspace: outlet
@@ -12,6 +13,12 @@ goals:
 exit:
   - { event: paid, reason: exit_condition }
 start: welcome
+parallel_run:
+  live: false
+  campaigns:
+    - "7"
+    - Trial onboarding
+  messages: { welcome: ["1", Welcome] }
 steps:
   delay_seconds: { delay: 2d, next: is_pro }
   welcome:

@@ -297,7 +297,7 @@ fn one_of_two(text: &str, yes: &[&str], no: &[&str]) -> Option<bool> {
 
 /// Returns a date or a time in ISO 8601. A time without a zone stays without one. `remedy`
 /// says how to set the order.
-pub(super) fn read_date(
+pub(in crate::table) fn read_date(
     text: &str,
     order: Option<DateOrder>,
     remedy: &str,
