@@ -152,6 +152,8 @@ mod outage;
 #[cfg(long_tests)]
 mod overload;
 #[cfg(long_tests)]
+mod parallel_run;
+#[cfg(long_tests)]
 mod partial_results;
 #[cfg(long_tests)]
 mod peer_calls;

@@ -9,12 +9,14 @@ mod health;
 mod journey;
 pub(crate) mod list;
 mod marks;
+mod parallel_run;
 mod purpose;
 pub(crate) mod report;
 mod step;
 
 use axum::Router;
-use axum::routing::get;
+use axum::routing::{get, post};
+use journey_client::parallel_run::is_parallel_run;
 use journey_client::wire;
 use maud::{Markup, html};
 
@@ -32,6 +34,10 @@ pub(crate) fn routes() -> Router<App> {
             "/console/journeys/{id}/control",
             view(control::choices).merge(change(control::say)),
         )
+        .route(
+            "/console/journeys/{id}/parallel-run",
+            post(parallel_run::next_page),
+        )
         .route("/console/journeys/{id}/report", view(report::page))
         .route("/console/journeys/{id}/report.csv", get(report::csv))
         .route(RECIPIENTS, view(report::recipients::page))
@@ -48,7 +54,8 @@ fn address_of(journey: &str) -> String {
 }
 
 /// Whether a journey runs, and who said otherwise.
-fn standing(paused: Option<&wire::Instruction>, stopped: Option<&wire::Instruction>) -> Markup {
+fn standing(journey: &wire::Journey) -> Markup {
+    let (paused, stopped) = (journey.paused.as_ref(), journey.stopped.as_ref());
     let said = |word: &str, instruction: &wire::Instruction| {
         html! {
             span.tag.warn { (word) } " "
@@ -62,7 +69,11 @@ fn standing(paused: Option<&wire::Instruction>, stopped: Option<&wire::Instructi
     html! {
         @if let Some(paused) = paused { (said("paused", paused)) }
         @if let Some(stopped) = stopped { (said("stopped", stopped)) }
-        @if paused.is_none() && stopped.is_none() { span.tag.good { "running" } }
+        @if is_parallel_run(journey) {
+            span.tag.warn { "parallel run: sends nothing" }
+        } @else if paused.is_none() && stopped.is_none() {
+            span.tag.good { "running" }
+        }
     }
 }
 

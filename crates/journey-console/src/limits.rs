@@ -177,3 +177,6 @@ pub(crate) const MAP_LAYOUT_WAIT_MAX: Duration = Duration::from_secs(10);
 pub(crate) const EVENTS_PER_PAGE: u32 = 50;
 /// Maximum size of an event's content in the live view: about three lines of a table cell.
 pub(crate) const EVENT_PREVIEW_SIZE_BYTES_MAX: usize = 200;
+
+/// Findings of one kind in the panel of a parallel run. Each page of the report posts them back.
+pub(crate) const RUN_FINDINGS_SHOWN: usize = 10;

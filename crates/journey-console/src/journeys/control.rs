@@ -41,7 +41,7 @@ pub(super) fn tiles(journey: &wire::Journey) -> Markup {
     html! {
         p { a href=(address_of(&journey.id)) { "Back to journey" } }
         (ui::heading(&title(journey), "Each operation shows a dry run before it changes anything.", &history))
-        p { (standing(journey.paused.as_ref(), journey.stopped.as_ref())) }
+        p { (standing(journey)) }
         @for filter in &journey.filters { p.callout.warn { (prose(filter)) } }
         div.tiles.operations { @for action in Action::ALL.into_iter().filter(|it| it.applies_to(journey)) {
             div.tile {

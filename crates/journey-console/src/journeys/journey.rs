@@ -5,7 +5,9 @@ use journey_client::wire;
 use maud::{Markup, html};
 
 use super::report::Rates;
-use super::{address_of, comparison, counts, experiments, marks, people, purpose, standing};
+use super::{
+    address_of, comparison, counts, experiments, marks, parallel_run, people, purpose, standing,
+};
 use crate::address::with_query;
 use crate::app::App;
 use crate::fault::Fault;
@@ -67,6 +69,7 @@ pub(super) async fn journey(app: App, visit: Visit) -> Result<Page, Fault> {
         (head(&journey, &actions, visit.may_change()))
         (purpose_warning)
         (prose::warnings(&read.warnings))
+        (parallel_run::panel(&journey, visit.may_change()))
         (trends)
         div.split.journey {
             div {
@@ -122,7 +125,7 @@ pub(super) fn head(journey: &wire::Journey, actions: &Markup, may_change: bool) 
             @if journey.archived {
                 span.tag { "Archived" } " The journey accepts no entries. "
             } @else {
-                (standing(journey.paused.as_ref(), journey.stopped.as_ref())) " "
+                (standing(journey)) " "
             }
             span.quiet {
                 "Version " (journey.version) ", published " (instant(journey.published_at.as_ref()))

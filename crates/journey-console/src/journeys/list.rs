@@ -260,7 +260,7 @@ fn line(row: &Row) -> Markup {
         td.n data-label="Active" { (count(*people)) }
         td.n.bad[*parked > 0] data-label="Parked" { (count(*parked)) }
         td.n data-label="Conversions" { (count(*goals)) }
-        td { (standing(journey.paused.as_ref(), journey.stopped.as_ref())) }
+        td { (standing(journey)) }
     } }
 }
 

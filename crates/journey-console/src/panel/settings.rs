@@ -14,6 +14,17 @@ pub(super) fn controls(form: &mut Form<'_>) {
     form.text(field("title", "Journey name"));
     form.text(field("owner", "Owner").hint("The responsible team."));
     form.nested("policy", policy);
+    if form.value.get("parallel_run").is_some() {
+        let hint = "Ends the parallel run. Stop the old campaign and load its send log first.";
+        form.nested("parallel_run", |run| {
+            run.cover(&["live", "campaigns", "messages"]);
+            // `false` is written, because an empty `parallel_run` would be removed.
+            let is_live = run.value.get("live") == Some(&Value::Bool(true));
+            if let Some(is_live) = run.checkbox(field("live", "Go live").hint(hint), is_live) {
+                run.write("live", Some(Value::Bool(is_live)));
+            }
+        });
+    }
     let zone = field("zone", "Time zone").hint("For customers whose time zone is unknown.");
     form.zone(zone, &[("UTC", "UTC")]);
     let hint =

@@ -261,6 +261,7 @@ function loadDeferred() {
       .then(async (response) => {
         const page = new DOMParser().parseFromString(await response.text(), "text/html");
         const loaded = page.querySelector("#loaded, main [role=alert]");
+        localise(loaded);
         // Forms cannot be nested. A further `data-load` form asks for the next part of the work.
         if (loaded.querySelector("form")) form.replaceWith(...loaded.childNodes);
         else form.replaceChildren(...loaded.childNodes);
