@@ -210,7 +210,9 @@ fn print(
     for (name, value) in read_map(customer.traits, &customer.traits_json)? {
         text.push_str(&format!("trait       {name} = {value}\n"));
     }
-    text.extend(customer.history.iter().map(history_line));
+    let (events, history) = (customer.event_summaries.iter(), customer.history.iter());
+    text.extend(events.map(|it| history_line("events", it)));
+    text.extend(history.map(|it| history_line("history", it)));
     text.push_str(&format!("to deliver  {}\n", customer.open_effects));
     for entry in withdrawn {
         let at = instant(entry.at.as_ref());
@@ -242,13 +244,13 @@ fn device_line(device: &wire::CustomerDevice) -> String {
     format!("device      {}, registered {at}\n", label.trim_end())
 }
 
-fn history_line(aggregate: &wire::HistoryAggregate) -> String {
+fn history_line(heading: &str, aggregate: &wire::HistoryAggregate) -> String {
     let sum = match aggregate.sum.as_str() {
         "" => String::new(),
         sum => format!(", sum {sum}"),
     };
     format!(
-        "history     {}: {}, first {}, last {}{sum}\n",
+        "{heading:<12}{}: {}, first {}, last {}{sum}\n",
         aggregate.label,
         counted(aggregate.count, "event"),
         instant(aggregate.first.as_ref()),

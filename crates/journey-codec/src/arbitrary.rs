@@ -386,16 +386,20 @@ fn profile_fact(key: CustomerKey) -> BoxedStrategy<FactBody> {
             of(instance_ref()),
             prop_oneof![Just(IngestMode::Live), Just(IngestMode::History)],
             vec(feed(), 0..3),
+            any::<bool>(),
         )
-            .prop_map(|(fingerprint, event, raised_by, mode, feeds)| {
-                FactBody::History(HistoryFact::EventAccepted {
-                    fingerprint,
-                    event,
-                    raised_by,
-                    mode,
-                    feeds,
-                })
-            }),
+            .prop_map(
+                |(fingerprint, event, raised_by, mode, feeds, is_summarized)| {
+                    FactBody::History(HistoryFact::EventAccepted {
+                        fingerprint,
+                        event,
+                        raised_by,
+                        mode,
+                        feeds,
+                        is_summarized,
+                    })
+                }
+            ),
         (text(), of(value()), of(timestamp())).prop_map(|(name, value, set_at)| {
             FactBody::Profile(ProfileFact::TraitChanged {
                 name,

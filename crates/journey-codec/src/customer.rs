@@ -223,6 +223,7 @@ fn write_hashed_head(state: &CustomerState, out: &mut Writer<'_>) {
         incidents,
         profile: _,
         history: _,
+        summaries: _,
         instances: _,
         journeys: _,
         outbox: _,

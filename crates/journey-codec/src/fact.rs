@@ -219,6 +219,7 @@ kinds! {
                 3 => raised_by,
                 4 => mode,
                 5 => feeds,
+                7 => is_summarized,
             },
             31 => EnrollmentAccepted as "EnrollmentAccepted" {
                 1 => fingerprint,
@@ -230,6 +231,9 @@ kinds! {
             70 => EarlierEventCounted as "EarlierEventCounted" {
                 1 => occurred_at,
                 2 => feeds,
+            },
+            341 => SummariesImported as "SummariesImported" {
+                1 => summaries,
             },
         }
     }

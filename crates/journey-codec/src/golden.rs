@@ -34,6 +34,7 @@ mod shared_addresses;
 mod shifts;
 mod skip_reasons;
 mod steering;
+mod summaries;
 mod transactional;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -285,7 +286,8 @@ fn every_kind_of_fact_has_its_golden_bytes() {
         .chain(identity::facts())
         .chain(merges::facts())
         .chain(devices::facts())
-        .chain([transactional::fact(), purchases::fact()])
+        .chain([transactional::fact()])
+        .chain([purchases::fact(), summaries::fact()])
         .chain(reservations::facts())
         .chain(parallel_runs::facts())
         .chain([inbox::fact()])

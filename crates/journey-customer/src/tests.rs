@@ -61,6 +61,7 @@ mod schedule_timers;
 mod segments;
 mod shifts;
 mod steps;
+mod summaries;
 mod text_messages;
 mod text_scoring;
 mod timeline_items;

@@ -24,6 +24,21 @@ pub struct AggregateNeed {
     pub label: String,
 }
 
+/// One `history` call in an expression.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct HistoryCall {
+    /// The aggregate that it reads.
+    pub aggregate: AggregateId,
+    /// The event name.
+    pub event: EventName,
+    /// The aggregate's display name.
+    pub label: String,
+    /// The window; `None`: all events.
+    pub window: Option<TimeSpan>,
+    /// Whether the first time, the last time and the count of the event name decide the result.
+    pub is_summarized: bool,
+}
+
 /// The id of an aggregate. It is a key in stored customer state, so the hash must never change.
 pub fn aggregate_id(
     event: &EventName,

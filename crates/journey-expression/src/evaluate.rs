@@ -20,7 +20,7 @@ use crate::absent_value::AbsentValue;
 use crate::limits::{COMPREHENSION_DEPTH_MAX, STEPS_MAX, TEXT_BYTES_PER_STEP};
 use crate::node::{HistoryKind, HistoryRead, JourneysRead, Node, Operator, SelectMode};
 use crate::operand::{Operand, fault};
-use crate::scope::Scope;
+use crate::scope::{EventTotals, Scope};
 
 pub use self::places::zoned;
 
@@ -136,7 +136,7 @@ impl<'a> Evaluation<'a> {
                 arguments,
             } => self.call(*function, arguments),
             Node::Matches { text, pattern } => self.matches(text, pattern),
-            Node::History(read) => Ok(self.history(read)),
+            Node::History(read) => self.history(read),
             Node::Journeys { read, journey } => {
                 let journeys = self.scope.journeys;
                 Ok(match read {
@@ -359,22 +359,26 @@ impl<'a> Evaluation<'a> {
         Ok(Operand::MadeMap(Rc::new(fields)))
     }
 
-    fn history(&self, read: &HistoryRead) -> Operand<'a> {
-        let history = self.scope.history;
+    /// The aggregate and the summary can each lack events that the other has.
+    fn history(&self, read: &HistoryRead) -> Outcome<'a> {
+        let (history, id) = (self.scope.history, read.aggregate);
+        let summary = match &read.summary {
+            Some(event) => history.summary(event, id, read.window)?,
+            None => EventTotals::default(),
+        };
+        let count = || history.count(id, read.window).max(summary.count);
         let instant = |instant: Option<journey_types::Timestamp>| {
             instant.map_or(Operand::Null, |instant| Operand::Time(instant.unix_ms()))
         };
-        match read.kind {
-            HistoryKind::Count => {
-                Operand::Int(saturated(history.count(read.aggregate, read.window)))
+        Ok(match read.kind {
+            HistoryKind::Count => Operand::Int(saturated(count())),
+            HistoryKind::Absent => Operand::Bool(count() == 0),
+            HistoryKind::First => instant(history.first(id).into_iter().chain(summary.first).min()),
+            HistoryKind::Last => instant(history.last(id).max(summary.last)),
+            HistoryKind::Sum => {
+                Operand::Double(numbers::from_nanos(history.sum_nanos(id, read.window)))
             }
-            HistoryKind::Absent => Operand::Bool(history.count(read.aggregate, read.window) == 0),
-            HistoryKind::First => instant(history.first(read.aggregate)),
-            HistoryKind::Last => instant(history.last(read.aggregate)),
-            HistoryKind::Sum => Operand::Double(numbers::from_nanos(
-                history.sum_nanos(read.aggregate, read.window),
-            )),
-        }
+        })
     }
 }
 

@@ -44,7 +44,7 @@ use journey_types::{TimeSpan, Timestamp, Value};
 use self::node::Node;
 
 pub use absent_value::AbsentValue;
-pub use aggregate::{AggregateNeed, aggregate_id};
+pub use aggregate::{AggregateNeed, HistoryCall, aggregate_id};
 pub use budget::{
     Budget, DIAGNOSTICS_PER_SOURCE_MAX, OverBudget, SOURCE_SIZE_BYTES_MAX, with_parser_stack,
 };
@@ -61,8 +61,8 @@ pub use lints::{Absence, Lint, Lints, Names, lint, may_be_absent};
 pub use path::{is_name, required_by};
 pub use property_type::PropertyType;
 pub use scope::{
-    CustomerScope, Derived, DerivedReader, HistoryReader, InstanceScope, JourneysReader, NoHistory,
-    Scope,
+    CustomerScope, Derived, DerivedReader, EventTotals, HistoryReader, InstanceScope,
+    JourneysReader, NoHistory, Scope,
 };
 pub use site::{Position, Site, TriggerKinds};
 pub use suggestions::{nearest, one_of, shortened};
@@ -77,6 +77,7 @@ struct Compiled {
     root: Node,
     dependencies: Dependencies,
     aggregates: Vec<AggregateNeed>,
+    history_calls: Vec<HistoryCall>,
     has_is_true: bool,
 }
 
@@ -106,6 +107,7 @@ impl Expression {
             source: Box::from(source),
             dependencies: Dependencies::of(&lowered.root),
             aggregates: lowered.aggregates,
+            history_calls: lowered.history_calls,
             has_is_true: lowered.has_is_true,
             root: lowered.root,
         })))
@@ -127,6 +129,12 @@ impl Expression {
     #[must_use]
     pub fn aggregates(&self) -> &[AggregateNeed] {
         &self.0.aggregates
+    }
+
+    /// Its `history` calls, in the order of the source.
+    #[must_use]
+    pub fn history_calls(&self) -> &[HistoryCall] {
+        &self.0.history_calls
     }
 
     /// Evaluates to a value. Deterministic: the same scope gives the same value on every node.

@@ -15,7 +15,7 @@ use cel::common::ast::{CallExpr, EntryExpr, Expr, IdedExpr, LiteralValue, operat
 use journey_types::Value;
 
 use crate::ExpressionProblem;
-use crate::aggregate::AggregateNeed;
+use crate::aggregate::{AggregateNeed, HistoryCall};
 use crate::limits::{NODE_DEPTH_MAX, NODES_MAX, PROBLEMS_MAX};
 use crate::node::{Comparison, Node, Operator, Place, SelectMode};
 use crate::parse::{Parsed, UNDERLINE_SIZE_BYTES_MAX, char_start};
@@ -30,6 +30,7 @@ pub(crate) struct Lowering<'p> {
     site: &'p Site<'p>,
     problems: Vec<ExpressionProblem>,
     aggregates: Vec<AggregateNeed>,
+    history_calls: Vec<HistoryCall>,
     has_is_true: bool,
     /// The variables of the enclosing comprehensions, outermost first.
     variables: Vec<Variable>,
@@ -49,6 +50,7 @@ struct Variable {
 pub(crate) struct Lowered {
     pub(crate) root: Node,
     pub(crate) aggregates: Vec<AggregateNeed>,
+    pub(crate) history_calls: Vec<HistoryCall>,
     /// Whether it calls `isTrue`, which needs stored format 4.
     pub(crate) has_is_true: bool,
 }
@@ -62,6 +64,7 @@ pub(crate) fn lower(
         site,
         problems: Vec::new(),
         aggregates: Vec::new(),
+        history_calls: Vec::new(),
         has_is_true: false,
         variables: Vec::new(),
         n_nodes: 0,
@@ -73,6 +76,7 @@ pub(crate) fn lower(
         Some(root) if lowering.problems.is_empty() => Ok(Lowered {
             root,
             aggregates: lowering.aggregates,
+            history_calls: lowering.history_calls,
             has_is_true: lowering.has_is_true,
         }),
         _ => {
@@ -262,7 +266,7 @@ impl Lowering<'_> {
         {
             name.make_ascii_lowercase();
         }
-        Some(match binary {
+        let node = match binary {
             Binary::Logic(absorbing) => Node::Logic {
                 absorbing,
                 operands,
@@ -285,7 +289,9 @@ impl Lowering<'_> {
                 operands,
                 is_optional,
             },
-        })
+        };
+        self.note_existence_test(&node);
+        Some(node)
     }
 
     fn report(

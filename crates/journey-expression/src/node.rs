@@ -7,7 +7,7 @@
 use crate::care_field::CareField;
 use crate::learned_field::LearnedField;
 
-use journey_types::{AggregateId, JourneyId, TimeSpan, Value};
+use journey_types::{AggregateId, EventName, JourneyId, TimeSpan, Value};
 use regex_automata::meta::Regex;
 
 /// One operation.
@@ -261,6 +261,8 @@ pub(crate) struct HistoryRead {
     pub(crate) kind: HistoryKind,
     pub(crate) aggregate: AggregateId,
     pub(crate) window: Option<TimeSpan>,
+    /// The event name, if the call has neither a filter nor a property.
+    pub(crate) summary: Option<EventName>,
 }
 
 /// The function of a `history` call.

@@ -1,13 +1,15 @@
 //! The data available to an expression during evaluation: borrowed views that the customer actor
 //! provides.
 
+use crate::EvaluationError;
 use crate::care_field::CareField;
 use crate::learned_field::LearnedField;
 
 use std::collections::BTreeMap;
 
 use journey_types::{
-    AggregateId, CustomerEvent, CustomerId, JourneyId, StepId, TimeSpan, Timestamp, Value,
+    AggregateId, CustomerEvent, CustomerId, EventName, JourneyId, StepId, TimeSpan, Timestamp,
+    Value,
 };
 
 /// All variables of an expression. A `None` field is unavailable at the expression's position, and
@@ -81,6 +83,30 @@ pub trait HistoryReader {
     fn last(&self, aggregate: AggregateId) -> Option<Timestamp>;
     /// The exact sum of a property over (now − window, now], or over all events, as units of 10⁻⁹.
     fn sum_nanos(&self, aggregate: AggregateId, window: Option<TimeSpan>) -> i128;
+    /// Reads the summary of an event name, which also covers events from before the publish of
+    /// `aggregate`, its unfiltered aggregate.
+    ///
+    /// # Errors
+    /// When it is unknown whether the event happened.
+    fn summary(
+        &self,
+        _event: &EventName,
+        _aggregate: AggregateId,
+        _window: Option<TimeSpan>,
+    ) -> Result<EventTotals, EvaluationError> {
+        Ok(EventTotals::default())
+    }
+}
+
+/// The values of an event summary.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct EventTotals {
+    /// A lower bound of the events in the window. It is 0 only if the window has none.
+    pub count: u64,
+    /// The earliest `occurred_at`.
+    pub first: Option<Timestamp>,
+    /// The latest `occurred_at`.
+    pub last: Option<Timestamp>,
 }
 
 /// Values that are expensive to compute and that few expressions use.

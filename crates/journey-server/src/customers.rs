@@ -95,7 +95,11 @@ impl CustomerService for CustomerApi {
             customer.predictions = predictions::to_wire(&state, catalog, &learned, self.node.now());
             let caps = contact::caps_to_wire(&state, catalog, self.node.now());
             Ok(wire::GetCustomerResponse {
-                customer: Some(wire::Customer { caps, ..customer }),
+                customer: Some(wire::Customer {
+                    caps,
+                    event_summaries: summaries_to_wire(&state),
+                    ..customer
+                }),
             })
         };
         let ask =
@@ -291,6 +295,7 @@ fn customer_to_wire(
         segments: segment_ids(state, catalog),
         global_holdout: global_holdout::status(state, catalog),
         caps: Vec::new(),
+        event_summaries: Vec::new(),
         predictions: None,
         inside: Vec::new(),
         identifiers: state.identifiers().map(ToString::to_string).collect(),
@@ -301,6 +306,21 @@ fn segment_ids(state: &CustomerState, catalog: &Catalog) -> Vec<String> {
     let segments = state.segments(&catalog.conditions);
     let ids = segments.iter().filter_map(Value::as_text);
     ids.map(str::to_owned).collect()
+}
+
+fn summaries_to_wire(state: &CustomerState) -> Vec<wire::HistoryAggregate> {
+    let summaries = state
+        .summaries
+        .by_name
+        .iter()
+        .map(|(name, it)| wire::HistoryAggregate {
+            label: name.to_string(),
+            count: it.n_events,
+            first: Some(timestamp_to_wire(it.first)),
+            last: Some(timestamp_to_wire(it.last)),
+            sum: String::new(),
+        });
+    summaries.collect()
 }
 
 /// The aggregates with their labels; those that no published version reads any more have none and

@@ -12,6 +12,10 @@ use crate::value::Value;
 /// The source of events that do not specify one.
 pub const DEFAULT_SOURCE: &str = "default";
 
+/// The event that imports another tool's event summaries. Each property is an event name, with an
+/// object of `first`, `last` and `count`. Needs stored format 5.
+pub const EVENT_SUMMARIES: &str = "journeyd.event_summaries";
+
 /// One action of a customer, on any channel.
 #[derive(Debug, Clone, PartialEq)]
 pub struct CustomerEvent {

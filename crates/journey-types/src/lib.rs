@@ -58,7 +58,7 @@ pub use address_id::{ADDRESS_ID_SIZE_BYTES, AddressId};
 pub use amount::Amount;
 pub use backoff::Backoff;
 pub use channel_kind::{ChannelKind, ResolvedChannel};
-pub use customer_event::{CustomerEvent, DEFAULT_SOURCE, EventRefused};
+pub use customer_event::{CustomerEvent, DEFAULT_SOURCE, EVENT_SUMMARIES, EventRefused};
 pub use decimal::Decimal;
 pub use destination::{Destination, NO_ANSWER_PREFIX};
 pub use device::{DEVICE_REACHED, DEVICE_REGISTERED, DEVICE_REMOVED, Device, WebPushKeys};

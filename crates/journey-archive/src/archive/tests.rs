@@ -75,6 +75,7 @@ fn apply(archive: &Archive, indexes: RangeInclusive<u64>) {
             raised_by: None,
             mode: IngestMode::Live,
             feeds: Vec::new(),
+            is_summarized: false,
         };
         let events = vec![Fact {
             sequence: Sequence::new(index),

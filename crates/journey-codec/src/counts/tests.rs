@@ -133,6 +133,7 @@ fn raised(name: &str) -> FactBody {
         raised_by: Some(instance(1)),
         mode: IngestMode::Live,
         feeds: Vec::new(),
+        is_summarized: false,
     })
 }
 

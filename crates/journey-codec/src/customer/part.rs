@@ -8,9 +8,9 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use journey_customer::{
-    Addresses, Care, Conditions, Contact, CustomerState, DedupeChunk, Deletion, History, Identity,
-    Instance, Instances, Interest, Journeys, Learning, Outbox, Overrides, Part, PausedTurn,
-    Profile, RunCursor, ScheduleTimer,
+    Addresses, Care, Conditions, Contact, CustomerState, DedupeChunk, Deletion, EventSummaries,
+    EventSummary, History, Identity, Instance, Instances, Interest, Journeys, Learning, Outbox,
+    Overrides, Part, PausedTurn, Profile, RunCursor, ScheduleTimer,
 };
 use journey_types::{EffectKey, InstanceNumber, Sequence};
 
@@ -137,6 +137,7 @@ parts! {
         17 => Care "care" = care,
         18 => Learning "learning" = learning,
         19 => Addresses "addresses" = addresses,
+        20 => Summaries "event summaries" = summaries,
     }
     many {
         7 => Instance(InstanceNumber) "instance" = instances,
@@ -276,6 +277,38 @@ message! {
     }
 }
 
+message! { EventSummaries as "EventSummaries" {
+    1 => by_name,
+    2 => overflow,
+    3 => overflow_last,
+}}
+
+/// Omitted if empty, because stored format 4 lacks the field.
+impl Field for Part<EventSummaries> {
+    fn write(&self, number: u32, out: &mut Writer<'_>) {
+        if self.is_there() {
+            (**self).put(number, out);
+        }
+    }
+
+    fn read(slot: &mut Option<Self>, wire: Wire<'_>) -> Result<(), Fault> {
+        *slot = Some(EventSummaries::take(wire)?.into());
+        Ok(())
+    }
+
+    fn absent() -> Option<Self> {
+        Some(Self::default())
+    }
+}
+
+message! { EventSummary as "EventSummary" {
+    1 => n_events,
+    2 => first,
+    3 => last,
+    4 => last_past,
+    5 => imported_through,
+}}
+
 message! {
     Interest as "Interest" {
         1 => weight,
@@ -336,7 +369,16 @@ macro_rules! messages {
     )*};
 }
 messages!(
-    Profile, Journeys, Contact, Conditions, Overrides, Identity, Care, Learning, Addresses
+    Profile,
+    Journeys,
+    Contact,
+    Conditions,
+    Overrides,
+    Identity,
+    Care,
+    Learning,
+    Addresses,
+    EventSummaries
 );
 
 /// Parts that are maps, which are the one field of their message.

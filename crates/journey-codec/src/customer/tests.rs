@@ -37,6 +37,7 @@ fn through_generated(part: Option<PartId>, bytes: &[u8]) -> Bytes {
         None => again::<durable::CustomerHead>(bytes),
         Some(PartId::Profile) => again::<durable::Profile>(bytes),
         Some(PartId::History) => again::<durable::History>(bytes),
+        Some(PartId::Summaries) => again::<durable::EventSummaries>(bytes),
         Some(PartId::Journeys) => again::<durable::Journeys>(bytes),
         Some(PartId::Outbox) => again::<durable::Outbox>(bytes),
         Some(PartId::Timeline | PartId::TimelineSegment(_)) => again::<durable::Timeline>(bytes),
@@ -91,6 +92,7 @@ proptest! {
         }
         prop_assert_eq!(&back.profile.traits, &state.profile.traits);
         prop_assert_eq!(&back.history, &state.history);
+        prop_assert_eq!(&back.summaries, &state.summaries);
         prop_assert_eq!(&back.journeys, &state.journeys);
         prop_assert_eq!(&back.journeys.watched_goals, &state.journeys.watched_goals);
         prop_assert_eq!(&back.instances, &state.instances);

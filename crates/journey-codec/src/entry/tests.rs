@@ -132,6 +132,7 @@ fn entering_turn() -> Turn {
             raised_by: None,
             mode: IngestMode::Live,
             feeds: Vec::new(),
+            is_summarized: false,
         }),
         FactBody::Instance(InstanceFact::Entered(Box::new(entered))),
     ];

@@ -215,6 +215,7 @@ message! { Share as "Share" {
     4 => instances,
     5 => journeys,
     6 => keeps_ended,
+    7 => summaries,
     240 => global_holdout,
 }}
 
@@ -230,6 +231,7 @@ message! { Holdings as "Holdings" {
     9 => merges,
     10 => care,
     11 => learning,
+    12 => summaries,
 }}
 
 message! { Transfer as "Transfer" {

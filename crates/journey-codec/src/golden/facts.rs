@@ -177,6 +177,7 @@ fn accepted() -> FactBody {
             since: None,
             window_rank: None,
         }],
+        is_summarized: false,
     })
 }
 

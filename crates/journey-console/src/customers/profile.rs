@@ -22,6 +22,18 @@ pub(super) fn section(customer: &Customer) -> Markup {
         @if !others.is_empty() {
             details { summary { (others.len()) " more" } (list(others)) }
         }
+        @if !customer.event_summaries.is_empty() { details {
+            summary { "Event summaries" }
+            div.scroll tabindex="0" { table {
+                thead { tr { th { "Event" } th.n { "Count" } th { "First" } th { "Last" } } }
+                tbody { @for it in &customer.event_summaries { tr {
+                    td { code { (it.label) } }
+                    td.n { (count(it.count)) }
+                    td { (instant(it.first.as_ref())) }
+                    td { (instant(it.last.as_ref())) }
+                } } }
+            } }
+        } }
         @if !customer.history.is_empty() { details {
             summary { "Event aggregates" }
             div.scroll tabindex="0" { table {

@@ -28,8 +28,8 @@ pub(super) async fn panel(app: &App, workspace: &str, when: &str) -> Markup {
         Ok(condition) => match estimate(app, workspace, when).await {
             Ok(counts) => html! {
                 (size(&counts, ""))
-                @if condition.is_some_and(|it| !it.aggregates().is_empty()) { p.quiet {
-                    "A new condition on past events reaches back as far as the event archive, by default 30 days."
+                @if condition.is_some_and(|it| it.history_calls().iter().any(|it| !it.is_summarized)) { p.quiet {
+                    "A new sum, filter or count in a period reaches back as far as the event archive, by default 30 days."
                 } }
                 (members(&counts, workspace))
             },

@@ -43,9 +43,9 @@ pub(crate) fn attribute(state: &mut CustomerState, fact: &FactBody) {
     };
     if let FactBody::Profile(fact) = fact {
         copy_change(fact, &state.profile, &mut share.profile);
-    } else if let FactBody::History(fact) = fact
-        && let Some((occurred_at, feeds)) = fact.feeds()
-    {
+    } else if let FactBody::History(fact) = fact {
+        fact.summarize(&mut share.summaries, state.stamp);
+        let (occurred_at, feeds) = fact.feeds().unwrap_or_default();
         for feed in feeds {
             share
                 .history

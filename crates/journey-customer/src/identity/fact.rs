@@ -379,6 +379,7 @@ pub(super) fn set_holdings(state: &mut CustomerState, holdings: Holdings) {
     let Holdings {
         profile,
         history,
+        summaries,
         contact,
         journeys,
         instances,
@@ -391,6 +392,7 @@ pub(super) fn set_holdings(state: &mut CustomerState, holdings: Holdings) {
     } = holdings;
     state.profile = profile.into();
     state.history = history.into();
+    state.summaries = summaries;
     state.contact = contact.into();
     state.journeys = journeys.into();
     state.instances = instances

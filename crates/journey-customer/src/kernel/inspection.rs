@@ -45,6 +45,7 @@ impl CustomerState {
             stamp: _,
             profile: _,
             history: _,
+            summaries: _,
             dedupe: _,
             next_instance: _,
             conditions: _,

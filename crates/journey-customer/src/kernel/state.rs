@@ -17,7 +17,7 @@ use crate::identity::Identity;
 use crate::insight::{Care, Learning};
 use crate::journeys::{Conditions, InstancePause, Instances, Journeys, Overrides};
 use crate::messaging::{Addresses, Contact, Digest, Incidents, Outbox, OutboxRow};
-use crate::profile::{Dedupe, History, Profile};
+use crate::profile::{Dedupe, EventSummaries, History, Profile};
 use crate::reporting::Timeline;
 
 /// The overhead of sharing the state, plus a customer id that is too long to be stored inline.
@@ -42,6 +42,8 @@ pub struct CustomerState {
     pub profile: Part<Profile>,
     /// The event aggregates that published journeys use.
     pub history: Part<History>,
+    /// The first time, the last time and the count of each event name.
+    pub summaries: Part<EventSummaries>,
     /// Event ids of the last 7 days.
     pub dedupe: Dedupe,
     /// Running instances (active or parked).
@@ -85,6 +87,7 @@ impl CustomerState {
             stamp: Timestamp::EPOCH,
             profile: Part::default(),
             history: Part::default(),
+            summaries: Part::default(),
             dedupe: Dedupe::default(),
             instances: Part::default(),
             next_instance: InstanceNumber::new(1),
@@ -104,11 +107,12 @@ impl CustomerState {
     }
 
     /// The parts that count toward the size. Event ids are stored in separate rows.
-    fn parts(&self) -> [&dyn PartSize; 13] {
+    fn parts(&self) -> [&dyn PartSize; 14] {
         // Destructured exhaustively, so that a new part cannot be forgotten here.
         let Self {
             profile,
             history,
+            summaries,
             instances,
             journeys,
             outbox,
@@ -131,7 +135,7 @@ impl CustomerState {
         } = self;
         [
             profile, history, instances, journeys, outbox, contact, incidents, conditions,
-            overrides, identity, care, learning, addresses,
+            overrides, identity, care, learning, addresses, summaries,
         ]
     }
 

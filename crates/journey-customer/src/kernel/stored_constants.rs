@@ -9,6 +9,13 @@ pub const DEDUPE_WINDOW: TimeSpan = journey_types::limits::DEDUPE_WINDOW;
 /// Individual events kept for windowed aggregates. Counts are exact up to this number and then
 /// saturate.
 pub const WINDOW_EVENTS_MAX: usize = 1_000;
+/// Event names with a summary, per customer. A customer rarely uses more than a few dozen, and every
+/// event copies all summaries.
+pub const SUMMARIZED_NAMES_MAX: usize = 100;
+/// 64-bit words in the Bloom filter of further event names: under 1% false positives for 300 names.
+pub const OVERFLOW_FILTER_WORDS: usize = 64;
+/// How far two tools' times of one event can differ, when an import compares their summaries.
+pub const IMPORT_CLOCK_SKEW_MAX: TimeSpan = TimeSpan::from_secs(5 * 60);
 /// Event IDs in the head row. Few, because that row is rewritten with every event.
 pub const DEDUPE_OPEN_IDS_MAX: usize = 16;
 /// Event IDs per chunk. A chunk is stored in segments that each hold as many IDs as the head row.

@@ -3,6 +3,7 @@
 mod aggregate;
 pub(crate) mod fact;
 pub(crate) mod recent_event;
+pub(crate) mod summary;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -4,12 +4,12 @@
 use std::ops::Range;
 
 use cel::common::ast::{CallExpr, IdedExpr};
-use journey_types::{EventName, JourneyId, TimeSpan};
+use journey_types::{EventName, JourneyId, TimeSpan, Value};
 
 use super::Lowering;
-use crate::aggregate::{AggregateNeed, aggregate_id, canonical_source};
+use crate::aggregate::{AggregateNeed, HistoryCall, aggregate_id, canonical_source};
 use crate::limits::WINDOW_MAX;
-use crate::node::{HistoryKind, HistoryRead, JourneysRead, Node};
+use crate::node::{Comparison, HistoryKind, HistoryRead, JourneysRead, Node};
 use crate::parse::literal_text;
 use crate::site::{Position, Root, Site};
 use crate::suggestions::{nearest, one_of};
@@ -152,9 +152,18 @@ impl Lowering<'_> {
             .as_ref()
             .map(|filter| canonical_source(filter.source()));
         let aggregate = aggregate_id(&event, canonical.as_deref(), property.as_deref());
+        let label = label(&event, property.as_deref(), canonical.as_deref());
+        let summary = (filter.is_none() && property.is_none()).then(|| event.clone());
+        self.history_calls.push(HistoryCall {
+            aggregate,
+            event: event.clone(),
+            label: label.clone(),
+            window,
+            is_summarized: summary.is_some() && (kind != HistoryKind::Count || window.is_none()),
+        });
         self.need(AggregateNeed {
             id: aggregate,
-            label: label(&event, property.as_deref(), canonical.as_deref()),
+            label,
             event,
             filter,
             property,
@@ -164,7 +173,30 @@ impl Lowering<'_> {
             kind,
             aggregate,
             window,
+            summary,
         }))
+    }
+
+    /// A comparison such as `count(…) > 0` asks only whether an event happened, which the time of
+    /// the last event decides. Call it directly after lowering the node.
+    pub(super) fn note_existence_test(&mut self, node: &Node) {
+        let (Node::Equal { operands, .. } | Node::Compare { operands, .. }) = node else {
+            return;
+        };
+        let ([Node::History(read), Node::Literal(limit)]
+        | [Node::Literal(limit), Node::History(read)]) = &**operands
+        else {
+            return;
+        };
+        let mut boundary = 0;
+        if let Node::Compare { comparison, .. } = node {
+            // `count >= 1` and `count < 1`, or `1 <= count` and `1 > count`.
+            let is_at_least = matches!(comparison, Comparison::GreaterOrEqual | Comparison::Less);
+            boundary = i64::from(is_at_least == matches!(operands[0], Node::History(_)));
+        }
+        if let Some(call) = self.history_calls.last_mut() {
+            call.is_summarized |= read.summary.is_some() && *limit == Value::Int(boundary);
+        }
     }
 
     /// Records an aggregate. Calls that differ only in the window share one.

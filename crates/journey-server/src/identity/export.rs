@@ -303,6 +303,7 @@ fn of_state(state: &CustomerState, catalog: &Catalog) -> Vec<(&'static str, Valu
         ])
     });
     vec![
+        ("event_summaries", event_summaries(state)),
         ("recent_events", recent_events(state)),
         ("pending_entries", pending_entries(state)),
         ("global_holdout", holdout_memberships(state)),
@@ -485,6 +486,19 @@ fn of_stored_event(event: &CustomerEvent) -> Value {
 }
 
 /// Large numbers are exported as strings, because most JSON parsers would round them.
+fn event_summaries(state: &CustomerState) -> Value {
+    let summaries = state.summaries.by_name.iter().map(|(name, it)| {
+        let count = Value::Int(i64::try_from(it.n_events).unwrap_or(i64::MAX));
+        object([
+            ("name", text(name)),
+            ("count", count),
+            ("first", text(it.first)),
+            ("last", text(it.last)),
+        ])
+    });
+    Value::List(summaries.collect())
+}
+
 fn of_aggregate(spec: &journey_model::AggregateSpec, aggregate: &Aggregate) -> Value {
     let recent = aggregate
         .recent

@@ -5,13 +5,15 @@ use std::sync::Arc;
 
 use data_encoding::{HEXLOWER, HEXLOWER_PERMISSIVE};
 use journey_customer::{
-    Aggregate, ConsentAnswer, ConsentScope, Interest, RelayBody, Share, Suppression,
+    Aggregate, ConsentAnswer, ConsentScope, EventSummary, Interest, RelayBody, Share, Suppression,
 };
 use journey_node::convert::requested_customer;
 use journey_node::error::ServerError;
 use journey_node::node::Node;
 use journey_proto::v1 as wire;
-use journey_types::{AggregateId, CustomerKey, Timestamp, Value, WorkspaceId, read_json};
+use journey_types::{
+    AggregateId, CustomerKey, StoredFormat, Timestamp, Value, WorkspaceId, read_json,
+};
 use ring::signature::KeyPair as _;
 use ring::signature::{ED25519, UnparsedPublicKey};
 use tonic::{Code, Status};
@@ -47,6 +49,10 @@ pub(super) async fn import(
     // The customer's own history would be counted twice.
     if trusted == own && person.as_ref().is_some_and(|it| !it.history.is_empty()) {
         share.history.clear();
+    }
+    let has_summaries = person.iter().any(|it| !it.summaries.by_name.is_empty());
+    if (trusted == own && has_summaries) || node.must_store(StoredFormat::SAFEGUARDS).is_err() {
+        share.summaries = Default::default();
     }
     let origin = format!("{named} of cluster {}", &trusted[..16]);
     let key = person.map_or(key, |it| it.key.clone());
@@ -147,6 +153,10 @@ fn read(export: &Value, now: Timestamp) -> Result<(String, Share), String> {
         share
             .history
             .insert(AggregateId::new(parsed(it, "id")?), aggregate(it)?);
+    }
+    for it in items(export, "event_summaries") {
+        let read = EventSummary::read(it, now).ok_or("has an invalid event summary")?;
+        share.summaries.by_name.insert(parsed(it, "name")?, read);
     }
     Ok((parsed(export, "customer_id")?, share))
 }

@@ -62,6 +62,7 @@ fn purchase(number: u64) -> Batch {
         raised_by: None,
         mode: IngestMode::Live,
         feeds: Vec::new(),
+        is_summarized: false,
     };
     batch(number, customer(number), vec![accepted.into()])
 }

@@ -14,10 +14,10 @@ use super::share::Share;
 use crate::identity::state::{Member, Merges};
 use crate::insight::{Care, Learning};
 use crate::journeys::{Ending, Instance, JourneyRecord, Journeys, Overrides};
-use crate::kernel::Measure;
 use crate::kernel::limits::SHARE_KEPT_FOR;
+use crate::kernel::{Measure, Part};
 use crate::messaging::{Contact, Outbox};
-use crate::profile::{History, Profile};
+use crate::profile::{EventSummaries, History, Profile};
 
 /// The parts of a state that go with the person.
 #[derive(Debug, Clone, PartialEq, Default)]
@@ -26,6 +26,8 @@ pub struct Holdings {
     pub profile: Profile,
     /// Event aggregates.
     pub history: History,
+    /// Event summaries.
+    pub summaries: Part<EventSummaries>,
     /// Consent and contact history.
     pub contact: Contact,
     /// Per-journey state that outlives instances.
@@ -52,6 +54,7 @@ impl Holdings {
         Self {
             profile: share.profile,
             history: share.history,
+            summaries: share.summaries,
             contact: share.contact,
             ..Self::default()
         }
@@ -210,6 +213,7 @@ impl Holdings {
         gone.learning.global_holdout = taken.global_holdout;
         self.learning.global_holdout = left.global_holdout;
         (self.profile, self.history) = (left.profile, left.history);
+        self.summaries = left.summaries;
         self.contact.devices = left.contact.devices;
         (self.contact.consents, self.contact.suppressed) =
             (left.contact.consents, left.contact.suppressed);
@@ -451,6 +455,7 @@ impl Measure for Holdings {
         let parts: [&dyn Measure; _] = [
             &self.profile,
             &self.history,
+            &*self.summaries,
             &self.contact,
             &self.journeys,
             &self.instances,

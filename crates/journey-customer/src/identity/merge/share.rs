@@ -9,9 +9,9 @@ use super::holdings::Holdings;
 use crate::identity::state::Member;
 use crate::insight::{HoldoutMembership, Learning};
 use crate::journeys::{Journeys, Overrides};
-use crate::kernel::{Measure, RECORD_SIZE_BYTES};
+use crate::kernel::{Measure, Part, RECORD_SIZE_BYTES};
 use crate::messaging::{Contact, Outbox};
-use crate::profile::{History, Profile};
+use crate::profile::{EventSummaries, History, Profile};
 
 /// One identifier's part of a person.
 #[derive(Debug, Clone, PartialEq, Default)]
@@ -20,6 +20,8 @@ pub struct Share {
     pub profile: Profile,
     /// The aggregates of the identifier's events.
     pub history: History,
+    /// Event summaries.
+    pub summaries: Part<EventSummaries>,
     /// The identifier's consent answers and suppressions.
     pub contact: Contact,
     /// The instances that it began.
@@ -47,6 +49,7 @@ impl Share {
         Self {
             profile: holdings.profile.clone(),
             history: holdings.history.clone(),
+            summaries: holdings.summaries.clone(),
             contact: Contact {
                 consents: holdings.contact.consents.clone(),
                 suppressed: holdings.contact.suppressed.clone(),
@@ -113,6 +116,7 @@ impl Measure for Share {
     fn size_bytes(&self) -> usize {
         self.profile.size_bytes()
             + self.history.size_bytes()
+            + self.summaries.size_bytes()
             + self.contact.size_bytes()
             + self.global_holdout.size_bytes()
             + (1 + self.journeys.len()) * RECORD_SIZE_BYTES

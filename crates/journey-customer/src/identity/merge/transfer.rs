@@ -331,6 +331,7 @@ impl Turn<'_> {
         let (sender, last) = self.last_received(&format!("\0{origin}"));
         if last > Sequence::default() {
             holdings.history.clear();
+            holdings.summaries = Default::default();
         }
         self.record(IdentityFact::Received {
             sender,
@@ -408,6 +409,7 @@ impl Holdings {
         let CustomerState {
             profile,
             history,
+            summaries,
             contact,
             journeys,
             instances,
@@ -431,6 +433,7 @@ impl Holdings {
         Self {
             profile: Profile::clone(profile),
             history: History::clone(history),
+            summaries: summaries.clone(),
             contact: Contact::clone(contact),
             journeys: Journeys::clone(journeys),
             instances: instances.values().cloned().collect(),

@@ -23,6 +23,7 @@ impl Holdings {
         let Self {
             profile,
             history,
+            summaries,
             contact,
             mut journeys,
             instances,
@@ -42,6 +43,7 @@ impl Holdings {
             [true, true] | [false, false] => {}
         }
         merge_histories(&mut self.history, history);
+        self.summaries.merge_from(&summaries);
         merge_contacts(&mut self.contact, contact);
         merge_journeys(&mut self.journeys, journeys);
         for mut instance in instances {
@@ -65,6 +67,7 @@ impl Share {
     pub(super) fn merge_from(&mut self, other: Self) {
         merge_profiles(&mut self.profile, other.profile);
         merge_histories(&mut self.history, other.history);
+        self.summaries.merge_from(&other.summaries);
         merge_contacts(&mut self.contact, other.contact);
         self.instances.extend(other.instances);
         self.journeys.extend(other.journeys);

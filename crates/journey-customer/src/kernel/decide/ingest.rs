@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use journey_types::limits::DEDUPE_IDS_MAX;
-use journey_types::{CustomerEvent, CustomerId, Fingerprint};
+use journey_types::{CustomerEvent, CustomerId, EVENT_SUMMARIES, Fingerprint};
 
 use crate::identity::IdentityFact;
 use crate::kernel::browser;
@@ -13,7 +13,7 @@ use crate::kernel::rejection::Rejection;
 use crate::kernel::relay::message::RelayBody;
 use crate::kernel::turn::{Incoming, Turn};
 use crate::messaging::outbox;
-use crate::profile::IngestMode;
+use crate::profile::{IngestMode, read_summaries};
 
 /// The number of event ids up to which a customer accepts opt-outs. It still bounds a producer that
 /// sends opt-outs in a loop.
@@ -60,6 +60,7 @@ pub(crate) fn take(
     // A forwarded event has already been acknowledged.
     if !is_forwarded {
         validate_event(turn, event)?;
+        validate_import(turn, event, mode).map_err(|reason| Rejection::EventRefused { reason })?;
     }
     match check_id_limit(turn) {
         Err(Rejection::TooManyEventIds { n_ids })
@@ -128,6 +129,20 @@ pub(super) fn check_id_limit(turn: &Turn<'_>) -> Result<(), Rejection> {
     } else {
         Err(Rejection::TooManyEventIds { n_ids })
     }
+}
+
+/// Only history can import summaries, so they trigger nothing and no tracking call can forge them.
+fn validate_import(turn: &Turn<'_>, event: &CustomerEvent, mode: IngestMode) -> Result<(), String> {
+    let fix = if event.name.as_str() != EVENT_SUMMARIES {
+        return Ok(());
+    } else if mode == IngestMode::Live {
+        "are history; send them with `journeyctl ingest --history`"
+    } else if turn.stores_safeguards() {
+        return read_summaries(event, turn.stamp).map(drop);
+    } else {
+        "need stored format 5; run `journeyctl upgrade finalize`"
+    };
+    Err(format!("bad_summary: event summaries {fix}"))
 }
 
 fn validate_event(turn: &Turn<'_>, event: &CustomerEvent) -> Result<(), Rejection> {

@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use journey_types::InstanceNumber;
+use journey_types::{EVENT_SUMMARIES, InstanceNumber};
 
 use super::budget::{Allowance, Budget};
 use super::changes::Changes;
@@ -15,7 +15,7 @@ use crate::kernel::instance_ref::PositionRef;
 use crate::kernel::paused_turn::PausedTurn;
 use crate::kernel::paused_turn::fact::TurnFact;
 use crate::kernel::rejection::Rejection;
-use crate::profile::{HistoryFact, IngestMode};
+use crate::profile::{HistoryFact, IngestMode, read_summaries};
 
 impl Turn<'_> {
     /// Advances only if work is pending.
@@ -51,12 +51,14 @@ impl Turn<'_> {
         // Before the event sets its traits, whose earlier values reveal a repetition.
         let opt_outs = self.new_trait_opt_outs(&incoming.event);
         let size_before = self.budget.size_bytes();
+        let is_import = incoming.event.name.as_str() == EVENT_SUMMARIES;
         self.record(HistoryFact::EventAccepted {
             fingerprint: incoming.fingerprint,
             event: Arc::clone(&incoming.event),
             raised_by: incoming.raised_by.clone(),
             mode: incoming.mode,
             feeds,
+            is_summarized: self.stores_safeguards() && !is_import,
         });
         if let Some(raised_by) = &incoming.raised_by {
             self.charge(raised_by.number, size_before);
@@ -79,6 +81,12 @@ impl Turn<'_> {
         match incoming.mode {
             // Imported events trigger nothing, so their changes are discarded from the review.
             IngestMode::History => {
+                if is_import
+                    && self.stores_safeguards()
+                    && let Ok(summaries) = read_summaries(&incoming.event, self.stamp)
+                {
+                    self.record(HistoryFact::SummariesImported { summaries });
+                }
                 self.store_all_conditions();
                 self.changes = Changes::default();
             }

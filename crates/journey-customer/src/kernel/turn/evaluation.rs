@@ -4,11 +4,13 @@ use std::cell::{Cell, OnceCell, RefCell};
 use std::collections::BTreeMap;
 
 use journey_model::{
-    CareField, CustomerScope, DerivedReader, EvaluationError, Expression, HistoryReader,
-    InstanceScope, JourneysReader, LearnedField, Plan, Scope, ZONE_TRAITS, resolve_zone,
-    unknown_zone_of_traits, zone_of_traits,
+    CareField, CustomerScope, DerivedReader, EvaluationError, EventTotals, Expression,
+    HistoryReader, InstanceScope, JourneysReader, LearnedField, Plan, Scope, ZONE_TRAITS,
+    resolve_zone, unknown_zone_of_traits, zone_of_traits,
 };
-use journey_types::{AggregateId, CustomerEvent, JourneyId, StepId, TimeSpan, Timestamp, Value};
+use journey_types::{
+    AggregateId, CustomerEvent, EventName, JourneyId, StepId, TimeSpan, Timestamp, Value,
+};
 
 use super::Turn;
 use crate::journeys::{EntrySource, Instance};
@@ -16,10 +18,10 @@ use crate::kernel::limits::UNMET_CONDITIONS_MAX;
 use crate::kernel::paused_turn::fact::TurnFact;
 use crate::kernel::skip_reason::{JourneyPlace, SkipReason, UnmetCondition};
 use crate::kernel::state::CustomerState;
-use crate::kernel::stored_constants::WINDOW_EVENTS_MAX;
+use crate::kernel::stored_constants::{SUMMARIZED_NAMES_MAX, WINDOW_EVENTS_MAX};
 use crate::kernel::traces::Change;
 use crate::messaging::FallbackScope;
-use crate::profile::{WindowEvents, history};
+use crate::profile::{EventSummary, WindowEvents, history};
 
 /// The context of an expression besides the customer.
 #[derive(Debug, Clone, Copy, Default)]
@@ -404,6 +406,41 @@ impl HistoryReader for HistoryView<'_> {
                 .get(&aggregate)
                 .map_or(0, |a| a.sum_nanos),
         }
+    }
+
+    fn summary(
+        &self,
+        event: &EventName,
+        aggregate: AggregateId,
+        window: Option<TimeSpan>,
+    ) -> Result<EventTotals, EvaluationError> {
+        let changes_at = |at| self.windows.set(self.windows.get().and_at(at));
+        let (summaries, none) = (&self.state.summaries, EventTotals::default());
+        let summary = if let Some(summary) = summaries.by_name.get(event) {
+            *summary
+        } else if let Some(until) = summaries.unsummarized_until(aggregate) {
+            let known_from = window.map(|it| until.plus(it));
+            let Some((first, last)) = self.first(aggregate).zip(self.last(aggregate)) else {
+                if known_from.is_some_and(|at| at <= self.now) {
+                    return Ok(none);
+                }
+                changes_at(known_from);
+                let reason = format!(
+                    "the history of `{event}` is unknown, because the customer has more than {SUMMARIZED_NAMES_MAX} event names"
+                );
+                return Err(EvaluationError { reason });
+            };
+            EventSummary::new(1, first, last)
+        } else {
+            return Ok(none);
+        };
+        let count = window.map_or(summary.n_events, |window| {
+            let (count, at) = summary.within(window, self.now);
+            changes_at(at);
+            count.min(WINDOW_EVENTS_MAX as u64)
+        });
+        let (first, last) = (Some(summary.first), Some(summary.last));
+        Ok(EventTotals { count, first, last })
     }
 }
 

@@ -2,10 +2,11 @@
 
 use std::sync::Arc;
 
-use journey_types::{AggregateId, CustomerEvent, Fingerprint, JourneyId, Timestamp};
+use journey_types::{AggregateId, CustomerEvent, EventName, Fingerprint, JourneyId, Timestamp};
 
+use super::summary::{EventSummaries, EventSummary};
 use super::{Feed, IngestMode};
-use crate::kernel::{Change, Count, CustomerState, FactMeta, InstanceRef};
+use crate::kernel::{Change, Count, CustomerState, FactMeta, InstanceRef, PackedMap};
 
 /// A change to the event history.
 #[derive(Debug, Clone, PartialEq)]
@@ -23,6 +24,8 @@ pub enum HistoryFact {
         mode: IngestMode,
         /// The aggregates it feeds, found by `decide` in the adopted catalog.
         feeds: Vec<Feed>,
+        /// Whether the summary of its name counts it. Needs stored format 5.
+        is_summarized: bool,
     },
     /// An enroll call took effect: the entry it led to comes next.
     EnrollmentAccepted {
@@ -44,15 +47,38 @@ pub enum HistoryFact {
         /// The aggregate updates.
         feeds: Vec<Feed>,
     },
+    /// Another tool's event summaries were imported. Needs stored format 5.
+    SummariesImported {
+        /// The summaries, by event name.
+        summaries: PackedMap<EventName, EventSummary>,
+    },
 }
 
 impl HistoryFact {
+    /// Applies the fact to the summaries of a customer or of a share.
+    pub(crate) fn summarize(&self, own: &mut EventSummaries, stamp: Timestamp) {
+        if let Self::EventAccepted {
+            event,
+            is_summarized: true,
+            ..
+        } = self
+        {
+            own.add(event, stamp);
+        } else if let Self::SummariesImported { summaries } = self {
+            summaries
+                .iter()
+                .for_each(|(name, it)| own.import(name, it, stamp));
+        }
+    }
+
     /// The time and the aggregate updates of the event that this fact counts.
     pub(crate) fn feeds(&self) -> Option<(Timestamp, &[Feed])> {
         match self {
             Self::EventAccepted { event, feeds, .. } => Some((event.occurred_at, feeds)),
             Self::EarlierEventCounted { occurred_at, feeds } => Some((*occurred_at, feeds)),
-            Self::EnrollmentAccepted { .. } | Self::AggregatesForgotten { .. } => None,
+            Self::EnrollmentAccepted { .. }
+            | Self::AggregatesForgotten { .. }
+            | Self::SummariesImported { .. } => None,
         }
     }
 
@@ -77,6 +103,7 @@ impl HistoryFact {
             Self::EarlierEventCounted { feeds, .. } => FactMeta::new()
                 .payload(feeds)
                 .changing(Change::Aggregates(feeds)),
+            Self::SummariesImported { summaries } => FactMeta::new().payload(summaries),
             Self::EnrollmentAccepted { .. } | Self::AggregatesForgotten { .. } => FactMeta::new(),
         }
     }
@@ -89,8 +116,12 @@ impl HistoryFact {
                 fingerprint,
                 event,
                 feeds,
+                is_summarized,
                 ..
             } => {
+                if *is_summarized {
+                    self.summarize(&mut state.summaries, stamp);
+                }
                 if let Some(fingerprint) = fingerprint {
                     state.dedupe.remember(*fingerprint, stamp);
                 }
@@ -100,6 +131,7 @@ impl HistoryFact {
             Self::EarlierEventCounted { occurred_at, feeds } => {
                 feed_all(state, *occurred_at, feeds)
             }
+            Self::SummariesImported { .. } => self.summarize(&mut state.summaries, stamp),
             Self::EnrollmentAccepted { fingerprint, .. } => {
                 state.dedupe.remember(*fingerprint, stamp);
             }

@@ -43,6 +43,17 @@ fn n_offered(people: &People) -> usize {
 }
 
 #[test]
+fn event_summaries_follow_a_merge_a_split_and_an_erasure() {
+    let mut people = People::after("identity: house", "a paid; b paid; a merge b");
+    for (line, counts) in [("a paid", [0, 3]), ("a split", [2, 1]), ("a erase", [0, 1])] {
+        people.script(line);
+        let paid = |id: &str| people.states[id].summaries.by_name.get("paid");
+        let found = ["a", "b"].map(|id| paid(id).map_or(0, |it| it.n_events));
+        assert_eq!(found, counts, "{line}");
+    }
+}
+
+#[test]
 fn a_message_waits_until_a_split_has_returned_the_consent() {
     let people = messaged_during_split("a consent purpose=tips granted=false");
     assert!(people.states["a"].outbox.is_empty());

@@ -143,6 +143,7 @@ pub(super) fn accepted(state: &CustomerState, stamp: Timestamp, draw: &mut Draw)
         raised_by: None,
         mode: IngestMode::Live,
         feeds,
+        is_summarized: true,
     })
 }
 

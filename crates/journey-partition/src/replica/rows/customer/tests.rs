@@ -84,6 +84,7 @@ fn remember_ids(state: &mut CustomerState, n_ids: u64) {
             raised_by: None,
             mode: IngestMode::Live,
             feeds: Vec::new(),
+            is_summarized: false,
         });
         apply(state, accepted);
     }

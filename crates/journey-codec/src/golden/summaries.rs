@@ -1,0 +1,36 @@
+//! The stored form of event summaries agrees with its schema.
+
+use journey_customer::{EventSummary, FactBody, HistoryFact, Holdings};
+use journey_proto::durable;
+
+use super::identity::through;
+use super::{at, hex, id, turn_of};
+use crate::wire::message::Message;
+use crate::{decode_entry, encode_entry, stored};
+
+fn holdings() -> Holdings {
+    let (mut it, mut holdings) = (EventSummary::new(1, at(2), at(5)), Holdings::default());
+    (it.last_past, it.imported_through) = (at(3), at(4));
+    let summaries = &mut *holdings.summaries;
+    summaries.by_name.insert(id("a"), it);
+    (summaries.overflow, summaries.overflow_last) = (vec![0, 6], Some(at(7)));
+    holdings
+}
+
+pub(super) fn fact() -> FactBody {
+    let summaries = holdings().summaries.by_name.clone();
+    HistoryFact::SummariesImported { summaries }.into()
+}
+
+#[test]
+fn summaries_keep_their_bytes_and_agree_with_the_schema() {
+    let entry = turn_of(vec![fact()]);
+    let again = through::<durable::JournalEntry>(&encode_entry(&entry));
+    assert_eq!(decode_entry(&again).unwrap(), entry);
+
+    let bytes = stored::encode(None, |out| holdings().write_fields(out));
+    assert!(hex(&bytes).ends_with("62170a0f0a0161120a08011002180520032804100010061807"));
+    let again = through::<durable::Holdings>(&bytes);
+    let fields = stored::fields(&again, "Holdings", None).unwrap();
+    assert_eq!(Holdings::read_fields(fields).unwrap(), holdings());
+}
