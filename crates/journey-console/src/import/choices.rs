@@ -41,6 +41,10 @@ fn read_role(sent: &Sent, idx: usize, header: &str) -> Result<ImportRole, Fault>
         }
         ("trait", name) => ImportRole::Trait(name.to_owned(), ImportKind::named(field("kind"))),
         ("opted_in_at", _) => ImportRole::OptedInAt,
+        ("summaries|", _) => ImportRole::Summaries(None),
+        (value, _) if value.starts_with("summaries|") => {
+            ImportRole::Summaries(value.split_once('|').map(|(_, it)| it.to_owned()))
+        }
         (value, _) => consent_role(value).unwrap_or(ImportRole::Ignored),
     })
 }

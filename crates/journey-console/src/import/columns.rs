@@ -125,6 +125,9 @@ fn role_value(role: &ImportRole) -> String {
         ImportRole::Status(scope) => scoped("status", scope),
         ImportRole::Bounced(scope) => scoped("bounced", scope),
         ImportRole::OptedInAt => "opted_in_at".to_owned(),
+        ImportRole::Summaries(event) => {
+            format!("summaries|{}", event.as_deref().unwrap_or_default())
+        }
         ImportRole::Id | ImportRole::Ignored => String::new(),
     }
 }

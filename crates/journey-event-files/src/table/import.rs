@@ -306,8 +306,9 @@ impl ImportTable {
         };
         let (mut columns, id_idx) = columns.map_err(bad_header)?;
         for (idx, (column, known)) in columns.iter_mut().zip(recognized).enumerate() {
-            let is_recognized =
-                known.is_some_and(|it| it == column.role && it != ImportRole::Ignored);
+            let is_recognized = known.is_some_and(|it| {
+                it == column.role && !matches!(it, ImportRole::Ignored | ImportRole::Summaries(_))
+            });
             column.kept_trait = (is_recognized && idx < n_in_file).then(|| column.trait_name());
             column.has_nested_answers = nested.iter().any(|it| it.column_idx == idx);
         }

@@ -148,9 +148,11 @@ pub(super) fn read(role: &ImportRole, text: &str) -> Option<Answer> {
             .or_else(|| by_flag(Answer::Bounce, Answer::Silent))
             .or(Some(Answer::Bounce)),
         ImportRole::Status(_) => Some(status.map_or(Answer::Silent, without_opt_in)),
-        ImportRole::Id | ImportRole::Trait(..) | ImportRole::OptedInAt | ImportRole::Ignored => {
-            None
-        }
+        ImportRole::Id
+        | ImportRole::Trait(..)
+        | ImportRole::OptedInAt
+        | ImportRole::Summaries(_)
+        | ImportRole::Ignored => None,
     }
 }
 

@@ -157,6 +157,8 @@ impl ImportColumn {
             | ImportRole::Status(scope) => format!("opt-out of {}", scope.words()),
             ImportRole::Bounced(_) => "hard bounce".to_owned(),
             ImportRole::OptedInAt => "time of the opt-ins".to_owned(),
+            ImportRole::Summaries(None) => "event summaries".to_owned(),
+            ImportRole::Summaries(Some(event)) => format!("summary of `{event}` events"),
             ImportRole::Ignored => "ignored".to_owned(),
         }
     }
@@ -354,6 +356,10 @@ pub(super) fn role_of(name: &str) -> Result<ImportRole, String> {
             (true, Some(_)) => Ok(ImportRole::Consent(scope)),
             (false, _) => Ok(ImportRole::Unsubscribed(scope)),
         };
+    }
+    if first == "event_summaries" {
+        let event = name.split_once('.').map(|(_, it)| it.trim().to_owned());
+        return Ok(ImportRole::Summaries(event));
     }
     let typed = name.rsplit_once(':');
     let typed = typed.and_then(|(name, word)| Some((name, ImportKind::named(word.trim())?)));

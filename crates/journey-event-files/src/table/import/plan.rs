@@ -5,6 +5,7 @@
 //! so that every recorded opt-out overrides it.
 
 mod consent;
+mod summaries;
 
 use std::collections::BTreeMap;
 
@@ -236,6 +237,7 @@ impl ImportPlan {
         if is_complete {
             let traits = self.traits(&cells, &addresses);
             outcomes.push(traits.map(|it| self.event(&customer, IDENTIFY, self.options.as_of, it)));
+            outcomes.extend(self.read_summaries(&customer, &cells));
         }
         outcomes
     }

@@ -22,6 +22,9 @@ pub enum ImportRole {
     Bounced(ImportScope),
     /// The time of the row's opt-ins.
     OptedInAt,
+    /// Event summaries, as a JSON list of `name`, `first`, `last` and `count`. With an event name,
+    /// all entries count as that event.
+    Summaries(Option<String>),
     /// The column is not imported.
     Ignored,
 }
@@ -45,7 +48,9 @@ impl ImportRole {
             | Self::Subscription(scope)
             | Self::Status(scope)
             | Self::Bounced(scope) => Some(scope),
-            Self::Id | Self::Trait(..) | Self::OptedInAt | Self::Ignored => None,
+            Self::Id | Self::Trait(..) | Self::OptedInAt | Self::Summaries(_) | Self::Ignored => {
+                None
+            }
         }
     }
 }

@@ -33,6 +33,7 @@ enum Meaning {
     Bounced,
     OptedInAt,
     Trait(ImportKind),
+    Summaries(Option<&'static str>),
     Ignored,
 }
 
@@ -67,14 +68,22 @@ static VENDORS: [Vendor; 7] = [
     },
     Vendor {
         name: "Braze",
-        markers: &["braze_id", "appboy_id", "email_subscribe", "push_subscribe"],
+        markers: &[
+            "braze_id",
+            "appboy_id",
+            "email_subscribe",
+            "push_subscribe",
+            "custom_events",
+        ],
         columns: &[
             ("email_subscribe", Meaning::Subscription("email")),
             ("push_subscribe", Meaning::Subscription("push")),
             ("email_opted_in_at push_opted_in_at", Meaning::OptedInAt),
+            ("custom_events", Meaning::Summaries(None)),
+            // Braze names a purchase by its product.
+            ("purchases", Meaning::Summaries(Some("purchase"))),
             (
-                "apps campaigns_received canvases_received cards_clicked custom_events devices \
-                 purchases push_tokens",
+                "apps campaigns_received canvases_received cards_clicked devices push_tokens",
                 Meaning::Ignored,
             ),
         ],
@@ -182,6 +191,7 @@ impl Vendor {
             Meaning::Bounced => ImportRole::Bounced(ImportScope::on(EMAIL)),
             Meaning::OptedInAt => ImportRole::OptedInAt,
             Meaning::Trait(kind) => ImportRole::Trait(trait_name.to_owned(), Some(kind)),
+            Meaning::Summaries(event) => ImportRole::Summaries(event.map(str::to_owned)),
             Meaning::Ignored => ImportRole::Ignored,
         })
     }

@@ -200,7 +200,7 @@ fn options_cover_a_whole_file_and_map_a_topic() {
 fn json_lines_are_read_with_their_times_and_zones() {
     let mut table = ImportTable::new(options());
     for (line, text) in (1..).zip([
-        r#"{"external_id":"a","time_zone":"Eastern Time (US & Canada)","purchases":[{"count":1}]}"#,
+        r#"{"external_id":"a","time_zone":"Eastern Time (US & Canada)","devices":[{"os":"iOS"}]}"#,
         r#"{"braze_id":"2","email":"b@x.example","email_subscribe":"unsubscribed",
             "time_zone":"Mexico City","custom_attributes":{"seen":"2020-07-10 15:00:00.000 UTC"}}"#,
     ]) {
@@ -224,6 +224,28 @@ fn json_lines_are_read_with_their_times_and_zones() {
         ),
         [r#""2025-03-01T09:00:00.123Z""#, r#""2023-11-14T22:13:20Z""#]
     );
+}
+
+#[test]
+fn braze_summaries_are_imported_and_all_products_count_as_purchase() {
+    let row = r#"{"external_id":"a","custom_events":[{"name":"no times","count":1},
+        {"name":"Login","first":"2020-01-01T00:00:00.000Z","last":"2020-02-01T00:00:00.000Z","count":9}],
+        "purchases":[{"name":"hat","first":"2020-03-01 15:00:00.000 UTC","last":"2020-04-01","count":2},
+        {"name":"cap","first":"2020-05-01T00:00:00Z","last":"2020-05-01T00:00:00Z","count":1}]}"#;
+    let mut table = ImportTable::new(options());
+    table.push_json(1, row).unwrap();
+    let plan = table.finish().unwrap();
+    let read = plan.events().map(|(_, it)| match it {
+        Ok(event) => Value::Map(event.properties).to_string(),
+        Err(problem) => problem.reason.to_string(),
+    });
+    let expected = [
+        "{}",
+        r#"{"purchase":{"count":3,"first":"2020-03-01T15:00:00Z","last":"2020-05-01T00:00:00Z"}}"#,
+        "bad_summary",
+        r#"{"Login":{"count":9,"first":"2020-01-01T00:00:00Z","last":"2020-02-01T00:00:00Z"}}"#,
+    ];
+    assert_eq!(read.collect::<Vec<_>>(), expected);
 }
 
 #[test]
