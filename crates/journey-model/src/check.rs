@@ -27,7 +27,7 @@ use std::str::FromStr;
 use std::sync::Arc;
 
 use journey_content::Content;
-use journey_expression::{AggregateNeed, Budget, with_parser_stack};
+use journey_expression::{AggregateNeed, Budget, Expression, HistoryCall, with_parser_stack};
 use journey_types::{
     AggregateId, Channel, ChannelKind, ConnectorId, ContentId, JourneyId, StoredFormat, WorkspaceId,
 };
@@ -66,6 +66,8 @@ pub struct CheckReport {
     pub new_aggregate_ids: Vec<AggregateId>,
     /// The published aggregates that are now read over a longer window, each with its description.
     pub extended_windows: BTreeMap<AggregateId, String>,
+    /// The `history` calls of journeys and segments, each with its position in `documents`.
+    pub history_calls: Vec<(usize, HistoryCall)>,
     /// The safeguards that a publish of the documents removes or loosens.
     pub risks: Vec<PublishRisk>,
 }
@@ -440,6 +442,15 @@ fn reject_duplicate_events(files: &mut [File<'_>]) {
     }
 }
 
+fn history_calls(document: &Document) -> impl Iterator<Item = &HistoryCall> {
+    let expressions = if let Document::Journey(plan) = document {
+        plan.expressions()
+    } else {
+        Vec::from_iter(conditions::condition_of(document).map(|(_, it)| it))
+    };
+    expressions.into_iter().flat_map(Expression::history_calls)
+}
+
 /// The aggregates that a document reads.
 fn aggregates_read_by(document: &Document) -> Vec<&AggregateNeed> {
     match document {
@@ -513,6 +524,8 @@ fn report(files: Vec<File<'_>>, published: &Catalog) -> CheckReport {
                     (Some(_), _) => {}
                 }
             }
+            let calls = history_calls(&document).map(|it| (report.documents.len(), it.clone()));
+            report.history_calls.extend(calls);
             let (canonical_json, hash) =
                 purposes::canonical(&document, part.workspace.as_ref(), published);
             report.documents.push(CheckedDocument {

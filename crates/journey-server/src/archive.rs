@@ -2,6 +2,7 @@
 
 mod backfill_requests;
 mod history;
+pub(crate) mod history_gaps;
 
 use std::sync::Arc;
 

@@ -22,6 +22,7 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Code, Request, Response, Status, Streaming};
 
 use crate::access::caller_of;
+use crate::archive::history_gaps::record_import;
 use crate::audit::outcome::{Rejected, append};
 use crate::audit::{audit_with, consent};
 use crate::limits::STREAM_QUIET_SPAN;
@@ -56,6 +57,7 @@ impl IngestService for IngestApi {
             consent::wait_for(audit_with(&self.node, &request, subject)).await;
         }
         let request = request.into_inner();
+        record_import(&self.node, request.mode, &request.events).await;
         let sample = sender.and_then(|it| Sample::take(&self.node, &it, request.events.iter()));
         let results = ingest(&self.node, &scope, request, in_order).await?;
         if let Some(sample) = sample {
@@ -147,6 +149,7 @@ async fn submit_in_order(
     request: wire::IngestStreamRequest,
 ) -> InFlight {
     let mode = mode_of(request.mode)?;
+    record_import(node, request.mode, &request.events).await;
     if let Some((_, caller)) = sender
         && let Some(subject) = consent::subject(node, caller, &request.events)
     {

@@ -23,6 +23,7 @@ use tonic::{Request, Response, Status};
 
 use self::publish::{checked, publish, refuse_canaries, sources_of};
 use crate::access::caller_of;
+use crate::archive::history_gaps;
 use crate::audiences::may_see_personal_data;
 use crate::audit::audit;
 use crate::check_findings::{diagnostics_to_wire, refuse_errors, risks_to_wire};
@@ -57,6 +58,7 @@ impl JourneyService for JourneyApi {
         workspaces.admit_documents(&report)?;
         absent_traits::count(&self.node, &workspaces, &mut report.diagnostics).await;
         shared_audiences::warn(&self.node, &workspaces, &sources, &mut report).await;
+        history_gaps::warn(&self.node, &sources, &mut report).await;
         awaited_delivery::warn(
             &self.node.channels_without_receipts(),
             &sources,
@@ -96,6 +98,7 @@ impl JourneyService for JourneyApi {
         approval::require(&self.node, &caller, &report, None)?;
         absent_traits::count(&self.node, &workspaces, &mut report.diagnostics).await;
         shared_audiences::warn(&self.node, &workspaces, &sources, &mut report).await;
+        history_gaps::warn(&self.node, &sources, &mut report).await;
         awaited_delivery::warn(
             &self.node.channels_without_receipts(),
             &sources,

@@ -10,8 +10,7 @@ use journey_node::error::ServerError;
 use journey_node::node::{Node, within};
 use journey_node::router::scope::RequestScope;
 use journey_node::settings::check_room;
-use journey_proto::v1 as wire;
-use journey_types::StoredFormat;
+use journey_types::{StoredFormat, Timestamp};
 use journey_wire::timestamp_from_wire;
 use tokio::time::timeout;
 
@@ -71,8 +70,13 @@ pub(crate) async fn backfill_notes(
     } else {
         String::new()
     };
-    let note = |(label, is_backfilled)| {
-        if is_backfilled {
+    let has_summaries = node.metadata().current().has_safe_defaults();
+    let note = |(label, is_backfilled): (&String, bool)| {
+        let calls = report.history_calls.iter().map(|(_, it)| it);
+        let calls = calls.filter(|it| label.starts_with(&it.label));
+        if has_summaries && calls.map(|it| it.is_summarized).min() == Some(true) {
+            format!("{label} includes earlier events through the customers' event summaries")
+        } else if is_backfilled {
             format!("{label} {outcome}")
         } else {
             format!("{label} starts counting now; earlier events are not included")
@@ -86,15 +90,10 @@ async fn outcome(node: &Node, revision: u64) -> String {
     let backfilled =
         metadata.wait_for(|it| BackfillRequest::all(it).all(|it| it.revision != revision));
     let is_backfilled = matches!(timeout(PUBLISH_WAIT_MAX, backfilled).await, Ok(Ok(_)));
-    let (scope, request) = (
-        RequestScope::default(),
-        wire::DescribeArchiveRequest::default(),
-    );
-    let described = timeout(PUBLISH_WAIT_MAX, super::describe(node, &scope, &request)).await;
-    let Ok(Ok(archive)) = described else {
+    let Some(start) = archive_start(node).await else {
         return "is backfilled from the events that the event archive retains: see `journeyctl event status`".to_owned();
     };
-    let events = match archive.complete_since.as_ref().map(timestamp_from_wire) {
+    let events = match start {
         Some(since) => format!("events received since {since}"),
         None => "all events".to_owned(),
     };
@@ -105,6 +104,17 @@ async fn outcome(node: &Node, revision: u64) -> String {
             "is being backfilled from the event archive and will be exact for {events}; `journeyctl event status` lists it until then"
         )
     }
+}
+
+/// Since when the archive has every event: `Some(None)` if it has all, `None` if that is unknown.
+pub(super) async fn archive_start(node: &Node) -> Option<Option<Timestamp>> {
+    if !node.archives().are_kept() {
+        return Some(Some(node.now()));
+    }
+    let (scope, request) = (RequestScope::default(), Default::default());
+    let described = timeout(PUBLISH_WAIT_MAX, super::describe(node, &scope, &request)).await;
+    let since = described.ok()?.ok()?.complete_since;
+    Some(since.as_ref().map(timestamp_from_wire))
 }
 
 fn can_backfill(node: &Node) -> bool {

@@ -1,5 +1,6 @@
 //! Rolling upgrades: reports the active and supported stored formats, and finalizes an upgrade.
 
+use crate::archive::history_gaps;
 use journey_consensus::MetadataError;
 use journey_model::{Catalog, SAFE_DEFAULTS_ADVICE, SAFE_DEFAULTS_WARNING};
 use journey_node::error::ServerError;
@@ -130,7 +131,9 @@ pub(super) async fn finalize(node: &Node, poll: &StatusPoll) -> Result<(), Serve
         }
         let reason = format!("format {next} cannot be activated: {error}");
         ServerError::Unavailable { reason }
-    })
+    })?;
+    history_gaps::record(node, history_gaps::SUMMARIES_START).await;
+    Ok(())
 }
 
 fn next(nodes: &[wire::NodeRelease], active_format: StoredFormat) -> Next {

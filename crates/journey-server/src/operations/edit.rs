@@ -97,6 +97,7 @@ impl Edit {
         refuse_errors(&report)?;
         refuse_canaries(&live, &report)?;
         crate::message_links::warn(node, &sources, &mut report);
+        crate::archive::history_gaps::warn(node, &sources, &mut report).await;
         let changed = report.documents.iter().filter_map(|document| {
             let newest = metadata.versions(document.kind.word(), &document.id).last();
             let version = newest.map_or(1, |it| it.version + 1);
