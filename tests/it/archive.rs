@@ -14,7 +14,7 @@ use crate::world::{World, accept, counts, event_with, programs, publish};
 /// Reads two aggregates that nothing else reads.
 const LOYAL: &str = r#"
 journey: loyal
-entry: [ { qualify: 'history.count("purchase", "30d") > 2 && history.sum("purchase", "total") > 0' } ]
+entry: [ { qualify: 'history.count("purchase", "30d") > 2 && history.sum("purchase", "total") > 0.25' } ]
 steps:
   rest: { delay: 1d, next: end }
 "#;

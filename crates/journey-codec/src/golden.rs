@@ -286,11 +286,10 @@ fn every_kind_of_fact_has_its_golden_bytes() {
         .chain(identity::facts())
         .chain(merges::facts())
         .chain(devices::facts())
-        .chain([transactional::fact()])
+        .chain([transactional::fact(), inbox::fact()])
         .chain([purchases::fact(), summaries::fact()])
         .chain(reservations::facts())
         .chain(parallel_runs::facts())
-        .chain([inbox::fact()])
         .chain(contact::facts().into_iter().map(|(_, body)| body))
         .collect();
     let departures = facts.iter().filter_map(|fact| match fact {

@@ -59,9 +59,10 @@ fn a_dead_letter_keeps_a_version_until_it_goes() {
     );
 }
 
+/// The filter keeps the event summary from deciding the count.
 const READS: &str = r#"
 journey: regulars
-entry: [{ event: ask, where: 'history.count("seen") >= 2' }]
+entry: [{ event: ask, where: 'history.count("seen", "365d", "true") >= 2' }]
 steps: { rest: { delay: 1d } }
 "#;
 

@@ -72,10 +72,10 @@ fn existing_members_raise_no_event_at_publish() {
     world.script("event purchase value=2000 \n advance 40d");
     world.publish(SHOP);
     world.script("visit");
-    assert_eq!(world.segments(), ["vip"]);
+    assert_eq!(world.segments(), ["lapsed", "vip"]);
     world.publish("segment: vip\nwhen: history.sum(\"purchase\", \"value\", \"365d\") > 3000");
     world.script("visit");
-    assert!(world.segments().is_empty());
+    assert_eq!(world.segments(), ["lapsed"]);
     assert!(!world.journal().contains("segment_"));
     world.script("event purchase value=2000");
     assert_eq!(world.segments(), ["vip"]);
