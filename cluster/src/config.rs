@@ -12,6 +12,7 @@ mod development;
 mod identity;
 mod inbound_webhooks;
 mod layers;
+pub(crate) mod memory;
 mod public;
 mod redaction;
 mod security;
@@ -152,13 +153,13 @@ pub struct StorageConfig {
     /// Page cache for the one-time read of a log written by release 0.1.0, 8MiB to 64GiB, default
     /// 16MiB.
     pub log_cache: ByteCount,
-    /// Cache of the database that stores the customers, 8MiB to 64GiB, default 48MiB. The same
-    /// memory holds more customers in `customer-cache`.
-    pub state_cache: ByteCount,
-    /// Size of the write-behind customer cache, for all partitions together, 8MiB to 1TiB, default
-    /// 640MiB. A larger cache needs fewer writes. A cache that is full of unwritten changes applies
-    /// backpressure to producers.
-    pub customer_cache: ByteCount,
+    /// Cache of the database that stores the customers, 8MiB to 64GiB. By default, it follows
+    /// `limits.memory`. The same memory holds more customers in `customer-cache`.
+    pub state_cache: Option<ByteCount>,
+    /// Size of the write-behind customer cache, for all partitions together, 8MiB to 1TiB. By
+    /// default, it follows `limits.memory`. A larger cache needs fewer writes. A cache that is full
+    /// of unwritten changes applies backpressure to producers.
+    pub customer_cache: Option<ByteCount>,
     /// Log size per partition that triggers a purge, 1MiB to 1TiB, default 64MiB. A partition with
     /// one replica purges earlier. A start reads the whole log.
     pub log_bytes_max: ByteCount,
@@ -198,6 +199,9 @@ pub struct DiskConfig {
     expecting = "a table of its keys"
 )]
 pub struct LimitsConfig {
+    /// The memory that the node may use, at least 256MiB. Default: the limit of its control group,
+    /// or the machine's memory.
+    pub memory: Option<ByteCount>,
     /// Maximum number of event requests queued at one partition, 2 to 4096, default 256. One
     /// workspace may use three quarters. Further requests are rejected immediately with
     /// `PARTITION_BUSY` or `WORKSPACE_BUSY`.
@@ -284,8 +288,8 @@ impl Default for StorageConfig {
     fn default() -> Self {
         Self {
             log_cache: ByteCount::from_mib(16),
-            state_cache: ByteCount::from_mib(48),
-            customer_cache: ByteCount::from_mib(640),
+            state_cache: None,
+            customer_cache: None,
             log_bytes_max: ByteCount::from_mib(64),
             scrub_every: Millis::new(86_400_000),
         }
@@ -306,6 +310,7 @@ impl Default for DiskConfig {
 impl Default for LimitsConfig {
     fn default() -> Self {
         Self {
+            memory: None,
             requests_per_partition: 256,
             events_in_flight: 16_384,
             workspace_events_per_second: 0,

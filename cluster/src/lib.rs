@@ -20,6 +20,7 @@ mod log_level;
 mod log_targets;
 mod logging;
 mod mail_catcher;
+mod memory;
 mod metric_names;
 mod node;
 mod recent_lines;

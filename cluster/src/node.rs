@@ -110,6 +110,10 @@ impl RunningNode {
         &self.node
     }
 
+    pub(crate) fn partitions(&self) -> &LocalPartitions {
+        &self.partitions
+    }
+
     /// Starts a node and returns when it serves.
     ///
     /// # Errors

@@ -148,7 +148,7 @@ pub(crate) async fn run(restore: Restore) -> anyhow::Result<()> {
     let options = DataDirectoryOptions {
         path: restore.data_dir,
         log_cache_bytes: config.storage.log_cache.get(),
-        state_cache_bytes: config.storage.state_cache.get(),
+        state_cache_bytes: config.memory_budget().state_cache,
     };
     let directory =
         tokio::task::spawn_blocking(|| DataDirectory::open_for_restore(options)).await??;

@@ -12,6 +12,7 @@ use tokio::sync::oneshot;
 
 use crate::config::Config;
 use crate::logging;
+use crate::memory::MemoryGuard;
 use crate::node::{RunningNode, console_url, rebuild, setup_url};
 use crate::salvage;
 use crate::signals::StopSignals;
@@ -29,6 +30,8 @@ pub(crate) async fn run(
     if !config.listen.ip().is_loopback() && config.tls.cert_file.is_none() {
         tracing::warn!(listen = %config.listen, "serving without TLS on an address that is not loopback");
     }
+    let budget = config.memory_budget();
+    let memory_guard = MemoryGuard::new(budget);
     let is_second_attempt = RebuildFiles::of(&config.data_dir).is_requested();
     let was_salvage_due = SalvageFiles::of(&config.data_dir).is_due();
     let started = tokio::select! {
@@ -47,6 +50,8 @@ pub(crate) async fn run(
             restart_for_salvage(config, !was_salvage_due);
         }
     })?;
+    let (limit_mib, cache_mib) = (budget.limit.map(|it| it >> 20), budget.customer_cache >> 20);
+    tracing::info!(limit_mib, cache_mib, "memory");
     let http = node.http_address().map(|address| address.to_string());
     tracing::info!(address = %node.address(), http = http.as_deref().unwrap_or("off"), data_dir = %config.data_dir.display(), "serving");
     if let Some(http) = node.http_address() {
@@ -73,6 +78,7 @@ pub(crate) async fn run(
         }
         ended = node.failed() => Err(ended),
         () = salvage::due(&config.data_dir, node.inner()) => Ok(()),
+        never = memory_guard.run(node.partitions()) => match never {},
     };
     let is_alone = salvage::is_possible(&node.inner().metadata().current());
     let stopped = tokio::select! {

@@ -33,11 +33,11 @@ impl StoppedNode {
             "{} is not a node's data directory",
             path.display()
         );
-        let storage = Config::default().storage;
+        let config = Config::default();
         let options = DataDirectoryOptions {
             path,
-            log_cache_bytes: storage.log_cache.get(),
-            state_cache_bytes: storage.state_cache.get(),
+            log_cache_bytes: config.storage.log_cache.get(),
+            state_cache_bytes: config.memory_budget().state_cache,
         };
         let directory = tokio::task::spawn_blocking(|| DataDirectory::open(options)).await??;
         let state = directory.state();

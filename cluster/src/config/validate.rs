@@ -90,21 +90,7 @@ impl Config {
         problems.extend(backup::problems(self));
         problems.extend(alert_problems(self));
         raft_problems(&self.raft, &mut problems);
-        let storage = &self.storage;
-        let sizes = [
-            ("storage.log-cache", storage.log_cache, 8, 64),
-            ("storage.state-cache", storage.state_cache, 8, 64),
-            ("storage.customer-cache", storage.customer_cache, 8, 1_024),
-            ("storage.log-bytes-max", storage.log_bytes_max, 1, 1_024),
-        ];
-        for (key, size, mib_min, gib_max) in sizes {
-            if size < ByteCount::from_mib(mib_min) {
-                problems.push(format!("{key} is below {mib_min}MiB"));
-            }
-            if size > ByteCount::from_mib(gib_max << 10) {
-                problems.push(format!("{key} is above {gib_max}GiB"));
-            }
-        }
+        size_problems(self, &mut problems);
         problems.extend(telling_problems(self));
         problems.extend(connectors::problems(&self.connectors));
         problems.extend(
@@ -141,6 +127,36 @@ fn telling_problems(config: &Config) -> impl Iterator<Item = String> {
     let log_level = log_level.map(|problem| format!("log.level: {problem}"));
     let traces = config.traces.collector().err().unwrap_or_default();
     log_level.into_iter().chain(traces)
+}
+
+fn size_problems(config: &Config, problems: &mut Vec<String>) {
+    let storage = &config.storage;
+    let sizes = [
+        ("storage.log-cache", Some(storage.log_cache), 8, 64),
+        ("storage.state-cache", storage.state_cache, 8, 64),
+        ("storage.customer-cache", storage.customer_cache, 8, 1_024),
+        (
+            "storage.log-bytes-max",
+            Some(storage.log_bytes_max),
+            1,
+            1_024,
+        ),
+        (
+            "limits.memory",
+            config.limits.memory,
+            super::memory::LIMIT_MIN >> 20,
+            65_536,
+        ),
+    ];
+    for (key, size, mib_min, gib_max) in sizes {
+        let Some(size) = size else { continue };
+        if size < ByteCount::from_mib(mib_min) {
+            problems.push(format!("{key} is below {mib_min}MiB"));
+        }
+        if size > ByteCount::from_mib(gib_max << 10) {
+            problems.push(format!("{key} is above {gib_max}GiB"));
+        }
+    }
 }
 
 /// Validates the Raft timings. The minimum election timeout must span at least three heartbeats.

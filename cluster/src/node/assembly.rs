@@ -70,7 +70,7 @@ impl Assembly<'_> {
             proposal_us: Arc::clone(&context.proposal_us),
             clock: Arc::clone(&context.clock),
             decide: test_hooks.decide.unwrap_or(journey_customer::decide),
-            customer_cache_bytes: config.storage.customer_cache.get(),
+            customer_cache_bytes: config.memory_budget().customer_cache,
             requests_max: config.limits.requests_per_partition as usize,
             delivery: connectors::delivery_settings(config)?,
             work_budget: WorkBudget::new(n_cores()),
@@ -164,7 +164,7 @@ impl Assembly<'_> {
             rates: rates_of(config),
             ingest_limits: IngestLimits {
                 events: config.limits.events_in_flight as usize,
-                ..IngestLimits::default()
+                size_bytes: config.memory_budget().ingest,
             },
             status_source: Arc::clone(&context.local_member) as Arc<_>,
             archives: Arc::clone(&context.archives),

@@ -218,7 +218,7 @@ async fn open_storage(
     let options = DataDirectoryOptions {
         path: config.data_dir.clone(),
         log_cache_bytes: config.storage.log_cache.get(),
-        state_cache_bytes: config.storage.state_cache.get(),
+        state_cache_bytes: config.memory_budget().state_cache,
     };
     let (wrap, simulation) = (test_hooks.log_engine.clone(), test_hooks.simulation.clone());
     let opened = tokio::task::spawn_blocking(move || {

@@ -97,7 +97,7 @@ fn process(text: &mut Exposition, observed: &ObserverState) {
         &[],
         Duration::from_millis(started_ms).as_secs_f64(),
     );
-    if let Some(bytes) = resident_bytes() {
+    if let Some(bytes) = crate::memory::resident_bytes() {
         gauge(text, &names::RESIDENT_MEMORY, bytes);
     }
     gauge(text, &names::MAX_FILES, files::limit());
@@ -160,14 +160,6 @@ fn runtime(text: &mut Exposition, watched: &ObservedNode, observed: &ObserverSta
     let busy: Duration = busy.sum();
     text.value(&names::RUNTIME_BUSY, &[], busy.as_secs_f64());
     gauge(text, &names::RUNTIME_WORKERS, n_workers as u64);
-}
-
-/// The resident memory size, or `None` outside Linux.
-fn resident_bytes() -> Option<u64> {
-    let status = std::fs::read_to_string("/proc/self/status").ok()?;
-    let line = status.lines().find(|line| line.starts_with("VmRSS:"))?;
-    let kib: u64 = line.split_whitespace().nth(1)?.parse().ok()?;
-    Some(kib * 1_024)
 }
 
 fn disk(text: &mut Exposition, observed: &ObserverState) {

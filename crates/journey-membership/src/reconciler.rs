@@ -36,6 +36,8 @@ use crate::damage::{have_all_quorums, reports_of};
 use crate::leadership_transfer::{TRANSFER_GRACE, may_lead, transfer};
 use crate::parts::MembershipParts;
 
+/// How long the resize of a cache waits for its replica: a few batches.
+const RESIZE_WAIT_MAX: Duration = Duration::from_millis(5);
 /// Interval between rounds while a step is pending, such as the promotion of a lagging learner.
 const ROUND_INTERVAL: Duration = Duration::from_millis(250);
 /// Interval between rounds while everything matches the table. A change starts a round at once.
@@ -53,6 +55,7 @@ const CONFIRM_TIMEOUT: Duration = Duration::from_secs(1);
 pub(crate) struct Reconciler {
     changes: watch::Receiver<Arc<MetadataState>>,
     leaders: watch::Receiver<u64>,
+    cache_size: watch::Receiver<u64>,
     dialer: Dialer,
     node: NodeId,
     partitions: Arc<LocalPartitions>,
@@ -106,8 +109,8 @@ impl Job for Reconciler {
         let metadata = Arc::clone(&self.changes.borrow_and_update());
         self.leaders.borrow_and_update();
         self.match_replicas(&metadata).await;
-        self.share_cache(&metadata).await;
-        let is_settled = self.lead_on(&metadata).await;
+        let is_shared = self.share_cache(&metadata).await;
+        let is_settled = self.lead_on(&metadata).await && is_shared;
         Next::After(if is_settled && self.paused.is_empty() {
             SETTLED_ROUND_INTERVAL
         } else {
@@ -119,6 +122,7 @@ impl Job for Reconciler {
         tokio::select! {
             () = next_change(&mut self.changes) => {}
             () = next_change(&mut self.leaders) => {}
+            () = next_change(&mut self.cache_size) => {}
         }
     }
 }
@@ -128,6 +132,7 @@ impl Reconciler {
         Self {
             changes: parts.metadata.watch_placement(),
             leaders: parts.partitions.watch_leaders(),
+            cache_size: parts.partitions.watch_customer_cache(),
             dialer: parts.own.directory.dialer(),
             node: parts.node,
             partitions: Arc::clone(&parts.partitions),
@@ -164,11 +169,12 @@ impl Reconciler {
     }
 
     /// Divides the customer cache among the replicas that the table places here. A replica that is
-    /// busy gets its share in a later round.
-    async fn share_cache(&self, metadata: &MetadataState) {
+    /// busy gets its share in a later round. Returns whether all have their shares.
+    async fn share_cache(&self, metadata: &MetadataState) -> bool {
         let Ok(layout) = Layout::of(metadata) else {
-            return;
+            return true;
         };
+        let mut is_shared = true;
         let placed = metadata.table().replicas_of(self.node).map(|it| it.0);
         let shares = cache_shares(self.partitions.replica_caches_size_bytes(), &layout, placed);
         for local in self.partitions.all().values() {
@@ -176,16 +182,19 @@ impl Reconciler {
                 continue;
             };
             let stats = local.handle.replica_stats_if_free();
-            if stats.is_none_or(|stats| stats.size_bytes_max == share) {
+            if stats.is_some_and(|stats| stats.size_bytes_max == share) {
                 continue;
             }
             // A smaller share evicts customers, which takes a while.
             let replica = Arc::clone(&local.replica);
-            let resize = move || replica.try_lock().map(|mut it| it.resize_cache(share));
-            if let Err(error) = tokio::task::spawn_blocking(resize).await {
-                tracing::warn!(%error, "failed to resize a customer cache");
-            }
+            let resize = move || {
+                replica
+                    .try_lock_for(RESIZE_WAIT_MAX)
+                    .map(|mut it| it.resize_cache(share))
+            };
+            is_shared &= matches!(tokio::task::spawn_blocking(resize).await, Ok(Some(())));
         }
+        is_shared
     }
 
     /// Erases a replica that the table has removed, also one that was removed while this node was

@@ -125,6 +125,8 @@ pub struct LocalPartitions {
     retired_metrics: Mutex<[u64; PARTITION_METRICS.len()]>,
     /// Raised each time a partition is opened or retired, or has another leader.
     leaders: watch::Sender<u64>,
+    /// The current size of the customer cache, in bytes.
+    customer_cache: watch::Sender<u64>,
     /// The API's routing table.
     routes: OnceLock<watch::Receiver<Arc<RouteTable>>>,
 }
@@ -192,6 +194,7 @@ impl LocalPartitions {
         let catalog = Arc::clone(&options.catalog);
         let changing = (0..PARTITIONS_MAX).map(|_| tokio::sync::Mutex::new(()));
         let changing = changing.collect();
+        let customer_cache = watch::Sender::new(options.customer_cache_bytes);
         let opening = Opening {
             n_groups: AtomicU32::new(options.n_partitions),
             entries: Arc::new(EntryLog::new(options.cluster_key)),
@@ -206,6 +209,7 @@ impl LocalPartitions {
             changing,
             retired_metrics: Mutex::new([0; PARTITION_METRICS.len()]),
             leaders: watch::Sender::new(0),
+            customer_cache,
             routes: OnceLock::new(),
         }
     }
@@ -240,6 +244,16 @@ impl LocalPartitions {
         self.opening.n_groups.fetch_max(n_groups, Ordering::Relaxed);
     }
 
+    /// Changes the size of the customer cache, for all partitions together.
+    pub fn set_customer_cache(&self, size_bytes: u64) {
+        self.customer_cache.send_replace(size_bytes);
+    }
+
+    /// Changes with the size of the customer cache.
+    pub fn watch_customer_cache(&self) -> watch::Receiver<u64> {
+        self.customer_cache.subscribe()
+    }
+
     /// The memory for the customer caches of all replicas together. Actors that started before a
     /// resize keep their larger share of the memory, which leaves less for the caches.
     pub fn replica_caches_size_bytes(&self) -> usize {
@@ -247,7 +261,9 @@ impl LocalPartitions {
         let all = self.current.load();
         let hosted: usize = all.values().map(|it| it.hosted_size_bytes).sum();
         let excess = hosted.saturating_sub(whole.hosted_size_bytes);
-        whole.replica_size_bytes.saturating_sub(excess)
+        let current = MemoryShare::of(*self.customer_cache.borrow(), 1);
+        let size_bytes = whole.replica_size_bytes.saturating_sub(excess);
+        size_bytes.min(current.replica_size_bytes)
     }
 
     /// The storage engine for the replicas' rows.

@@ -102,7 +102,8 @@ impl CustomerDatabase {
     /// [`StorageError::InUse`], an I/O error, or an error for which [`StorageError::is_damage`]
     /// holds if a file is missing or corrupt.
     pub fn open(options: CustomerDatabaseOptions) -> Result<Self, StorageError> {
-        Self::open_with(options, Sizes::DEFAULT)
+        let sizes = Sizes::for_cache(options.cache_bytes);
+        Self::open_with(options, sizes)
     }
 
     /// Whether a database was completely created in the directory.

@@ -76,6 +76,15 @@ impl Sizes {
         value_bytes_max: crate::limits::BLOCK_VALUE_SIZE_BYTES_MAX,
     };
 
+    /// A node with a small cache has little memory, and gets smaller memtables.
+    pub(super) fn for_cache(cache_bytes: u64) -> Self {
+        let memtable_bytes = cache_bytes / 3 * 2;
+        Self {
+            memtable_bytes: memtable_bytes.clamp(MEMTABLE_SIZE_BYTES / 4, MEMTABLE_SIZE_BYTES),
+            ..Self::DEFAULT
+        }
+    }
+
     /// Target size of a table. It is the unit of compaction, and takes one file descriptor.
     pub(super) const fn table_bytes(self) -> u64 {
         self.memtable_bytes / 2

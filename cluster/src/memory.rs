@@ -1,0 +1,117 @@
+//! Keeps the process below its memory limit.
+//!
+//! ```text
+//!   resident memory near the limit ──► smaller customer caches ──► backpressure on producers
+//! ```
+
+use std::convert::Infallible;
+use std::time::Duration;
+
+use journey_node::local_partitions::LocalPartitions;
+
+use crate::config::memory::{CACHE_MIN, MemoryBudget};
+
+/// Interval between measurements. At the highest event rates, the caches grow by 20 MiB in it.
+const INTERVAL: Duration = Duration::from_millis(200);
+/// The caches shrink above this percentage of the limit. The rest is for bursts between two
+/// measurements, and for the kernel's buffers.
+const SHRINK_ABOVE_PERCENT: u64 = 80;
+/// The caches grow again below this percentage.
+const GROW_BELOW_PERCENT: u64 = 70;
+/// Huge pages save CPU time, but waste up to 200 MiB. They need at least this limit.
+const HUGE_PAGES_LIMIT_MIN: u64 = 2 << 30;
+/// Huge pages are used once the process has grown to this size.
+const HUGE_PAGES_RESIDENT_MIN: u64 = 320 << 20;
+
+/// Adapts the customer caches and the use of huge pages to the resident memory.
+pub(crate) struct MemoryGuard {
+    budget: MemoryBudget,
+    /// Whether huge pages are allowed, but not used yet.
+    defers_huge_pages: bool,
+}
+
+impl MemoryGuard {
+    /// Call it before the node allocates its memory.
+    pub(crate) fn new(budget: MemoryBudget) -> Self {
+        let allows_huge_pages = mimalloc::option_is_enabled(mimalloc::sys::mi_option_allow_thp);
+        set_huge_pages(false);
+        let is_ample = budget.limit.is_none_or(|it| it >= HUGE_PAGES_LIMIT_MIN);
+        Self {
+            budget,
+            defers_huge_pages: allows_huge_pages && is_ample,
+        }
+    }
+
+    pub(crate) async fn run(mut self, partitions: &LocalPartitions) -> Infallible {
+        let mut cache = self.budget.customer_cache;
+        while let Some(resident) = resident_bytes() {
+            if self.defers_huge_pages && resident > HUGE_PAGES_RESIDENT_MIN {
+                self.defers_huge_pages = false;
+                set_huge_pages(true);
+            }
+            let next = next_cache_size(self.budget, cache, resident);
+            if next < cache && cache == self.budget.customer_cache {
+                let resident_mib = resident >> 20;
+                tracing::warn!(
+                    resident_mib,
+                    "memory is near its limit; shrinking the customer cache"
+                );
+            }
+            if next != cache {
+                cache = next;
+                partitions.set_customer_cache(cache);
+            }
+            tokio::time::sleep(INTERVAL).await;
+        }
+        std::future::pending().await
+    }
+}
+
+/// Shrinks fast and grows slowly, because the allocator returns freed memory with a delay.
+fn next_cache_size(budget: MemoryBudget, cache: u64, resident: u64) -> u64 {
+    let percent = budget.limit.map_or(0, |limit| resident * 100 / limit);
+    if percent >= SHRINK_ABOVE_PERCENT {
+        (cache.min(resident) / 4 * 3).max(CACHE_MIN)
+    } else if percent < GROW_BELOW_PERCENT {
+        (cache + cache / 32).min(budget.customer_cache)
+    } else {
+        cache
+    }
+}
+
+fn set_huge_pages(are_used: bool) {
+    #[cfg(target_os = "linux")]
+    if let Err(error) = rustix::thread::disable_transparent_huge_pages(!are_used) {
+        tracing::debug!(%error, "the use of huge pages cannot be changed");
+    }
+}
+
+/// The resident memory size, or `None` outside Linux.
+pub(crate) fn resident_bytes() -> Option<u64> {
+    let status = std::fs::read_to_string("/proc/self/status").ok()?;
+    let line = status.lines().find(|line| line.starts_with("VmRSS:"))?;
+    let kib: u64 = line.split_whitespace().nth(1)?.parse().ok()?;
+    Some(kib * 1_024)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_cache_gives_way_to_other_memory_and_recovers() {
+        let budget = MemoryBudget {
+            limit: Some(1_000 << 20),
+            customer_cache: 4_000 << 20,
+            state_cache: 0,
+            ingest: 0,
+        };
+        let mut cache = budget.customer_cache;
+        for (other_mib, expected_mib) in [(300, 375..500), (900, 8..9), (100, 600..700)] {
+            for _ in 0..300 {
+                cache = next_cache_size(budget, cache, cache + (other_mib << 20));
+            }
+            assert!(expected_mib.contains(&(cache >> 20)), "{cache}");
+        }
+    }
+}
