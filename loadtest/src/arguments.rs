@@ -47,14 +47,7 @@ pub(crate) enum Command {
         events_per_second: u32,
     },
     /// Send personalized, tracked emails with a layout to a local SMTP sink.
-    Mail {
-        /// Emails, one for each customer.
-        #[arg(long, default_value_t = 100_000, value_parser = clap::value_parser!(u64).range(1..=10_000_000))]
-        emails: u64,
-        /// SMTP connections.
-        #[arg(long, default_value_t = 128, value_parser = clap::value_parser!(u32).range(1..=256))]
-        connections: u32,
-    },
+    Mail(MailArguments),
     /// Measure how fast transactional messages reach a worker while a campaign is queued.
     Transactional(TransactionalArguments),
     /// Measure the latency of a 90-day report and of a search by email address.
@@ -245,6 +238,22 @@ pub(crate) struct LaunchArguments {
     /// appointments begin with a copy of it.
     #[arg(long, value_name = "FOLDER")]
     pub(crate) keep_filled: Option<PathBuf>,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct MailArguments {
+    /// Emails, one for each customer.
+    #[arg(long, default_value_t = 100_000, value_parser = clap::value_parser!(u64).range(1..=10_000_000))]
+    pub(crate) emails: u64,
+    /// SMTP connections of each node.
+    #[arg(long, default_value_t = 128, value_parser = clap::value_parser!(u32).range(1..=256))]
+    pub(crate) connections: u32,
+    /// Nodes, as one cluster with up to three replicas of each partition.
+    #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..=NODES_MAX))]
+    pub(crate) nodes: u32,
+    /// Take a full backup during the campaign.
+    #[arg(long)]
+    pub(crate) backup: bool,
 }
 
 #[derive(Debug, Args)]

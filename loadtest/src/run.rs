@@ -99,10 +99,7 @@ fn carry_out(program_prefix: &[OsString], command: Command) -> anyhow::Result<()
         Command::Transactional(arguments) => {
             runtime()?.block_on(launch::transactional::run(program_prefix, &arguments))
         }
-        Command::Mail {
-            emails,
-            connections,
-        } => runtime()?.block_on(launch::mail::run(program_prefix, emails, connections)),
+        Command::Mail(mail) => runtime()?.block_on(launch::mail::run(program_prefix, &mail)),
         Command::Suite(arguments) => {
             let (table, is_proven) =
                 runtime()?.block_on(suite::suite(program_prefix, &arguments))?;

@@ -494,14 +494,21 @@ fn erasures_are_measured_without_and_with_a_backup() -> anyhow::Result<()> {
 
 #[test]
 fn a_mail_campaign_proves_its_sums() -> anyhow::Result<()> {
-    let output = run(&["mail", "--emails", "200", "--connections", "8"])?;
-    let text = String::from_utf8_lossy(&output.stdout);
-    assert!(text.contains("journeyd: 200 emails"), "{output:?}");
-    assert!(text.contains("sink alone: "), "{output:?}");
-    assert!(
-        text.ends_with("all consistency checks passed\n"),
-        "{output:?}"
-    );
+    // With 2,000 emails, the launch has several pages in each partition.
+    for more in ["--emails=2000 --backup", "--emails=200 --nodes=3"] {
+        let arguments = ["mail", "--connections", "8"]
+            .into_iter()
+            .chain(more.split(' '));
+        let output = run(&Vec::from_iter(arguments))?;
+        let text = String::from_utf8_lossy(&output.stdout);
+        for part in ["per email: ", "journeyd: 200", "sink alone: "] {
+            assert!(text.contains(part), "{output:?}");
+        }
+        assert!(
+            text.ends_with("all consistency checks passed\n"),
+            "{output:?}"
+        );
+    }
     Ok(())
 }
 

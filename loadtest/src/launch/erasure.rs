@@ -4,16 +4,14 @@
 //! and ends on an idle node. It therefore includes the background work that follows an erasure.
 
 use std::ffi::OsString;
-use std::path::Path;
 use std::time::Duration;
 
 use anyhow::{Context as _, ensure};
-use journey_backup::BackupKey;
 use journey_client::{Client, wire};
 use tokio::time::{Instant, sleep};
 
 use super::customers::customer_id;
-use super::estate::Estate;
+use super::estate::{Estate, backup_config};
 use super::reports::{load, wait_until_indexed};
 use super::{holds, pace, say};
 use crate::arguments::LaunchArguments;
@@ -45,7 +43,9 @@ pub(crate) async fn run(prefix: &[OsString], customers: u64, n_each: u64) -> any
         kill: false,
         keep_filled: None,
     };
-    let estate = Estate::filled(prefix, &arguments, config(directory.path())?).await?;
+    // Anomaly detection runs often, so that its work is measured.
+    let config = backup_config(directory.path())? + "[archive]\nwatch-every = '1s'";
+    let estate = Estate::filled(prefix, &arguments, toml::from_str(&config)?).await?;
     let began = Instant::now();
     load(&estate.client, customers).await?;
     say(&format!("load: {}", pace(customers, began)))?;
@@ -61,9 +61,7 @@ pub(crate) async fn run(prefix: &[OsString], customers: u64, n_each: u64) -> any
     }
 
     let began = Instant::now();
-    let request = wire::CreateBackupRequest::default();
-    let mut progress = estate.client.create_backup(request).await?;
-    while progress.next().await?.is_some() {}
+    estate.back_up().await?;
     say(&format!("backup: {}", pace(customers, began)))?;
     // After the first backup, each leader scans its partition once for the restore log.
     sleep(IDLE_INTERVAL).await;
@@ -74,19 +72,6 @@ pub(crate) async fn run(prefix: &[OsString], customers: u64, n_each: u64) -> any
     let n_erased = wait_until_erased(&estate.client).await?;
     holds("erased customers", n_erased, n_erasures)?;
     say("all consistency checks passed")
-}
-
-/// Stores backups in the directory. Anomaly detection runs often, so that its work is measured.
-fn config(directory: &Path) -> anyhow::Result<toml::Table> {
-    let (key_file, backups) = (directory.join("backup.key"), directory.join("backups"));
-    BackupKey::create(&key_file)?;
-    let quoted = |path: &Path| toml::Value::String(path.display().to_string());
-    let text = format!(
-        "[archive]\nwatch-every = \"1s\"\n[backup]\nkey-file = {}\nto = {}\n",
-        quoted(&key_file),
-        quoted(&backups),
-    );
-    Ok(toml::from_str(&text)?)
 }
 
 /// Erases one customer, and prints the time until the erasure was complete and the node's work.

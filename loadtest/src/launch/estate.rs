@@ -5,6 +5,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::Context as _;
+use journey_backup::BackupKey;
 use journey_client::wire::directive::Verb;
 use journey_client::{Client, Pages, wire};
 use tempfile::TempDir;
@@ -13,6 +14,7 @@ use tokio::time::sleep;
 use super::customers::fill;
 use crate::arguments::LaunchArguments;
 use crate::node::{Launch, NodeUnderTest, ProcessMetrics, ServerKind};
+use crate::nodes::NodesUnderTest;
 use crate::scenario::Ending;
 
 /// Interval between progress polls. Durations are reported in tenths of a second.
@@ -20,7 +22,7 @@ pub(super) const LOOK_PAUSE: Duration = Duration::from_millis(100);
 
 pub(super) struct Estate {
     pub(super) client: Client,
-    node: NodeUnderTest,
+    pub(super) nodes: NodesUnderTest,
     /// Declared last, so that it is dropped after the node that writes to it.
     _directory: TempDir,
 }
@@ -34,14 +36,7 @@ impl Estate {
     ) -> anyhow::Result<Self> {
         let directory = tempfile::tempdir().context("creating a temporary data directory")?;
         let data_dir = directory.path().join("data");
-        let launch = Launch {
-            program_prefix: prefix.to_vec(),
-            what: ServerKind::Node,
-            config,
-            data_dir: Some(data_dir.clone()),
-            more: Vec::new(),
-            has_public_listener: false,
-        };
+        let launch = launch_in(&data_dir, prefix, config);
         let kept = arguments.keep_filled.as_deref();
         if let Some(kept) = kept.filter(|kept| kept.join("state").exists()) {
             copy_directory(kept, &data_dir)
@@ -55,32 +50,60 @@ impl Estate {
                 copied.with_context(|| format!("writing {}", kept.display()))?;
             }
         }
-        let node = NodeUnderTest::start(launch)?;
+        Self::start_in(directory, &launch, 1).await
+    }
+
+    /// Starts a cluster and populates it.
+    pub(super) async fn cluster(
+        prefix: &[OsString],
+        arguments: &LaunchArguments,
+        config: toml::Table,
+        n_nodes: u32,
+    ) -> anyhow::Result<Self> {
+        if n_nodes == 1 {
+            return Self::filled(prefix, arguments, config).await;
+        }
+        let directory = tempfile::tempdir().context("creating a temporary data directory")?;
+        let launch = launch_in(directory.path(), prefix, config);
+        let estate = Self::start_in(directory, &launch, n_nodes).await?;
+        fill(&estate.client, arguments).await?;
+        Ok(estate)
+    }
+
+    async fn start_in(directory: TempDir, launch: &Launch, n_nodes: u32) -> anyhow::Result<Self> {
+        let nodes = NodesUnderTest::start(launch, n_nodes).await?;
         Ok(Self {
-            client: Client::connect(node.address()).await?,
-            node,
+            client: nodes.connect().await?,
+            nodes,
             _directory: directory,
         })
     }
 
     pub(super) async fn restart(&mut self, how: Ending) -> anyhow::Result<()> {
-        self.node.end(how)?;
-        self.node.start_again()?;
-        self.client = Client::connect(self.node.address()).await?;
+        let node = self.nodes.only()?;
+        node.end(how)?;
+        node.start_again()?;
+        self.client = self.nodes.connect().await?;
         Ok(())
     }
 
-    /// Formats the node's peak resident memory since its start.
+    /// Formats the largest peak resident memory of a node since its start.
     pub(super) fn resident(&self) -> String {
-        match self.node.id().and_then(ProcessMetrics::peak_bytes) {
+        match self
+            .nodes
+            .ids()
+            .into_iter()
+            .filter_map(ProcessMetrics::peak_bytes)
+            .max()
+        {
             Some(bytes) => format!("at most {} MiB resident", bytes >> 20),
             None => "memory unknown".to_owned(),
         }
     }
 
-    /// The node's CPU time and I/O since its start.
+    /// The CPU time and I/O of all nodes since their start.
     pub(super) fn metrics(&self) -> anyhow::Result<ProcessMetrics> {
-        let metrics = self.node.id().and_then(ProcessMetrics::of);
+        let metrics = ProcessMetrics::together(&self.nodes.ids());
         metrics.context("the node's metrics cannot be read from /proc")
     }
 
@@ -118,6 +141,13 @@ impl Estate {
         Ok(())
     }
 
+    /// Takes a full backup.
+    pub(super) async fn back_up(&self) -> anyhow::Result<()> {
+        let mut progress = self.client.create_backup(Default::default()).await?;
+        while progress.next().await?.is_some() {}
+        Ok(())
+    }
+
     pub(super) async fn counts(&self, journey: &str) -> anyhow::Result<wire::JourneyCounts> {
         let request = wire::GetJourneyCountsRequest {
             id: journey.to_owned(),
@@ -126,6 +156,25 @@ impl Estate {
         let answer = self.client.get_journey_counts(request).await?;
         Ok(answer.counts.unwrap_or_default())
     }
+}
+
+fn launch_in(data_dir: &Path, prefix: &[OsString], config: toml::Table) -> Launch {
+    Launch {
+        program_prefix: prefix.to_vec(),
+        what: ServerKind::Node,
+        config,
+        data_dir: Some(data_dir.to_owned()),
+        more: Vec::new(),
+        has_public_listener: false,
+    }
+}
+
+/// The configuration that stores backups in the directory.
+pub(super) fn backup_config(directory: &Path) -> anyhow::Result<String> {
+    let (key_file, backups) = (directory.join("backup.key"), directory.join("backups"));
+    BackupKey::create(&key_file)?;
+    let [key_file, to] = [key_file, backups].map(|it| toml::Value::from(it.display().to_string()));
+    Ok(format!("[backup]\nkey-file = {key_file}\nto = {to}\n"))
 }
 
 pub(super) fn directive(journey: &str, verb: Verb) -> wire::Directive {

@@ -8,10 +8,10 @@ use journey_client::wire::directive::Verb;
 use journey_client::wire::{self, MessageStatus};
 use tokio::time::{Instant, sleep};
 
-use super::estate::{Estate, LOOK_PAUSE, directive};
+use super::estate::{Estate, LOOK_PAUSE, backup_config, directive};
 use super::smtp_sink::SmtpSink;
 use super::{holds, say};
-use crate::arguments::LaunchArguments;
+use crate::arguments::{LaunchArguments, MailArguments};
 
 const JOURNEY: &str = "newsletter";
 
@@ -22,19 +22,34 @@ const STALL_MAX: Duration = Duration::from_secs(60);
 /// the pixel and the layout.
 const REQUIRED: [&str; 4] = ["List-Unsubscribe:", "/m/c/", "/m/o/", "1 Market Street"];
 
-pub(crate) async fn run(
-    prefix: &[OsString],
-    n_emails: u64,
-    connections: u32,
-) -> anyhow::Result<()> {
+pub(crate) async fn run(prefix: &[OsString], mail: &MailArguments) -> anyhow::Result<()> {
+    let (n_emails, connections) = (mail.emails, mail.connections);
+    let backups = tempfile::tempdir().context("creating a temporary backup directory")?;
+    let more_config = mail
+        .backup
+        .then(|| backup_config(backups.path()))
+        .transpose()?;
     let sink = SmtpSink::start(is_complete).await?;
-    let estate = start(prefix, &sink, n_emails, connections).await?;
+    let estate = start(prefix, &sink, mail, &more_config.unwrap_or_default()).await?;
+    let before = work_of(&estate).await;
     let began = Instant::now();
     estate
         .start(&directive(JOURNEY, Verb::Launch(Default::default())))
         .await?;
+    if mail.backup {
+        estate.back_up().await?;
+    }
     let counts = wait_until_sent(&estate, JOURNEY, n_emails).await?;
     let (seconds, resident) = (began.elapsed().as_secs_f64(), estate.resident());
+    if let Some((before, after)) = before.zip(work_of(&estate).await) {
+        let [cpu, bytes, turns, entries, fsyncs] =
+            std::array::from_fn(|idx| (after[idx] - before[idx]) / n_emails as f64);
+        say(&format!(
+            "per email: {:.0} µs of CPU, {turns:.2} turns, {entries:.3} log entries, \
+             {fsyncs:.3} fsyncs of the log, {bytes:.0} bytes written",
+            cpu * 1e6
+        ))?;
+    }
     drop(estate);
 
     let received = sink.take();
@@ -58,18 +73,31 @@ pub(crate) async fn run(
     say("all consistency checks passed")
 }
 
-/// Starts a node with its customers, and publishes the campaign.
+/// The CPU seconds, written bytes, turns, log entries and fsyncs of all nodes so far.
+async fn work_of(estate: &Estate) -> Option<[f64; 5]> {
+    let (process, scrape) = (estate.metrics().ok()?, estate.nodes.scrape().await?);
+    Some([
+        process.cpu_seconds,
+        process.written_bytes as f64,
+        scrape.value("journey_turns_total")?,
+        scrape.value("raft_proposals_total")?,
+        scrape.value("store_flush_duration_seconds_count")?,
+    ])
+}
+
+/// Starts the nodes with their customers, and publishes the campaign.
 pub(super) async fn start(
     prefix: &[OsString],
     sink: &SmtpSink,
-    customers: u64,
-    connections: u32,
+    mail: &MailArguments,
+    more_config: &str,
 ) -> anyhow::Result<Estate> {
+    let (customers, connections) = (mail.emails, mail.connections);
     // The public URL only appears in the emails. Nothing requests it.
     let config = format!(
         "public.url = 'https://links.shop.example'\n\
          [connectors.mail]\nkind = 'smtp'\nserver = '{}'\ntls = 'none'\n\
-         from = 'Corner shop <hello@shop.example>'\nconcurrency = {connections}",
+         from = 'Corner shop <hello@shop.example>'\nconcurrency = {connections}\n{more_config}",
         sink.address
     );
     let arguments = LaunchArguments {
@@ -80,7 +108,7 @@ pub(super) async fn start(
         kill: false,
         keep_filled: None,
     };
-    let estate = Estate::filled(prefix, &arguments, toml::from_str(&config)?).await?;
+    let estate = Estate::cluster(prefix, &arguments, toml::from_str(&config)?, mail.nodes).await?;
     let files = vec![wire::SourceFile {
         name: "mail.yaml".to_owned(),
         text: include_str!("mail.yaml").to_owned(),

@@ -10,6 +10,7 @@ use super::estate::directive;
 use super::mail::{start, wait_until_sent};
 use super::smtp_sink::SmtpSink;
 use super::{holds, pace, say};
+use crate::arguments::MailArguments;
 
 const JOURNEY: &str = "broadcast/spring";
 const DOCUMENTS: &str = include_str!("proofread.yaml");
@@ -18,7 +19,13 @@ const CONNECTIONS: u32 = 16;
 
 pub(crate) async fn run(prefix: &[OsString], n_recipients: u64) -> anyhow::Result<()> {
     let sink = SmtpSink::start(has_no_problem).await?;
-    let estate = start(prefix, &sink, n_recipients, CONNECTIONS).await?;
+    let mail = MailArguments {
+        emails: n_recipients,
+        connections: CONNECTIONS,
+        nodes: 1,
+        backup: false,
+    };
+    let estate = start(prefix, &sink, &mail, "").await?;
     let (client, began) = (&estate.client, Instant::now());
     let request = broadcast::proofread_request("", JOURNEY, DOCUMENTS);
     let result = Pages::new(request, |it| client.proofread(it)).all().await?;
