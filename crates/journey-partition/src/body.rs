@@ -7,7 +7,7 @@ use journey_customer::CustomerState;
 use journey_types::{CustomerKey, Timestamp};
 
 use crate::error::PartitionError;
-use crate::limits::{TRANSIENT_AFTER_IDLE, TRANSIENT_SIZE_BYTES_MAX};
+use crate::limits::{SETTLED_SIZE_BYTES_MAX, TRANSIENT_AFTER_IDLE, TRANSIENT_SIZE_BYTES_MAX};
 
 /// A customer in memory. Cheap to clone.
 #[derive(Debug, Clone)]
@@ -95,13 +95,25 @@ impl Body {
     /// In a crowded cache, a transient activation is packed at once, while it is still in the CPU
     /// cache. Otherwise, a burst of timers or an import would evict the active customers.
     pub(crate) fn is_transient(&self, stamp_before: Timestamp) -> bool {
+        let was_idle =
+            |it: &Arc<CustomerState>| it.stamp.since(stamp_before) > TRANSIENT_AFTER_IDLE;
+        self.live().is_some_and(was_idle) && self.is_at_rest(TRANSIENT_SIZE_BYTES_MAX)
+    }
+
+    /// Whether a customer that had open effects before its turn is packed at once, in any cache.
+    /// Most recipients of a campaign have no further turn for a long time.
+    pub(crate) fn is_settled(&self) -> bool {
+        self.is_at_rest(SETTLED_SIZE_BYTES_MAX)
+    }
+
+    /// Whether this is an unpacked state of at most this size without pending work.
+    fn is_at_rest(&self, size_bytes_max: usize) -> bool {
         self.live().is_some_and(|state| {
-            state.stamp.since(stamp_before) > TRANSIENT_AFTER_IDLE
-                && state.outbox.is_empty()
+            state.outbox.is_empty()
                 && state.identity.outgoing.is_empty()
                 && state.paused_turn.is_none()
                 && state.incidents.parked.is_none()
-                && state.size_bytes() <= TRANSIENT_SIZE_BYTES_MAX
+                && state.size_bytes() <= size_bytes_max
         })
     }
 

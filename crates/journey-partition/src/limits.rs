@@ -74,6 +74,10 @@ pub const TRANSIENT_AFTER_IDLE: TimeSpan = TimeSpan::from_ms(20);
 /// touches little of a large one, so a larger state stays unpacked.
 pub const TRANSIENT_SIZE_BYTES_MAX: usize = 4 * 1024;
 
+/// Maximum size of a state that is packed when its last effect is settled: a few emails in the
+/// message log. Packing a larger one would cost more than sending the message.
+pub const SETTLED_SIZE_BYTES_MAX: usize = 128 * 1024;
+
 /// The cache is crowded, which enables transient activations, when its budget per cached customer
 /// falls below this size. Small unpacked states would then fill most of the budget. While they fit,
 /// they stay unpacked, which saves about a tenth of the CPU time per event. The test counts

@@ -77,6 +77,9 @@ pub const OFFER_PAGE_REST_PER_PARTITION: Duration = Duration::from_millis(4);
 /// Page size of a sweep. The turns of one page run before the next page starts, so a new command
 /// waits for at most one page.
 pub const CUSTOMERS_SWEPT_AT_ONCE: usize = 64;
+/// How long a sweep waits for workers to take the messages of a page. With 16 partitions, it follows
+/// a channel of at least 2,000 messages per second, and runs ahead of a slower one.
+pub const SWEEP_WAITS_FOR_WORKERS: Duration = Duration::from_millis(500);
 /// How long a sweep stays throttled after an event on its node. A few events per second keep it
 /// throttled, and a single event costs it little.
 pub const SWEEP_YIELDS_FOR: Duration = Duration::from_secs(1);

@@ -136,6 +136,10 @@ impl Offers {
         self.by_customer.is_empty()
     }
 
+    pub(crate) fn n_customers(&self) -> usize {
+        self.by_customer.len()
+    }
+
     pub(crate) fn has_transactional(&self) -> bool {
         let mut first_queues = self.by_queue.values().filter_map(|it| it.keys().next());
         first_queues.any(|(lane, _)| *lane == Lane::Transactional)

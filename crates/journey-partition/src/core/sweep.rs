@@ -254,7 +254,8 @@ impl PartitionCore {
         let Some(pass) = &self.sweep.pass else {
             return self.sweep.next_waves.values().min().copied();
         };
-        let left = pass.pace.rest_left(self.monotonic)?;
+        let left = pass.pace.rest_left(self.monotonic);
+        let left = left.or_else(|| pass.pace.wait_left(self.monotonic))?;
         let left_ms = i64::try_from(left.as_millis()).ok()?;
         Some(now.plus(TimeSpan::from_ms(left_ms.max(1))))
     }
@@ -352,7 +353,12 @@ impl PartitionCore {
         let n_in_flight = in_flight
             .filter(|turn| turn.mail.origin == Origin::Sweep)
             .count();
-        self.evict_transients(n_in_flight, now);
+        if self.sweep_waits_for_workers(now) {
+            return Ok(());
+        }
+        // The newest customers may have a message that a worker is about to claim.
+        let n_offering = self.offers.n_customers().min(CUSTOMERS_SWEPT_AT_ONCE);
+        self.evict_transients(n_in_flight + 2 * n_offering, now);
         let Some(pass) = self.sweep.pass.as_mut().filter(|pass| !pass.is_through) else {
             return Ok(());
         };
@@ -380,6 +386,28 @@ impl PartitionCore {
         // Also after the last page, because the completion must be journaled.
         self.has_more = true;
         Ok(())
+    }
+
+    /// Whether the pass follows the speed of the workers, which must not delay the next pass. In
+    /// virtual time, waiting could change the results.
+    fn sweep_waits_for_workers(&mut self, now: Timestamp) -> bool {
+        let Sweep {
+            pass: Some(pass),
+            wanted,
+            next_waves,
+            ..
+        } = &mut self.sweep
+        else {
+            return false;
+        };
+        let is_next_due = *wanted > pass.to
+            || next_waves
+                .values()
+                .any(|at| pass.began_at < *at && *at <= now);
+        self.options.memory.cold_loads_per_second_max.is_some()
+            && !pass.is_through
+            && !is_next_due
+            && (pass.pace).waits_for_workers(self.monotonic, self.offers.n_customers())
     }
 
     /// Evicts all but the newest `n_staying` transient activations. In the LRU list, they would

@@ -12,7 +12,10 @@ use std::time::{Duration, Instant};
 use journey_types::{Channel, Timestamp, WorkspaceId};
 use parking_lot::Mutex;
 
-use crate::core::limits::{PARTITIONS_SWEEPING_AT_ONCE, SWEEP_REST_MAX, SWEEP_YIELDS_FOR};
+use crate::core::limits::{
+    CUSTOMERS_SWEPT_AT_ONCE, PARTITIONS_SWEEPING_AT_ONCE, SWEEP_REST_MAX, SWEEP_WAITS_FOR_WORKERS,
+    SWEEP_YIELDS_FOR,
+};
 
 /// The load of a node. Its partitions share the CPU, so traffic on one of them throttles the sweeps
 /// of all. Clones share the state.
@@ -68,6 +71,10 @@ pub(crate) struct SweepPace {
     /// Whether unwritten changes nearly fill the memory. Events would then wait for the disk.
     pub(crate) is_ahead_of_disk: bool,
     page: Page,
+    /// The fewest customers with offers during this pass. They are no backlog of its own.
+    n_offering_min: Option<usize>,
+    /// When the wait for the workers ends at the latest.
+    waits_until: Option<Instant>,
 }
 
 #[derive(Debug, Default, Clone, Copy)]
@@ -110,6 +117,31 @@ impl SweepPace {
             self.page = Page::BegunAt(now);
         }
         begins
+    }
+
+    /// Whether the next page waits until workers have taken the messages of the previous ones. The
+    /// recipients then stay in memory from their entry until their dispatch, and only for that long.
+    /// The pass does not wait for slow workers, because their backlog ends up on disk anyway.
+    pub(crate) fn waits_for_workers(&mut self, now: Instant, n_offering: usize) -> bool {
+        let n_before = n_offering.min(self.n_offering_min.unwrap_or(usize::MAX));
+        self.n_offering_min = Some(n_before);
+        if n_offering - n_before < CUSTOMERS_SWEPT_AT_ONCE {
+            self.waits_until = None;
+            return false;
+        }
+        let until = *self
+            .waits_until
+            .get_or_insert(now + SWEEP_WAITS_FOR_WORKERS);
+        if now < until {
+            // The wait replaces the pause after the page.
+            self.page = Page::Due;
+        }
+        now < until
+    }
+
+    /// The longest remaining wait for the workers.
+    pub(crate) fn wait_left(&self, now: Instant) -> Option<Duration> {
+        self.waits_until.filter(|it| *it > now).map(|it| it - now)
     }
 
     /// The remaining time of the current pause.

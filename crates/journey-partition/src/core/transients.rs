@@ -1,8 +1,10 @@
 //! Transient activations are customers loaded for a single turn ([`Body::is_transient`]). Under
-//! memory pressure, they are packed while in flight and passivated once their batch is applied.
+//! memory pressure, they are packed while in flight and passivated once their batch is applied. So
+//! is a customer whose last effect is settled.
 
 use std::sync::Arc;
 
+use journey_customer::Command;
 use journey_types::Timestamp;
 
 use crate::body::Body;
@@ -15,14 +17,19 @@ impl PartitionCore {
     pub(crate) fn pack_transients(&mut self, batch: &mut OpenBatch) {
         let first = std::mem::replace(&mut batch.n_finished, batch.turns.len());
         let is_crowded = || self.reader.is_crowded();
-        if !*batch.is_crowded.get_or_insert_with(is_crowded) {
-            return;
-        }
+        let is_crowded = *batch.is_crowded.get_or_insert_with(is_crowded);
         for turn in &mut batch.turns[first..] {
+            let is_settled = matches!(turn.mail.command, Command::Settle { .. });
+            if !is_crowded && !is_settled {
+                continue;
+            }
             let active = self.customers.get_mut(turn.customer);
             // A later turn of the group can have replaced the head.
             let is_head = active.live_head().map(Arc::as_ptr) == turn.after.live().map(Arc::as_ptr);
-            let is_transient = |before: &Body| turn.after.is_transient(before.outline().stamp);
+            let is_transient = |before: &Body| {
+                (is_settled && turn.after.is_settled())
+                    || turn.after.is_transient(before.outline().stamp)
+            };
             if is_head && turn.before.as_ref().is_some_and(is_transient) {
                 turn.after.pack();
                 turn.before = None;

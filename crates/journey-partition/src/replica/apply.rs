@@ -257,7 +257,9 @@ impl Replica {
             })?;
             let Some(after) = after else {
                 apply_facts(body, turn)?;
-                if is_crowded && body.is_transient(before.stamp) {
+                if (is_crowded && body.is_transient(before.stamp))
+                    || (before.has_open_effects && body.is_settled())
+                {
                     body.pack();
                 }
                 return Ok(());

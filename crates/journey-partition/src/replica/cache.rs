@@ -368,6 +368,12 @@ impl ReplicaCache {
             let moved = self.table.get_mut(moved).unwritten.as_mut();
             moved.expect("it stands among the dirty ones").position = unwritten.position;
         }
+        // In a cache with room, only a sweep or a settled message packs a customer. Neither
+        // suggests another turn.
+        let has_room = !self.is_crowded() && self.size_bytes < self.size_bytes_max / 2;
+        if has_room && !self.table.get(idx).is_live() {
+            self.drop_clean(idx);
+        }
     }
 
     /// The lowest slot number, starting at `from`, that has a dirty customer.

@@ -236,8 +236,10 @@ impl CustomerPages for CustomerScan {
         let (mut keys, mut decoded) = (Vec::with_capacity(page.len()), Vec::new());
         for customer in page {
             keys.push(customer.key().clone());
-            // A customer with several rows is large, and is loaded only when it is needed.
-            if let Source::Row(row) = customer.source
+            // A customer with several rows is large, and is loaded only when it is needed. Sweeps
+            // skip the records of addresses.
+            if !customer.key().is_address_record()
+                && let Source::Row(row) = customer.source
                 && is_whole(&row)
             {
                 let read = customer.origin.rows.decode_customer(&customer.place, row)?;

@@ -51,3 +51,16 @@ fn partitions_on_other_nodes_do_not_lengthen_the_pause() {
     assert!(!pace.begins_page(at(10), &traffic, true, 1_024));
     assert_eq!(pace.rest_left(at(10)), Some(Duration::from_millis(30)));
 }
+
+#[test]
+fn a_pass_waits_for_its_own_messages_unless_the_workers_are_slow() {
+    let mut pace = SweepPace::default();
+    let mut waits = |ms, n_offering| pace.waits_for_workers(at(ms), n_offering);
+    assert!(
+        !waits(0, 5_000) && !waits(1, 5_000),
+        "the backlog is older than the pass"
+    );
+    assert!(!waits(2, 0) && waits(3, 64) && waits(400, 64));
+    assert!(!waits(401, 63) && waits(402, 127) && waits(901, 127));
+    assert!(!waits(902, 127) && !waits(903, 191), "the workers are slow");
+}

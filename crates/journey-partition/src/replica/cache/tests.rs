@@ -184,9 +184,23 @@ fn memory_is_crowded_long_before_it_is_full_and_stays_so_when_all_are_packed() {
 }
 
 #[test]
+fn a_customer_that_was_put_away_leaves_once_it_is_written() {
+    let (mut cache, [used, put_away]) = (cache(1_000_000), ["a", "b"].map(place));
+    change(&mut cache, &used, 1);
+    change_by(&mut cache, &put_away, 2, Body::pack);
+    assert_eq!(is_packed(&cache, &put_away), Some(true));
+    write_all(&mut cache);
+    assert_eq!(
+        [used, put_away].map(|it| is_packed(&cache, &it)),
+        [Some(false), None]
+    );
+}
+
+#[test]
 fn packed_customer_keeps_event_ids_until_they_are_written_and_no_longer() {
     let place = place("a");
-    let mut cache = cache(1_000_000);
+    // A crowded cache keeps a packed customer after its write.
+    let mut cache = cache(CROWDED_BELOW_BYTES_EACH - 1);
     let ids = vec![(Fingerprint::from_bytes([7; 16]), Timestamp::EPOCH); 16];
     let segment = Arc::new(IdSegment::new(0, ids));
     change_by(&mut cache, &place, 1, |body| {
