@@ -23,6 +23,8 @@ use super::{Connector, DEV_INBOX};
 /// After so long without any sign, credit that lies neither here nor there is taken for lost with a
 /// partition's actor that failed.
 const CREDIT_LOST_AFTER: Duration = Duration::from_secs(60);
+/// How long the free credit of a busy connector waits for more: about the time of two commits.
+const CREDIT_LINGER: Duration = Duration::from_millis(3);
 /// How long a shutdown waits for deliveries in flight. The rest are cancelled, and their effects
 /// are dispatched again with the same ids.
 pub(super) const DRAIN_MAX: Duration = Duration::from_secs(2);
@@ -36,12 +38,15 @@ pub(super) struct ConnectorWorker {
     subscription: Option<NodeSubscription>,
     credit: WorkerCredit,
     flow: Flow,
+    concurrency: u32,
     started: Instant,
     status: SharedStatus,
     was_open: bool,
     sender_problems: SenderProblemLog,
     /// When something last arrived or ended.
     last_sign: Instant,
+    /// When credit that waits for more is granted.
+    grants_at: Option<Instant>,
 }
 
 impl ConnectorWorker {
@@ -77,11 +82,13 @@ impl ConnectorWorker {
             subscription: Some(subscription),
             credit,
             flow: Flow::new(connector.flow),
+            concurrency: connector.flow.concurrency,
             started: monotonic_now(),
             status: connector.status.clone(),
             was_open: false,
             sender_problems: SenderProblemLog::default(),
             last_sign: monotonic_now(),
+            grants_at: None,
         };
         (worker, dispatches)
     }
@@ -201,7 +208,9 @@ impl ConnectorWorker {
             self.flow.withdrawn(self.credit.withdraw());
         }
         let n_more = target.saturating_sub(self.flow.n_with_partitions());
-        if n_more > 0 {
+        if n_more == 0 {
+            self.grants_at = None;
+        } else if !self.lingers(n_more) {
             self.flow.granted(n_more);
             self.credit.add(n_more);
             if let Some(subscription) = &self.subscription {
@@ -217,8 +226,24 @@ impl ConnectorWorker {
         });
     }
 
+    /// Whether free credit waits for more, which it does while most of the concurrency is in use.
+    /// Claims then share their log entries, and so do their outcomes.
+    fn lingers(&mut self, n_free: u32) -> bool {
+        let (n_used, now) = (
+            self.flow.n_in_flight() + self.flow.n_with_partitions(),
+            monotonic_now(),
+        );
+        let until = self.grants_at.unwrap_or(now + CREDIT_LINGER);
+        let is_busy = n_free < n_used && n_free + n_used >= self.concurrency;
+        self.grants_at = (is_busy && now < until).then_some(until);
+        self.grants_at.is_some()
+    }
+
     /// When the credit may change by time alone.
     fn next_look(&mut self) -> Instant {
+        if let Some(at) = self.grants_at {
+            return at;
+        }
         let now = self.now();
         let next = self.flow.next_look(now);
         let next = next.map_or(CREDIT_LOST_AFTER, |next| next.saturating_sub(now));
