@@ -73,7 +73,8 @@ fn url_at(text: &str) -> &str {
             _ => {}
         }
         // Chinese and Japanese sentences have no space after their punctuation.
-        it.is_whitespace() || "<>\"“”«»‹›。、，）」".contains(it)
+        let is_foreign_end = || !it.is_ascii() && "“”«»‹›。、，）」".contains(it);
+        it.is_whitespace() || matches!(it, '<' | '>' | '"') || is_foreign_end()
     });
     let punctuation = ['.', ',', ';', ':', '!', '?', '\'', '‘', '’', '…'];
     text[..end.unwrap_or(text.len())].trim_end_matches(punctuation)

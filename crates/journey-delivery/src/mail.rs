@@ -7,6 +7,7 @@
 //! ```
 
 mod address;
+mod body;
 mod cause;
 pub(crate) mod extras;
 mod marks;

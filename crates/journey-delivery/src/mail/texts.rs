@@ -57,7 +57,8 @@ pub(super) fn unescaped(text: &str) -> String {
         // Must be last, or the resulting `&` could be unescaped again.
         ("&amp;", "&"),
     ];
-    SIGNS.iter().fold(text.to_owned(), |text, (escaped, sign)| {
+    let found = SIGNS.iter().filter(|(escaped, _)| text.contains(escaped));
+    found.fold(text.to_owned(), |text, (escaped, sign)| {
         text.replace(escaped, sign)
     })
 }

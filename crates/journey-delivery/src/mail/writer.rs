@@ -13,6 +13,7 @@ use ring::digest::{SHA256, digest};
 use crate::delivery::Delivery;
 use crate::limits::{MESSAGE_ID_SIZE_BYTES_MAX, SUBJECT_SIZE_BYTES_MAX};
 use crate::mail::address::{EmailAddress, NamedAddress};
+use crate::mail::body::encoded;
 use crate::mail::extras::Attachment;
 use crate::mail::marks::{EFFECT_ID_HEADER, MESSAGE_TOKEN_HEADER, message_id, token_message_id};
 use crate::mail::pattern::{ReturnPath, UnsubscribeLink};
@@ -276,14 +277,16 @@ fn body(delivery: &Delivery) -> Body {
         Some(preheader) => mail_lines(&with_preheader(html, &one_line(preheader))),
         None => mail_lines(html),
     });
-    match (text, html) {
+    match (text.map(encoded), html.map(encoded)) {
         (Some(text), Some(html)) => {
             let parts = group(MultiPartKind::Alternative, "a", delivery);
             let parts = parts.singlepart(SinglePart::plain(text));
             Body::Multi(parts.singlepart(SinglePart::html(html)))
         }
         (None, Some(html)) => Body::Single(SinglePart::html(html)),
-        (text, None) => Body::Single(SinglePart::plain(text.unwrap_or_default())),
+        (text, None) => Body::Single(SinglePart::plain(
+            text.unwrap_or_else(|| encoded(String::new())),
+        )),
     }
 }
 

@@ -27,7 +27,8 @@ impl Pool {
     /// The connection that was used last.
     pub(super) fn take(&self) -> Option<Session> {
         let mut idle = self.idle.lock().unwrap_or_else(PoisonError::into_inner);
-        idle.retain(|(_, since)| since.elapsed() < IDLE_CONNECTION_SPAN_MAX);
+        let now = Instant::now();
+        idle.retain(|(_, since)| now.duration_since(*since) < IDLE_CONNECTION_SPAN_MAX);
         idle.pop().map(|(session, _)| session)
     }
 
