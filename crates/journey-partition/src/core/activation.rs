@@ -6,16 +6,34 @@
 
 use journey_types::{TimeSpan, Timestamp};
 
-use crate::core::limits::{COLD_LOADS_PER_CALL_MAX, HOSTED_SIZE_BYTES_MAX};
+use crate::core::limits::{
+    COLD_LOADS_PER_CALL_MAX, HOSTED_BYTES_PER_OFFER, HOSTED_BYTES_PER_TIMER, HOSTED_SIZE_BYTES_MAX,
+    INDEX_ENTRIES_MIN, OFFERING_CUSTOMERS_MAX, TIMERS_IN_MEMORY_MAX,
+};
 
 /// Resource limits of a partition leader.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct MemoryBounds {
-    /// Maximum bytes of active customers. Most of this memory is shared with the replica.
+    /// Maximum bytes of active customers. Most of this memory is shared with the replica. The
+    /// indexes of timers and offers are sized in proportion to it.
     pub hosted_size_bytes_max: usize,
     /// Maximum number of customers loaded from storage per second. `None` in virtual time, so that
     /// throttling cannot change the results.
     pub cold_loads_per_second_max: Option<u32>,
+}
+
+impl MemoryBounds {
+    /// The number of armed timers in memory.
+    pub(crate) fn timers_max(self) -> usize {
+        let n_timers = self.hosted_size_bytes_max / HOSTED_BYTES_PER_TIMER;
+        n_timers.clamp(INDEX_ENTRIES_MIN, TIMERS_IN_MEMORY_MAX)
+    }
+
+    /// The number of customers whose claimable effects are indexed in memory.
+    pub(crate) fn offering_customers_max(self) -> usize {
+        let n_customers = self.hosted_size_bytes_max / HOSTED_BYTES_PER_OFFER;
+        n_customers.clamp(INDEX_ENTRIES_MIN, OFFERING_CUSTOMERS_MAX)
+    }
 }
 
 impl Default for MemoryBounds {

@@ -25,6 +25,13 @@ pub const TURNS_PER_CALL_MAX: usize = 1_024;
 /// Default for the approximate memory of one partition's active customers. Above it, the least
 /// recently used idle customers are passivated.
 pub const HOSTED_SIZE_BYTES_MAX: usize = 64 * 1024 * 1024;
+/// Bytes for active customers that allow one timer in memory. The timers then take at most three
+/// times as much as those customers, or a fifth of the cache.
+pub const HOSTED_BYTES_PER_TIMER: usize = 64;
+/// The same for one customer's offers, which are larger.
+pub const HOSTED_BYTES_PER_OFFER: usize = 256;
+/// Minimum capacity of the timer heap and of the offer index: several pages and batches.
+pub const INDEX_ENTRIES_MIN: usize = 2 * OFFERING_CUSTOMERS_AMPLE;
 /// Maximum number of a customer's commits between two measurements of its memory size. A
 /// measurement traverses the whole state.
 pub const COMMITS_BETWEEN_MEASURES: u8 = 16;

@@ -14,7 +14,7 @@ use journey_types::{CustomerKey, Destination, EffectKey, JourneyId, Timestamp, W
 use crate::core::api::Destinations;
 use crate::core::channel_paces::ChannelPaces;
 use crate::core::credit::Lane;
-use crate::core::limits::{OFFERING_CUSTOMERS_AMPLE, OFFERING_CUSTOMERS_MAX};
+use crate::core::limits::OFFERING_CUSTOMERS_AMPLE;
 
 /// An effect that can be claimed from a given time. Of a customer's messages on a channel, only the
 /// oldest in each lane is offered. All calls and tasks are offered.
@@ -67,10 +67,6 @@ pub(crate) struct Offers {
 }
 
 impl Offers {
-    pub(crate) fn new() -> Self {
-        Self::with_cap(OFFERING_CUSTOMERS_MAX)
-    }
-
     pub(crate) fn with_cap(customers_max: usize) -> Self {
         Self {
             by_queue: BTreeMap::new(),

@@ -366,7 +366,7 @@ impl PartitionCore {
         if !self.timers.wants_more(stamp) {
             return Ok(());
         }
-        let empty = TimerHeap::new(self.options.cluster_key);
+        let empty = TimerHeap::with_cap(self.options.cluster_key, 0);
         let mut timers = std::mem::replace(&mut self.timers, empty);
         let loaded = timers.load(self.reader.as_ref(), stamp, &|customer| {
             self.is_ahead_of_rows(customer)

@@ -22,8 +22,7 @@ use self::by_customer::ByCustomer;
 use self::by_due::ByDue;
 use crate::core::counters::{LATENESS_BOUNDS_MS, lateness_ms};
 use crate::core::limits::{
-    TIMER_PAGES_PER_LOAD_MAX, TIMERS_AHEAD_MAX, TIMERS_AHEAD_MIN, TIMERS_IN_MEMORY_MAX,
-    TIMERS_LOADED_AT_ONCE,
+    TIMER_PAGES_PER_LOAD_MAX, TIMERS_AHEAD_MAX, TIMERS_AHEAD_MIN, TIMERS_LOADED_AT_ONCE,
 };
 use crate::error::PartitionError;
 use crate::prefetch::Upcoming;
@@ -91,10 +90,6 @@ pub(crate) struct TimerHeap {
 }
 
 impl TimerHeap {
-    pub(crate) fn new(cluster_key: ClusterKey) -> Self {
-        Self::with_cap(cluster_key, TIMERS_IN_MEMORY_MAX)
-    }
-
     pub(crate) fn with_cap(cluster_key: ClusterKey, timers_max: usize) -> Self {
         Self {
             cluster_key,
