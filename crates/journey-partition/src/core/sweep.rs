@@ -372,6 +372,7 @@ impl PartitionCore {
         if !may_begin {
             return Ok(());
         }
+        pass.pace.count_page();
         let scan = pass.scan.get_or_insert_with(|| self.reader.scan());
         let page = scan.next_page(CUSTOMERS_SWEPT_AT_ONCE)?;
         pass.n_visited += page.iter().filter(|it| !it.is_address_record()).count() as u64;

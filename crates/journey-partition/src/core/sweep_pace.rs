@@ -73,8 +73,18 @@ pub(crate) struct SweepPace {
     page: Page,
     /// The fewest customers with offers during this pass. They are no backlog of its own.
     n_offering_min: Option<usize>,
-    /// When the wait for the workers ends at the latest.
-    waits_until: Option<Instant>,
+    wait: Option<Wait>,
+    /// The waits that have timed out since the workers last caught up.
+    n_timeouts: u32,
+    /// The pages that begin without a wait, after a timeout.
+    n_pages_ahead: u32,
+}
+
+/// A wait for the workers. It is renewed when they have taken a page of the backlog.
+#[derive(Debug, Clone, Copy)]
+struct Wait {
+    until: Instant,
+    n_backlog: usize,
 }
 
 #[derive(Debug, Default, Clone, Copy)]
@@ -121,27 +131,43 @@ impl SweepPace {
 
     /// Whether the next page waits until workers have taken the messages of the previous ones. The
     /// recipients then stay in memory from their entry until their dispatch, and only for that long.
-    /// The pass does not wait for slow workers, because their backlog ends up on disk anyway.
+    /// Each timeout doubles the pages until the next wait, so the pass runs ahead of slow workers,
+    /// and returns to workers that were only interrupted.
     pub(crate) fn waits_for_workers(&mut self, now: Instant, n_offering: usize) -> bool {
         let n_before = n_offering.min(self.n_offering_min.unwrap_or(usize::MAX));
         self.n_offering_min = Some(n_before);
-        if n_offering - n_before < CUSTOMERS_SWEPT_AT_ONCE {
-            self.waits_until = None;
+        let n_backlog = n_offering - n_before;
+        let wait = self.wait.take();
+        if n_backlog < CUSTOMERS_SWEPT_AT_ONCE {
+            (self.n_timeouts, self.n_pages_ahead) = (0, 0);
             return false;
         }
-        let until = *self
-            .waits_until
-            .get_or_insert(now + SWEEP_WAITS_FOR_WORKERS);
-        if now < until {
-            // The wait replaces the pause after the page.
-            self.page = Page::Due;
+        if self.n_pages_ahead > 0 {
+            return false;
         }
-        now < until
+        let wait = wait.filter(|it| it.n_backlog < n_backlog + CUSTOMERS_SWEPT_AT_ONCE);
+        let until = now + SWEEP_WAITS_FOR_WORKERS;
+        let wait = wait.unwrap_or(Wait { until, n_backlog });
+        if now >= wait.until {
+            self.n_pages_ahead = 2_u32.saturating_pow(self.n_timeouts);
+            self.n_timeouts += 1;
+            return false;
+        }
+        // The wait replaces the pause after the page.
+        (self.wait, self.page) = (Some(wait), Page::Due);
+        true
+    }
+
+    /// Records that a page was read.
+    pub(crate) const fn count_page(&mut self) {
+        self.n_pages_ahead = self.n_pages_ahead.saturating_sub(1);
     }
 
     /// The longest remaining wait for the workers.
     pub(crate) fn wait_left(&self, now: Instant) -> Option<Duration> {
-        self.waits_until.filter(|it| *it > now).map(|it| it - now)
+        self.wait
+            .filter(|it| it.until > now)
+            .map(|it| it.until - now)
     }
 
     /// The remaining time of the current pause.

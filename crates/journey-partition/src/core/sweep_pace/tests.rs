@@ -64,3 +64,25 @@ fn a_pass_waits_for_its_own_messages_unless_the_workers_are_slow() {
     assert!(!waits(401, 63) && waits(402, 127) && waits(901, 127));
     assert!(!waits(902, 127) && !waits(903, 191), "the workers are slow");
 }
+
+#[test]
+fn a_pass_runs_ever_further_ahead_of_slow_workers_and_returns_to_fast_ones() {
+    let (mut pace, mut n_offering, mut waits_at) = (SweepPace::default(), 0, Vec::new());
+    for page in 0..20 {
+        let ms = 500 * i64::try_from(waits_at.len()).unwrap();
+        if pace.waits_for_workers(at(ms), n_offering) {
+            assert!(!pace.waits_for_workers(at(ms + 500), n_offering));
+            waits_at.push(page);
+        }
+        pace.count_page();
+        n_offering += 64;
+    }
+    assert_eq!(waits_at, [1, 2, 4, 8, 16]);
+    (20..32).for_each(|_| pace.count_page());
+    for step in 0..20 {
+        let waits = pace.waits_for_workers(at(3_000 + 400 * step), n_offering);
+        assert!(waits, "the workers take a page in less than the timeout");
+        n_offering -= 64;
+    }
+    assert!(!pace.waits_for_workers(at(11_000), n_offering));
+}
