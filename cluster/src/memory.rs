@@ -61,6 +61,10 @@ impl MemoryGuard {
                 cache = next;
                 partitions.set_customer_cache(cache);
             }
+            if percent_of_limit(self.budget, resident) >= SHRINK_ABOVE_PERCENT {
+                // The allocator would keep freed memory for seconds.
+                mimalloc::collect(true);
+            }
             tokio::time::sleep(INTERVAL).await;
         }
         std::future::pending().await
@@ -69,7 +73,7 @@ impl MemoryGuard {
 
 /// Shrinks fast and grows slowly, because the allocator returns freed memory with a delay.
 fn next_cache_size(budget: MemoryBudget, cache: u64, resident: u64) -> u64 {
-    let percent = budget.limit.map_or(0, |limit| resident * 100 / limit);
+    let percent = percent_of_limit(budget, resident);
     if percent >= SHRINK_ABOVE_PERCENT {
         (cache.min(resident) / 4 * 3).max(CACHE_MIN)
     } else if percent < GROW_BELOW_PERCENT {
@@ -79,7 +83,14 @@ fn next_cache_size(budget: MemoryBudget, cache: u64, resident: u64) -> u64 {
     }
 }
 
+fn percent_of_limit(budget: MemoryBudget, resident: u64) -> u64 {
+    budget.limit.map_or(0, |limit| resident * 100 / limit)
+}
+
 fn set_huge_pages(are_used: bool) {
+    // By default, the allocator returns only whole huge pages to the system, which are rarely free.
+    let purge_min_kib = if are_used { 0 } else { 64 };
+    mimalloc::option_set(mimalloc::sys::mi_option_arena_purge_min_size, purge_min_kib);
     #[cfg(target_os = "linux")]
     if let Err(error) = rustix::thread::disable_transparent_huge_pages(!are_used) {
         tracing::debug!(%error, "the use of huge pages cannot be changed");

@@ -73,7 +73,7 @@ impl Assembly<'_> {
             customer_cache_bytes: config.memory_budget().customer_cache,
             requests_max: config.limits.requests_per_partition as usize,
             delivery: connectors::delivery_settings(config)?,
-            work_budget: WorkBudget::new(n_cores()),
+            work_budget: WorkBudget::new(n_cores(), config.memory_budget().customer_cache),
             former_incarnations: {
                 let metadata = metadata.clone();
                 Arc::new(move || Arc::clone(metadata.borrow().former_incarnations()))

@@ -67,6 +67,10 @@ pub(crate) const WATCH_RELEARN_AT_ONCE_EVENTS_MAX: usize = 10_000;
 /// detection. It remembers up to twice as many, in 5 MB, and then evicts the least recently active.
 pub(crate) const WATCHED_PEOPLE_MAX: usize = 28_000;
 
+/// The customer cache that allows one such customer. A small node thus remembers fewer of them, in
+/// about an eighth of the size of its cache.
+pub(crate) const CACHE_BYTES_PER_WATCHED_PERSON: usize = 1_400;
+
 /// Maximum number of workspaces that a partition monitors for anomalies, which bounds its memory.
 /// The first workspaces to send events are monitored, and the rest are ignored.
 pub(crate) const WATCHED_WORKSPACES_MAX: usize = 100;

@@ -34,7 +34,16 @@ const BACKUP_WORKERS_MAX: usize = 32;
 
 /// Maximum number of partitions that a node backs up at once. Each has a decrypted slot and write
 /// buffers in memory, and an open file or upload.
-pub const BACKUP_PARTITIONS_MAX: usize = 32;
+const BACKUP_PARTITIONS_MAX: usize = 32;
+
+/// The customer cache that allows one such partition. Its buffers take up to 20 MiB.
+const CACHE_BYTES_PER_BACKUP_PARTITION: usize = 32 << 20;
+
+/// The number of partitions that a node with this customer cache backs up at once.
+#[must_use]
+pub fn backup_partitions_max(cache_bytes: usize) -> usize {
+    (cache_bytes / CACHE_BYTES_PER_BACKUP_PARTITION).clamp(2, BACKUP_PARTITIONS_MAX)
+}
 
 /// A kind of background work.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -87,6 +96,7 @@ pub struct WorkBudget(Arc<Mutex<Load>>);
 #[derive(Debug)]
 struct Load {
     n_cores: f64,
+    cache_bytes: usize,
     /// The workers of each kind that are working or resting.
     n_workers: [u32; WorkKind::ALL.len()],
     ingested_at: Option<Instant>,
@@ -118,15 +128,18 @@ impl Load {
 }
 
 impl WorkBudget {
-    /// The budget of a machine with this many cores.
+    /// The budget of a node with this many cores and a customer cache of this size.
     #[must_use]
-    pub fn new(n_cores: usize) -> Self {
+    pub fn new(n_cores: usize, cache_bytes: u64) -> Self {
+        let cache_bytes = usize::try_from(cache_bytes).unwrap_or(usize::MAX);
+        let n_partitions = backup_partitions_max(cache_bytes);
         Self(Arc::new(Mutex::new(Load {
             n_cores: u32::try_from(n_cores).unwrap_or(u32::MAX).into(),
+            cache_bytes,
             n_workers: Default::default(),
             ingested_at: None,
             backup_permits: Arc::new(Semaphore::new(BACKUP_WORKERS_MAX)),
-            backup_partitions: Arc::new(Semaphore::new(BACKUP_PARTITIONS_MAX)),
+            backup_partitions: Arc::new(Semaphore::new(n_partitions)),
         })))
     }
 
@@ -166,6 +179,12 @@ impl WorkBudget {
                 return output;
             }
         }
+    }
+
+    /// The configured size of the customer cache. Background work sizes its memory in proportion.
+    #[must_use]
+    pub fn cache_bytes(&self) -> usize {
+        self.0.lock().cache_bytes
     }
 
     /// Waits until the node may back up another partition.

@@ -120,8 +120,11 @@ pub const SNAPSHOT_STREAMS_MAX: usize = 2;
 /// Above the limit, further states spill to disk.
 pub const SNAPSHOT_SIDE_TABLE_BYTES_MAX: usize = 32 * 1024 * 1024;
 
-/// Estimated memory of a side table entry beyond its state.
-pub const SNAPSHOT_SAVED_OVERHEAD_BYTES: usize = 512;
+/// Divisor of the replica's cache size that gives a lower limit for a node with little memory.
+pub const SIDE_TABLE_PART_OF_MEMORY: usize = 8;
+
+/// Estimated memory of a side table entry beyond its state's encoded size. The state is unpacked.
+pub const SNAPSHOT_SAVED_OVERHEAD_BYTES: usize = 2 * 1024;
 
 const _: () = assert!(
     CHECKPOINT_CUSTOMERS_MAX >= 1 && CHECKPOINT_SIZE_BYTES_MAX >= 1,

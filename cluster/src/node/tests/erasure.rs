@@ -12,7 +12,7 @@ use journey_jobs::backup_erasure::BackupErasure;
 use journey_jobs::backups::options::BackupOptions;
 use journey_node::job::{Job as _, Next};
 use journey_node::node::Node;
-use journey_node::work_budget::BACKUP_PARTITIONS_MAX;
+use journey_node::work_budget::backup_partitions_max;
 use journey_partition::{ErasedCustomer, SnapshotRecord};
 use journey_types::{CustomerKey, PartitionId, Sequence, TimeSpan, WorkspaceId};
 use tokio_util::sync::CancellationToken;
@@ -192,8 +192,9 @@ async fn a_queued_backup_survives_an_erasure_and_a_leader_change() -> anyhow::Re
             (membership.settled_voters.len() == 3).then_some(())
         })
         .await?;
-        for _ in 0..BACKUP_PARTITIONS_MAX {
-            permits.push(running.node.work_budget().admit_backup_partition().await);
+        let budget = running.node.work_budget();
+        for _ in 0..backup_partitions_max(budget.cache_bytes()) {
+            permits.push(budget.admit_backup_partition().await);
         }
     }
     let pending = async || {

@@ -13,8 +13,8 @@ use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use crate::limits::{
-    WATCH_LEARNS_SIZE_BYTES_MAX, WATCH_RELEARN_AT_ONCE_EVENTS_MAX, WATCH_RELEARN_INTERVAL,
-    WATCHED_PEOPLE_MAX, WATCHED_WORKSPACES_MAX,
+    CACHE_BYTES_PER_WATCHED_PERSON, WATCH_LEARNS_SIZE_BYTES_MAX, WATCH_RELEARN_AT_ONCE_EVENTS_MAX,
+    WATCH_RELEARN_INTERVAL, WATCHED_PEOPLE_MAX, WATCHED_WORKSPACES_MAX,
 };
 
 /// How far each archive is read.
@@ -34,6 +34,7 @@ struct Followed {
     after: Lsn,
     /// Whether the archive was once read to its end.
     has_learned: bool,
+    n_people_max: usize,
     watches: BTreeMap<WorkspaceId, Watch>,
 }
 
@@ -79,6 +80,8 @@ impl Following {
             .filter(|(_, archive)| node.routes().is_alone() || !archive.is_fetching())
             .collect();
         let size_bytes = WATCH_LEARNS_SIZE_BYTES_MAX / led.len().max(1) as u64;
+        let cache_bytes = node.work_budget().cache_bytes() / handles.len().max(1);
+        let n_people_max = WATCHED_PEOPLE_MAX.min(cache_bytes / CACHE_BYTES_PER_WATCHED_PERSON);
         let mut before = std::mem::take(&mut self.0);
         let catalog = node.catalog();
         for (partition, archive) in led {
@@ -102,6 +105,7 @@ impl Following {
                 n_events: 0,
                 after: Lsn::default(),
                 has_learned: false,
+                n_people_max,
                 watches: BTreeMap::new(),
             };
             let followed = kept.unwrap_or_else(|| Arc::new(Mutex::new(anew())));
@@ -148,7 +152,7 @@ impl Followed {
             let workspace = &archived.event.customer.workspace;
             if self.watches.len() < WATCHED_WORKSPACES_MAX || self.watches.contains_key(workspace) {
                 let watch = self.watches.entry(workspace.clone());
-                let watch = watch.or_insert_with(|| Watch::new(WATCHED_PEOPLE_MAX));
+                let watch = watch.or_insert_with(|| Watch::new(self.n_people_max));
                 watch.observe(&archived.event, archived.received_at);
             }
         }

@@ -10,7 +10,7 @@ use super::{BACKUP_WORKERS_MAX, WorkBudget, WorkKind};
 
 /// Runs one worker for each entry, and returns the percentage of a core that they used together.
 async fn percent_used(workers: &[WorkKind], is_ingesting: bool) -> u32 {
-    let budget = &WorkBudget::new(2);
+    let budget = &WorkBudget::new(2, 1 << 30);
     let end = Instant::now() + Duration::from_secs(1_000);
     let work = |kind| async move {
         let mut n_pieces = 0;
@@ -61,13 +61,13 @@ async fn a_paced_future_rests_between_its_pieces() {
         began.elapsed()
     };
     let unpaced = work().await;
-    let paced = WorkBudget::new(2).pace(Maintenance, work()).await;
+    let paced = WorkBudget::new(2, 1 << 30).pace(Maintenance, work()).await;
     assert!(paced > unpaced * 2, "{paced:?} and {unpaced:?}");
 }
 
 #[tokio::test]
 async fn a_backup_of_many_partitions_has_a_bounded_number_of_workers() {
-    let budget = WorkBudget::new(2);
+    let budget = WorkBudget::new(2, 1 << 30);
     let pieces = (0..1_024).map(|_| {
         let observed = budget.clone();
         budget.run_backup_piece(move || observed.0.lock().n_workers[Backup as usize] as usize)

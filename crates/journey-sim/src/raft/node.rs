@@ -174,7 +174,7 @@ impl Machine {
             customer_cache_bytes: CUSTOMER_CACHE_BYTES,
             requests_max: 1_024,
             delivery: DeliverySettings::default(),
-            work_budget: WorkBudget::new(1),
+            work_budget: WorkBudget::new(1, 1 << 30),
             restore: Arc::new(Default::default),
             former_incarnations: Arc::new(|| [].into()),
         }));

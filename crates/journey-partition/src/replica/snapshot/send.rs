@@ -16,8 +16,8 @@ use super::wire::{Header, Record, SnapshotChunk, Trailer};
 use super::{SideTable, StreamId, close_stream};
 use crate::error::PartitionError;
 use crate::limits::{
-    SNAPSHOT_CHUNK_SIZE_BYTES_MAX, SNAPSHOT_PAGE_CUSTOMERS_MAX, SNAPSHOT_SIDE_TABLE_BYTES_MAX,
-    SNAPSHOT_STREAMS_MAX,
+    SIDE_TABLE_PART_OF_MEMORY, SNAPSHOT_CHUNK_SIZE_BYTES_MAX, SNAPSHOT_PAGE_CUSTOMERS_MAX,
+    SNAPSHOT_SIDE_TABLE_BYTES_MAX, SNAPSHOT_STREAMS_MAX,
 };
 use crate::replica::counts::CountsKey;
 use crate::replica::place::Place;
@@ -394,10 +394,10 @@ impl Drop for SnapshotSender {
 impl Replica {
     /// Opens a stream at the last entry applied.
     pub(super) fn begin_stream(&mut self, log_behind: Option<Lsn>, sizes: Sizes) -> StreamStart {
+        let share = self.cache.size_bytes_max() / SIDE_TABLE_PART_OF_MEMORY;
+        let size_bytes_max = sizes.side_table_bytes_max.min(share);
         StreamStart {
-            stream: self
-                .streams
-                .add(self.applied, log_behind, sizes.side_table_bytes_max),
+            stream: self.streams.add(self.applied, log_behind, size_bytes_max),
             sizes,
             partition: self.partition,
             at: self.applied,
