@@ -84,6 +84,10 @@ pub const SETTLED_SIZE_BYTES_MAX: usize = 128 * 1024;
 /// customers instead of bytes, because packing reduces their size.
 pub const CROWDED_BELOW_BYTES_EACH: usize = 4 * 1024;
 
+/// A cache of any size is crowded above this many customers. Further unpacked states would cost
+/// more time in CPU cache misses than packing does, and several times the memory.
+pub const CROWDED_ABOVE_CUSTOMERS: usize = 10_000;
+
 /// Divisor of the cache budget that gives the memory reserved for unpacked states under any
 /// pressure. Customers in active use must not be packed and unpacked at every step.
 pub const LIVE_PART_OF_MEMORY: usize = 64;

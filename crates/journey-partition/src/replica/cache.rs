@@ -32,7 +32,9 @@ use self::table::{Table, UseList};
 use super::place::Place;
 use super::rows::{HeadIndex, Taken, Written};
 use crate::body::Body;
-use crate::limits::{CLEAN_PART_OF_MEMORY, CROWDED_BELOW_BYTES_EACH, LIVE_PART_OF_MEMORY};
+use crate::limits::{
+    CLEAN_PART_OF_MEMORY, CROWDED_ABOVE_CUSTOMERS, CROWDED_BELOW_BYTES_EACH, LIVE_PART_OF_MEMORY,
+};
 
 /// The limits of one call of [`ReplicaCache::take_dirty`]. The last customer may exceed the size.
 #[derive(Debug, Clone, Copy)]
@@ -255,7 +257,8 @@ impl ReplicaCache {
     /// Whether there are so many customers that transient activations are to be packed after their
     /// turns.
     pub(super) fn is_crowded(&self) -> bool {
-        self.table.len() > self.size_bytes_max / CROWDED_BELOW_BYTES_EACH
+        let n_fitting = self.size_bytes_max / CROWDED_BELOW_BYTES_EACH;
+        self.table.len() > n_fitting.min(CROWDED_ABOVE_CUSTOMERS)
     }
 
     /// Packs the least recently used unpacked customer. Returns `false` if there is none.

@@ -184,6 +184,16 @@ fn memory_is_crowded_long_before_it_is_full_and_stays_so_when_all_are_packed() {
 }
 
 #[test]
+fn a_large_cache_is_crowded_by_many_customers() {
+    let mut cache = cache(1 << 30);
+    for place in &places(CROWDED_ABOVE_CUSTOMERS + 1) {
+        assert!(!cache.is_crowded());
+        keep(&mut cache, place, 1);
+    }
+    assert!(cache.is_crowded());
+}
+
+#[test]
 fn a_customer_that_was_put_away_leaves_once_it_is_written() {
     let (mut cache, [used, put_away]) = (cache(1_000_000), ["a", "b"].map(place));
     change(&mut cache, &used, 1);
