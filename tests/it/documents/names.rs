@@ -134,7 +134,8 @@ fn the_tests_behind_each_promise_are_there() -> anyhow::Result<()> {
     sources_of(&root().join("crates"), &mut sources)?;
     let page = page(PROMISES)?;
     let tests = page.split('`').skip(1).step_by(2);
-    let tests: Vec<&str> = tests.filter(|name| name.matches('_').count() > 3).collect();
+    let is_test = |it: &&str| it.matches('_').count() > 3 && !it.starts_with("sh\n");
+    let tests: Vec<&str> = tests.filter(is_test).collect();
     assert!(tests.len() > 10, "{PROMISES} names only {tests:?}");
     let missing: Vec<&str> = tests
         .into_iter()
