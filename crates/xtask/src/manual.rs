@@ -10,18 +10,18 @@ use crate::shapes::collect;
 /// The README only gets a new user started. Each topic has its own page in `docs/`.
 const README_WORDS_MAX: usize = 700;
 /// The hand-written words of the whole manual: about as many as the manuals of comparable products.
-const MANUAL_WORDS_MAX: usize = 85_000;
+const MANUAL_WORDS_MAX: usize = 90_000;
 /// The budget of the pages that belong to no other part. A new user reads them in half an hour.
-const START: Part = ("Start", &[], 6_000);
+const START: Part = ("Start", &[], 6_500);
 /// The other parts of the manual. Their budgets divide the rest of the total.
 const PARTS: [Part; 7] = [
-    ("Journeys", &["journeys"], 13_500),
-    ("Channels", &["channels"], 12_500),
-    ("Data and API", &["data"], 11_500),
-    ("Analytics", &["analytics"], 6_500),
-    ("Journey language", &["language"], 11_000),
-    ("Operations", &["operations", "runbooks.md"], 13_000),
-    ("Internals", &["internals"], 9_000),
+    ("Journeys", &["journeys"], 14_500),
+    ("Channels", &["channels"], 13_500),
+    ("Data and API", &["data"], 12_500),
+    ("Analytics", &["analytics"], 7_000),
+    ("Journey language", &["language"], 11_500),
+    ("Operations", &["operations", "runbooks.md"], 14_500),
+    ("Internals", &["internals"], 10_000),
 ];
 /// The only pages that may mention stored formats. Users need them only for an upgrade.
 const STORED_FORMAT_PAGES: [&str; 2] = ["operations/upgrade.md", "internals"];

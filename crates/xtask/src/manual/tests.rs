@@ -13,7 +13,7 @@ fn findings(pages: &[(&str, &str)]) -> Vec<String> {
 
 #[test]
 fn the_runbooks_count_toward_operations_and_generated_pages_do_not_count() {
-    let full = "word ".repeat(13_000);
+    let full = "word ".repeat(14_500);
     let generated = format!(
         "# Title\n\n<!-- Generated from code. -->\n{}",
         full.repeat(7)
@@ -21,15 +21,15 @@ fn the_runbooks_count_toward_operations_and_generated_pages_do_not_count() {
     assert!(findings(&[("runbooks.md", &full), ("reference/a.md", &generated)]).is_empty());
     assert_eq!(
         findings(&[("runbooks.md", &full), ("operations/a.md", "more")]),
-        ["the part Operations has 13001 words, and its budget is 13000; shorten it"]
+        ["the part Operations has 14501 words, and its budget is 14500; shorten it"]
     );
     let found = findings(&[("reference/a.md", &full.repeat(7))]);
     assert!(
-        found[0].starts_with("the part Start has 91000 words"),
+        found[0].starts_with("the part Start has 101500 words"),
         "{found:?}"
     );
     assert!(
-        found[1].starts_with("the manual has 91000 words"),
+        found[1].starts_with("the manual has 101500 words"),
         "{found:?}"
     );
 }
