@@ -1,4 +1,4 @@
-//! Searches the source text for violations of the rules A1, A3, A4 and A10 in `CONTRIBUTING.md`.
+//! Searches the source text for violations of the rules A1, A3, A4 and A7 in `CONTRIBUTING.md`.
 
 use crate::shapes::{Source, is_test};
 
@@ -12,6 +12,10 @@ struct Absence {
     /// The rule, for people.
     rule: &'static str,
 }
+
+/// The rules that do not apply to tests and benchmarks, which may read files and the clock, and
+/// collect results in an unbounded queue.
+const RULES_WITHOUT_TESTS: [&str; 2] = ["A1:", "A7:"];
 
 const PURE: &[&str] = &[
     "crates/journey-types/",
@@ -71,7 +75,7 @@ const ABSENCES: &[Absence] = &[
         words: &["unbounded_channel", "mpsc::channel()", "channel::unbounded"],
         within: &[],
         except: &["crates/xtask/"],
-        rule: "A10: no unbounded queue",
+        rule: "A7: no unbounded queue",
     },
     Absence {
         words: &[
@@ -105,10 +109,11 @@ pub(crate) fn check(sources: &[Source]) -> Vec<String> {
                     .iter()
                     .any(|directory| path.starts_with(directory));
             let excepted = absence.except.iter().any(|part| path.contains(part));
-            // Tests of pure crates may read files (golden data, real input), their benches the
-            // clock.
-            let is_outside = is_test(path) || path.contains("/benches/");
-            if !covered || excepted || (is_outside && absence.rule.starts_with("A1")) {
+            let is_test_code = is_test(path) || path.contains("/benches/");
+            let exempts_tests = RULES_WITHOUT_TESTS
+                .iter()
+                .any(|number| absence.rule.starts_with(number));
+            if !covered || excepted || (is_test_code && exempts_tests) {
                 continue;
             }
             for (line_idx, line) in text.lines().enumerate() {
