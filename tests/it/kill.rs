@@ -11,8 +11,9 @@ use journey_client::wire::event_result::Status;
 use journey_client::wire::outcome::Result as Outcome;
 use journey_client::{Client, WorkerMessage, wire};
 use journey_types::Value;
-use rand::Rng as _;
-use tests::{JOURNEYS, slow_tests_wanted, wait_until, wait_while_it_moves};
+use rand::rngs::SmallRng;
+use rand::{Rng as _, SeedableRng as _};
+use tests::{JOURNEYS, slow_tests_wanted, test_seed, wait_until, wait_while_it_moves};
 use tokio::sync::Mutex;
 
 use crate::world::{World, counts, event, event_with};
@@ -97,7 +98,7 @@ async fn send_once(address: &str, numbers: Vec<u64>, oracle: &Shared) -> Vec<u64
     let repeat = {
         let acknowledged = &oracle.lock().await.acknowledged;
         let last = acknowledged.last().copied().unwrap_or(0);
-        let from = rand::rng().random_range(0..=last);
+        let from = SmallRng::seed_from_u64(test_seed() ^ last).random_range(0..=last);
         acknowledged.range(from..).next().copied()
     };
     events.push(event("", "bad", "nobody"));
@@ -221,10 +222,11 @@ async fn kill_9_under_load_loses_nothing_and_doubles_nothing() -> anyhow::Result
     } else {
         ROUNDS
     };
+    let mut random = SmallRng::seed_from_u64(test_seed());
     for round in 0..rounds {
         // A random amount of progress, not of time: the kill falls at another moment of a commit in
         // each round.
-        let target = oracle.lock().await.acknowledged.len() + rand::rng().random_range(50..400);
+        let target = oracle.lock().await.acknowledged.len() + random.random_range(50..400);
         wait_until("events to be acknowledged", || async {
             (oracle.lock().await.acknowledged.len() >= target).then_some(())
         })

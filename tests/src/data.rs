@@ -1,8 +1,8 @@
-//! Test inputs: public event logs and the random seed.
+//! Test inputs: public event logs.
 
 use std::path::PathBuf;
 
-use journey_test_env::{configured_seed, real_data};
+use journey_test_env::real_data;
 
 /// The CDNOW purchases. Reports a skip if the file is absent.
 #[must_use]
@@ -14,10 +14,4 @@ pub fn cdnow() -> Option<PathBuf> {
 #[must_use]
 pub fn bpic2012() -> Option<PathBuf> {
     real_data("bpic2012/bpic2012.csv.gz")
-}
-
-/// The seed of a randomized test: `JOURNEY_TEST_SEED`, or a random one if that is not set.
-#[must_use]
-pub fn test_seed() -> u64 {
-    configured_seed().unwrap_or_else(rand::random)
 }

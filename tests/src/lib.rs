@@ -52,14 +52,16 @@ pub use closed_port::ClosedPort;
 pub use cluster_process::{ClusterPlan, ClusterProcess, metric};
 pub use cluster_stop::{ClusterStop, End};
 pub use command::{Ctl, CtlOutput};
-pub use data::{bpic2012, cdnow, test_seed};
+pub use data::{bpic2012, cdnow};
 pub use fault_network::{Cut, FaultNetwork, LinkMetrics};
 pub use faults::{Fault, FaultPair, OpenFault, Way};
 pub use free_address::free_address;
 pub use hanging_engine::{HangingEngine, hang_file, held_file};
 pub use history::{History, JOURNEYS, LoadPlan, Nth, Trial, state_hashes};
 pub use http::{HttpAnswer, http_get, http_post, http_request};
-pub use journey_test_env::{long_tests_wanted, missing_tool, real_data, skip, slow_tests_wanted};
+pub use journey_test_env::{
+    long_tests_wanted, missing_tool, real_data, skip, slow_tests_wanted, test_seed,
+};
 pub use mail_server::{MailServer, ReceivedMail};
 pub use markdown::{Block, blocks, fence};
 pub use node_process::{NodeProcess, Programs};

@@ -21,7 +21,7 @@ fn run(options: &SimOptions) -> Summary {
 fn run_seeds<T: Send>(n_seeds: u64, n_seeds_slow: u64, run: fn(u64) -> T) -> Vec<T> {
     let is_slow = journey_test_env::slow_tests_wanted();
     let n_seeds = if is_slow { n_seeds_slow } else { n_seeds };
-    let first = journey_test_env::configured_seed().unwrap_or(0);
+    let first = journey_test_env::test_seed();
     let (middle, end) = (first + n_seeds / 2, first + n_seeds);
     println!("JOURNEY_TEST_SEED={first}: seeds {first}..{end}");
     let half = |seeds: Range<u64>| seeds.map(run).collect::<Vec<_>>();

@@ -113,12 +113,12 @@ pub fn real_data(name: &str) -> Option<PathBuf> {
     Some(path)
 }
 
-/// Returns the value of [`SEED_VARIABLE`], if it is set.
+/// Returns the seed of randomized tests: [`SEED_VARIABLE`], or 1 if that is not set.
 ///
 /// # Panics
-/// If the value is not a number. Ignoring it would run other seeds than the caller asked for.
+/// If [`SEED_VARIABLE`] is not a number. Ignoring it would run other seeds than the caller asked for.
 #[must_use]
-pub fn configured_seed() -> Option<u64> {
-    let seed = var_os(SEED_VARIABLE)?.to_string_lossy().parse();
-    Some(seed.expect("JOURNEY_TEST_SEED must be an unsigned integer"))
+pub fn test_seed() -> u64 {
+    let seed = var_os(SEED_VARIABLE).map_or(Ok(1), |seed| seed.to_string_lossy().parse());
+    seed.expect("JOURNEY_TEST_SEED must be an unsigned integer")
 }

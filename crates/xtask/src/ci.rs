@@ -8,10 +8,10 @@ use std::ffi::{OsStr, OsString};
 use std::io::{BufRead as _, BufReader};
 use std::path::Path;
 use std::process::{Command, Stdio};
-use std::time::Instant;
+use std::time::{Instant, UNIX_EPOCH};
 
 use anyhow::Context as _;
-use journey_test_env::{SEED_VARIABLE, SKIP_REPORT_VARIABLE, configured_seed};
+use journey_test_env::{SEED_VARIABLE, SKIP_REPORT_VARIABLE};
 
 /// The test command of the README; [`crate::manual`] checks that the README says the same.
 pub(crate) const TEST_COMMAND: &str = "cargo test --workspace --locked";
@@ -81,23 +81,15 @@ fn run_clippy(root: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// The variable that seeds the property tests.
-const PROPTEST_SEED: &str = "PROPTEST_RNG_SEED";
-
 /// Runs the README's test command, and lists the skipped checks and the slowest tests.
 fn run_tests(root: &Path) -> anyhow::Result<()> {
     let report = root.join("target/skipped-tests.tsv");
     std::fs::write(&report, "")?;
-    let seed = configured_seed().unwrap_or_else(|| commit_seed(root));
-    let repeat = format!("{SEED_VARIABLE}={seed} {PROPTEST_SEED}={seed} {TEST_COMMAND}");
-    eprintln!("Seeds start at {seed}. To repeat this run: {repeat}");
     let n_threads = match std::env::var_os("RUST_TEST_THREADS") {
         Some(number) => number.to_string_lossy().parse()?,
         None => std::thread::available_parallelism()?.get(),
     };
     let mut tests = command(root, TEST_COMMAND)?
-        .env(SEED_VARIABLE, seed.to_string())
-        .env(PROPTEST_SEED, seed.to_string())
         .env(SKIP_REPORT_VARIABLE, &report)
         .stdout(Stdio::piped())
         .spawn()?;
@@ -109,7 +101,7 @@ fn run_tests(root: &Path) -> anyhow::Result<()> {
     }
     anyhow::ensure!(
         tests.wait()?.success(),
-        "tests failed; to repeat them with the same seeds, run `{repeat}`"
+        "tests failed; to repeat them, run `RUN_LONG_TESTS=1 {TEST_COMMAND}`"
     );
     eprint!("{}", skip_summary(&std::fs::read_to_string(report)?));
     eprintln!("Seconds of the slowest tests:");
@@ -120,16 +112,21 @@ fn run_tests(root: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// The first eight hex digits of the commit hash, or 0 outside a Git checkout.
-fn commit_seed(root: &Path) -> u64 {
-    let output = Command::new("git")
-        .args(["rev-parse", "HEAD"])
-        .current_dir(root)
-        .output();
-    let hash = output.map(|output| output.stdout).unwrap_or_default();
-    let hash = String::from_utf8_lossy(&hash);
-    let digits = hash.get(..8).unwrap_or_default();
-    u64::from_str_radix(digits, 16).unwrap_or(0)
+/// Runs all tests with another seed than the fixed one. The default is the current time.
+pub(crate) fn try_seed(root: &Path, seed: Option<u64>) -> anyhow::Result<()> {
+    let seed = match seed {
+        Some(seed) => seed,
+        None => UNIX_EPOCH.elapsed()?.as_secs(),
+    };
+    let environment = [
+        (SEED_VARIABLE, seed.to_string().into()),
+        ("PROPTEST_RNG_SEED", seed.to_string().into()),
+        ("RUN_LONG_TESTS", "1".into()),
+    ];
+    let repeat = format!("To repeat this run: cargo xtask seeds {seed}");
+    eprintln!("{repeat}");
+    let line = format!("{TEST_COMMAND} --no-fail-fast");
+    step_with(root, &line, &environment).context(repeat)
 }
 
 /// Groups the lines of a skip report by reason.

@@ -4,6 +4,7 @@
 //!   ci          formatting, linters, tidy and the README's test command
 //!   lint        the linters for Python, TypeScript and JavaScript
 //!   tidy        crate layers, import cycles, forbidden code, file layout and the manual's index
+//!   seeds       all tests with a new random seed
 //!   sim         the deterministic simulator, with one seed or many
 //!   fuzz        one fuzz target, for a given time
 //!   guided      a profile-guided build of the node
@@ -45,6 +46,11 @@ enum Chore {
     Lint,
     /// Checks crate layers, import cycles, forbidden code, file layout and the manual's index.
     Tidy,
+    /// Runs all tests with a new random seed, to find bugs that the fixed seed misses.
+    Seeds {
+        /// The seed of an earlier run to repeat.
+        seed: Option<u64>,
+    },
     /// Runs the deterministic simulator; arguments are passed on, such as `--seed 7` or `--seeds
     /// 200`.
     Sim {
@@ -98,6 +104,7 @@ fn main() -> ExitCode {
         Chore::Ci => ci::run(&root()),
         Chore::Lint => lint::run(&root()),
         Chore::Tidy => tidy(&root()),
+        Chore::Seeds { seed } => ci::try_seed(&root(), seed),
         Chore::Sim { arguments } => ci::sim(&root(), &arguments),
         Chore::Fuzz { arguments } => ci::fuzz(&root(), &arguments),
         Chore::Guided => guided::build(&root()).map(drop),

@@ -7,7 +7,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use journey_client::{Client, wire};
-use rand::Rng as _;
+use journey_test_env::test_seed;
+use rand::rngs::SmallRng;
+use rand::{Rng as _, SeedableRng as _};
 
 use super::History;
 
@@ -25,6 +27,7 @@ pub(super) async fn produce(
 ) {
     let mut clients: BTreeMap<&String, Client> = BTreeMap::new();
     let mut turns = addresses.iter().cycle();
+    let mut random = SmallRng::seed_from_u64(test_seed() ^ u64::from(customers.start));
     loop {
         let due = history.due(customers.clone(), !stop.load(Ordering::Relaxed));
         let Some(address) = turns.next() else {
@@ -33,7 +36,7 @@ pub(super) async fn produce(
         if due.is_empty() {
             return;
         }
-        let repeat = history.to_repeat(rand::rng().random());
+        let repeat = history.to_repeat(random.random());
         let events = due.iter().chain(&repeat).map(|nth| nth.event()).collect();
         let answered = tokio::time::timeout(ANSWER_MAX, async {
             let client = match clients.get(address) {
