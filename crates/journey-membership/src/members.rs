@@ -51,7 +51,11 @@ impl MemberApi {
     /// Whether a node that reads up to that format can read what this cluster stores.
     fn check_format(&self, newest: u32) -> Result<(), Status> {
         let active_format = self.metadata()?.current().stored_format();
-        // A release that does not say is the first.
+        // The founder has not activated its format yet, or the migration has not finished.
+        if active_format < StoredFormat::BASE {
+            return Err(Status::unavailable("this node is starting"));
+        }
+        // The first release reports no format.
         let newest = StoredFormat::new(newest).max(StoredFormat::FIRST);
         if newest >= active_format {
             return Ok(());

@@ -27,7 +27,7 @@ use journey_node::node_error::NodeError;
 use journey_node::supervisor::Supervisor;
 use journey_partition::Clock as _;
 use journey_storage::{Engine, StorageError};
-use journey_types::{ClusterKey, EffectOrigin, Incarnation};
+use journey_types::{ClusterKey, EffectOrigin, Incarnation, StoredFormat};
 use rand::Rng as _;
 
 use self::announcement::{Announcement, tell_place};
@@ -110,7 +110,7 @@ impl ClusterJoin<'_> {
     /// When a seed is incompatible or in another cluster, the join is rejected, or storage fails.
     pub async fn enter(&mut self) -> Result<(ReplicaId, GroupStart), NodeError> {
         let seeds = self.seeds.iter().map(String::as_str);
-        releases::check(seeds, &self.local_member).await?;
+        releases::check(seeds, StoredFormat::BASE, &self.local_member).await?;
         if let Some(member) = self.own.member {
             let seeds = self.ask_seeds().await;
             seeds.check_cluster(member.cluster_id)?;
@@ -134,7 +134,7 @@ impl ClusterJoin<'_> {
     }
 
     /// Creates the cluster if this node is its founder, waits until the metadata lists this node,
-    /// and stores the membership.
+    /// stores the membership, and migrates an older stored format.
     ///
     /// # Errors
     /// When this node is not a member, cannot read the active format, or the metadata group fails.
@@ -179,6 +179,7 @@ impl ClusterJoin<'_> {
             return Err(NodeError::Removed { node, cluster_id });
         }
         self.remember(member)?;
+        releases::migrate(metadata, &self.local_member).await?;
         majority_loss::tell(metadata, &self.state, &self.local_member, member.node).await?;
         if start == GroupStart::Found || is_alone(&state) {
             // No other node can record this node's address, and none is waiting for it.
@@ -209,7 +210,7 @@ impl ClusterJoin<'_> {
         directory.suppose(known);
         let others = directory.others();
         let addresses = others.iter().map(|node| node.peer_address.as_str());
-        releases::check(addresses, &self.local_member).await?;
+        releases::check(addresses, StoredFormat::BASE, &self.local_member).await?;
         if !self.place.peer_address.is_empty() {
             let (state, seeds) = (Arc::clone(&self.state), self.seeds.clone());
             self.supervisor
@@ -250,7 +251,7 @@ impl ClusterJoin<'_> {
     }
 
     /// Returns the latest committed metadata. A known member with peers falls back to its local
-    /// copy after `NEWEST_WAIT`.
+    /// copy after `NEWEST_WAIT`, unless that copy needs a migration.
     async fn newest(&self, metadata: &MetadataHandle) -> Result<Arc<MetadataState>, NodeError> {
         let began = monotonic_now();
         let mut wait = Wait::default();
@@ -269,7 +270,8 @@ impl ClusterJoin<'_> {
                     reason: reason.to_string(),
                 });
             }
-            if knows_itself && !is_alone(&current) && monotonic_now() - began > NEWEST_WAIT {
+            let is_usable = knows_itself && current.stored_format() >= StoredFormat::BASE;
+            if is_usable && !is_alone(&current) && monotonic_now() - began > NEWEST_WAIT {
                 tracing::warn!(
                     reason = refused,
                     "starting with the local copy of the metadata"

@@ -71,6 +71,10 @@ impl TestNode {
         while let Err(error) = metadata.bootstrap_if_empty(identity, new_node(1)).await {
             assert!(error.is_retryable(), "{error}");
         }
+        metadata
+            .initialize_gates(StoredFormat::NEWEST)
+            .await
+            .unwrap();
         let own = Arc::new(LocalMember {
             join_key: new_node(1).join_key,
             waits_to_join: AtomicBool::new(false),

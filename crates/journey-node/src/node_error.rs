@@ -146,11 +146,11 @@ pub enum NodeError {
         /// The cause.
         reason: String,
     },
-    /// A member runs release `a50e71b`.
+    /// A member runs an older release, and the cluster's format is older than the base format.
     #[error(
-        "the node at {address} runs release a50e71b (0.1.0), which cannot share a cluster with this release; stop all nodes of the cluster, then start all of them with this release: it migrates their data"
+        "the node at {address} runs an older release, and a rolling upgrade must start from a finalized 0.4.0; either upgrade all nodes to 0.4.0 and run `journeyctl upgrade finalize` first, or stop all nodes and then start them with this release, which migrates their data"
     )]
-    FirstRelease {
+    NoRollingUpgrade {
         /// The member's address.
         address: String,
     },

@@ -68,11 +68,11 @@ async fn a_released_chain_continues_after_an_upgrade_and_erasures_reach_all_of_i
     said(&ctl, &["customer", "erasures", "--wait"]).await?;
     drop(node);
 
-    // The first byte of the keys selects the hash function. The release reads only 3.
+    // The first byte of the keys selects the hash function, which changes within this chain.
     let names = [&before["base"], &before["name"], &after["name"]].map(|it| it.as_str().unwrap());
     let backups = directory.path().join("backups");
     let first_byte = |name| std::fs::read(backups.join(name).join("keys")).unwrap()[0];
-    assert_eq!(names.map(first_byte), [3, 3, 4]);
+    assert_eq!(names.map(first_byte), [3, 4, 4]);
     let recorded = ["--backup", names[0]];
     expect_restored(directory.path(), &recorded, N_RECORDED, &[0, 1]).await?;
     expect_restored(directory.path(), &[], 11, &[0, 1, 9]).await

@@ -1,4 +1,4 @@
-//! A released data directory moves to the customer database after the upgrade is finalized.
+//! A released data directory moves to the customer database while it serves.
 
 use std::ops::Range;
 use std::path::Path;
@@ -61,7 +61,7 @@ async fn write_until(node: &NodeProcess, n_added: &mut u32, wanted: &str) -> any
 fn expect_same_customers(before: &Value, now: &Value, n_added: u32) {
     for part in ["customers", "dead_letters", "quarantine"] {
         let mut changed = differences(&before[part], &now[part]);
-        // After finalizing, each customer with an address has a turn that registers it.
+        // After the migration, each customer with an address has a turn that registers it.
         changed.retain(|it| !it.contains("/sequence: ") && !it.contains("/updatedAt: "));
         assert_eq!(changed, [""; 0], "{part}");
     }
@@ -70,8 +70,7 @@ fn expect_same_customers(before: &Value, now: &Value, n_added: u32) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn released_directory_migrates_under_writes_and_kills_once_it_is_finalized()
--> anyhow::Result<()> {
+async fn released_directory_migrates_under_writes_and_kills() -> anyhow::Result<()> {
     if !tests::long_tests_wanted() {
         return Ok(());
     }
@@ -79,6 +78,8 @@ async fn released_directory_migrates_under_writes_and_kills_once_it_is_finalized
     let unpacked = release.unpack()?;
     let data = unpacked.path().join("data");
     let at_once = release.programs(&programs(), AT_ONCE)?;
+    // Holds the migration back until the customers are added.
+    let at_once = at_once.with_environment("JOURNEY__DISK__LOW", "100TiB");
     let mut node = ReleaseDirectory::start(&at_once, unpacked.path())?;
     expect_whole(&release, &node).await?;
     let ctl = Ctl::new(&programs(), node.address());
@@ -89,18 +90,15 @@ async fn released_directory_migrates_under_writes_and_kills_once_it_is_finalized
     let mut n_added = N_ADDED;
     sign_up(&node, 0..n_added, Status::Accepted).await?;
     let jobs = ctl.run(&["job", "list"])?.stdout;
-    let waiting = ": waiting for `journeyctl upgrade finalize`";
+    let waiting = "waiting for disk space";
     assert!(jobs.contains(waiting), "{jobs}");
     // A graceful stop writes all customers to sled.
     assert!(node.terminate()?.success());
-    node.restart()?;
     assert_eq!(format_of(&data)?, "4");
-    assert!(!data.join("customers").exists());
+    assert!(!data.join("customers/synced").exists());
 
-    let client = Client::connect(node.address()).await?;
-    client
-        .finalize_upgrade(wire::FinalizeUpgradeRequest {})
-        .await?;
+    node.set_environment("JOURNEY__DISK__LOW", "20%");
+    node.restart()?;
     write_until(&node, &mut n_added, "copied").await?;
     node.kill()?;
     assert_eq!(format_of(&data)?, "4", "{:#?}", node.log_lines());

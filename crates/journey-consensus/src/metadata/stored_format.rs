@@ -25,12 +25,12 @@ impl MetadataState {
     pub fn stored_format(&self) -> StoredFormat {
         let finalized = self.setting(SettingKind::FeatureGate, FORMAT);
         let finalized = finalized.and_then(|setting| setting.value.parse().ok());
-        finalized.map_or_else(StoredFormat::default, StoredFormat::new)
+        finalized.map_or(StoredFormat::UNVERSIONED, StoredFormat::new)
     }
 }
 
 impl MetadataHandle {
-    /// Activates the format of a new cluster, and its safe defaults if the format has them.
+    /// Activates the format of a new cluster, and its safe defaults.
     ///
     /// # Errors
     /// As [`MetadataHandle::set_setting`].
@@ -42,7 +42,7 @@ impl MetadataHandle {
         let is_new =
             current.setting(SettingKind::FeatureGate, FORMAT).is_none() && current.revision() == 0;
         // Before the format, whose change makes every node compile its catalog again.
-        if is_new && format >= StoredFormat::SAFEGUARDS && !current.has_safe_defaults() {
+        if is_new && !current.has_safe_defaults() {
             let value = Some("on".to_owned());
             self.set_setting(SettingKind::FeatureGate, SAFE_DEFAULTS, 0, value)
                 .await?;
@@ -50,7 +50,7 @@ impl MetadataHandle {
         self.finalize_format(format).await
     }
 
-    /// Puts a later stored format in effect; one that is in effect already stays.
+    /// Activates a stored format, unless it or a later one is active.
     ///
     /// # Errors
     /// As [`MetadataHandle::set_setting`].

@@ -1,19 +1,28 @@
-//! Nodes of release `a50e71b` store format 1 and cannot take part beside those of any later one:
-//! found before this node does anything with them.
+//! Checks at startup that this node can share a cluster with its peers, and migrates a cluster whose
+//! stored format is older than [`StoredFormat::BASE`].
+//!
+//! This release cannot write those older formats, so a rolling upgrade cannot start from them. The
+//! migration needs all nodes of the older release to be stopped.
 //!
 //! The same poll detects that this node was removed. A node is stopped before its removal, so its
 //! own copy of the metadata still lists it as a member.
 
 use futures::future::join_all;
+use journey_consensus::MetadataHandle;
 use journey_node::member_calls;
 use journey_node::node_error::NodeError;
+use journey_types::StoredFormat;
 
+use super::ASK_INTERVAL;
+use super::wait::Wait;
 use crate::identify::identity_of;
 use crate::local_member::LocalMember;
 
-/// Asks the nodes at those addresses; whoever does not answer stops nobody.
+/// Fails if a member at one of the addresses cannot read `format`, or reports that this node was
+/// removed. Unreachable nodes are ignored.
 pub(super) async fn check(
     addresses: impl Iterator<Item = &str>,
+    format: StoredFormat,
     local_member: &LocalMember,
 ) -> Result<(), NodeError> {
     let dialer = &local_member.directory.dialer();
@@ -26,11 +35,37 @@ pub(super) async fn check(
                 cluster_id: answer.cluster,
             });
         }
-        let is_first_release = answer.cluster != 0 && answer.newest_format == 0;
-        is_first_release.then(|| NodeError::FirstRelease {
+        let is_too_old = answer.cluster != 0 && StoredFormat::new(answer.newest_format) < format;
+        is_too_old.then(|| NodeError::NoRollingUpgrade {
             address: address.to_owned(),
         })
     });
     let found = join_all(asked).await.into_iter().flatten().next();
     found.map_or(Ok(()), Err)
+}
+
+/// Activates the base format if the active one is older. Each partition then migrates its own data.
+/// Waits for a metadata quorum, and fails if a member runs an older release.
+pub(super) async fn migrate(
+    metadata: &MetadataHandle,
+    local_member: &LocalMember,
+) -> Result<(), NodeError> {
+    let (from, to) = (metadata.current().stored_format(), StoredFormat::BASE);
+    if from >= to {
+        return Ok(());
+    }
+    tracing::info!(%from, %to, "migrating the stored format");
+    let mut wait = Wait::default();
+    while metadata.current().stored_format() < to {
+        let peers = local_member.directory.others();
+        let addresses = peers.iter().map(|node| node.peer_address.as_str());
+        check(addresses, local_member.newest_format, local_member).await?;
+        // A conflict means that another node was first.
+        if let Err(error) = metadata.finalize_format(to).await {
+            let reason = format!("waiting to migrate to stored format {to}: {error}");
+            wait.goes_on(local_member, reason);
+            tokio::time::sleep(ASK_INTERVAL).await;
+        }
+    }
+    Ok(())
 }
