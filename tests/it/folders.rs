@@ -1,11 +1,13 @@
 //! What earlier releases stored opens whole, says what it said then, and goes on.
 
+mod cluster;
 mod migration;
 
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Duration;
 
+use anyhow::Context as _;
 use journey_client::wire::event_result::Status;
 use journey_client::wire::outcome::Result as Outcome;
 use journey_client::{Client, wire};
@@ -23,7 +25,7 @@ use crate::at_rest::expect_silent_rows;
 use crate::world::{accept, counts, event, programs, send};
 
 /// Releases whose directories are kept, by commit.
-const RELEASES: [&str; 2] = ["a50e71b", "e7bdea4"];
+const RELEASES: [&str; 4] = ["a50e71b", "e7bdea4", "aac08dee", "6f3023a6"];
 /// Before anything of what customers wait for is due.
 const AT_ONCE: Duration = Duration::from_secs(1);
 /// After the timers that were near, with claims run out, and ids remembered still.
@@ -33,6 +35,14 @@ const EFFECT_WAIT_MAX: Duration = Duration::from_mins(2);
 /// What a first start has written when it is killed for the first time; then twice as much each
 /// time.
 const FIRST_KILL_BYTES: u64 = 1024;
+
+/// Compares the report of a release with today's.
+fn expect_no_differences(before: &Value, now: &Value) -> anyhow::Result<()> {
+    let mut changed = differences(before, now);
+    changed.retain(|path| !path.starts_with("/handed_over") && !path.starts_with("/left_at"));
+    anyhow::ensure!(changed.is_empty(), "{}", changed.join("\n"));
+    Ok(())
+}
 
 /// Everything that the release's binary reported is there; the turn that was paused has come to its
 /// end.
@@ -54,9 +64,7 @@ async fn expect_whole(directory: &ReleaseDirectory, node: &NodeProcess) -> anyho
         before[part].as_object_mut().unwrap().remove("laps");
     }
     let now = report(&ctl)?;
-    let mut told = differences(&before, &now);
-    told.retain(|path| !path.starts_with("/handed_over") && !path.starts_with("/left_at"));
-    anyhow::ensure!(told.is_empty(), "{}", told.join("\n"));
+    expect_no_differences(&before, &now)?;
     let (before, now) = (&before["customers"], &now["customers"]);
     let number = |customers: &Value| customers.as_object().map_or(0, serde_json::Map::len);
     assert_eq!(number(now), number(before) + 1);
@@ -248,8 +256,16 @@ async fn first_start_on_a_released_directory_may_be_killed_at_any_moment() -> an
 
 /// The situations are listed in `tests/src/release/contacts.rs`.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn consent_and_suppressions_of_format_3_hold_after_the_upgrade() -> anyhow::Result<()> {
-    let directory = ReleaseDirectory::of("e7bdea4");
+async fn consent_and_suppressions_of_each_release_hold_after_the_upgrade() -> anyhow::Result<()> {
+    for release in &RELEASES[1..] {
+        expect_contacts(&ReleaseDirectory::of(release))
+            .await
+            .context(*release)?;
+    }
+    Ok(())
+}
+
+async fn expect_contacts(directory: &ReleaseDirectory) -> anyhow::Result<()> {
     let data = directory.unpack_contacts()?;
     let mut node =
         ReleaseDirectory::start(&directory.programs(&programs(), AT_ONCE)?, data.path())?;
@@ -261,9 +277,6 @@ async fn consent_and_suppressions_of_format_3_hold_after_the_upgrade() -> anyhow
             .map(str::to_owned)
     };
     assert_eq!(cause("ann").as_deref(), Some("complained"));
-    assert_eq!(cause("bob"), None);
-    let finalized = ctl.run(&["upgrade", "finalize"])?;
-    assert_eq!(finalized.code, 0, "{finalized:?}");
     let backfilled = wait_until("the backfill", || async {
         let explained = ctl.run(&["customer", "show", "fay"]).ok()?.stdout;
         cause("bob").filter(|_| explained.contains("timer at"))

@@ -144,7 +144,7 @@ pub(crate) fn unpacked(archive: &str) -> anyhow::Result<tempfile::TempDir> {
 async fn directories_of_a_release_that_could_not_start_them_again_open_and_serve()
 -> anyhow::Result<()> {
     let programs = programs().with_clock_at(LEFT_AT.parse()?);
-    for archive in ["killed", "stopped"] {
+    for archive in ["killed", "stopped", "e7bdea4/format-2"] {
         let directory = unpacked(archive)?;
         let cluster = tokio::task::block_in_place(|| {
             ClusterProcess::start_together(&programs, 3, 2, directory)

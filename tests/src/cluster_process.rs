@@ -142,7 +142,8 @@ impl ClusterProcess {
     }
 
     /// Starts nodes at the same moment with one `--join` list of them all, on what lies in `node1`,
-    /// `node2` … of that directory, and returns when all of them serve.
+    /// `node2` … of that directory, and returns when all of them serve. They use the directory's
+    /// `node.toml`, if it has one.
     ///
     /// # Errors
     /// When one ends before it serves: with its log.
@@ -152,6 +153,7 @@ impl ClusterProcess {
         n_partitions: u32,
         directory: tempfile::TempDir,
     ) -> anyhow::Result<Self> {
+        let config = directory.path().join("node.toml");
         let mut cluster = Self {
             programs: with_calm_timings(programs),
             network: None,
@@ -159,7 +161,7 @@ impl ClusterProcess {
             places: Vec::new(),
             nodes: Vec::new(),
             n_partitions,
-            config: None,
+            config: config.exists().then(|| config.display().to_string()),
             directory,
         };
         for at in 0..n_nodes {
@@ -294,6 +296,12 @@ impl ClusterProcess {
     #[must_use]
     pub fn peers(&self) -> &[String] {
         &self.peers
+    }
+
+    /// The parent of the data directories `node1`, `node2` and so on.
+    #[must_use]
+    pub fn directory(&self) -> &std::path::Path {
+        self.directory.path()
     }
 
     /// The nodes, in the order in which they joined.

@@ -8,6 +8,7 @@
 //!
 //! Start at [`record_release`] and [`ReleaseDirectory`].
 
+mod cluster;
 mod contacts;
 mod directory;
 mod journal;

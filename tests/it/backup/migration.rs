@@ -5,7 +5,7 @@ use std::ops::Range;
 use anyhow::Context as _;
 use journey_client::wire::event_result::Status;
 use journey_client::{ClusterClient, wire};
-use tests::{ClusterPlan, ClusterProcess, Ctl, NodeProcess, wait_until};
+use tests::{ClusterProcess, Ctl, NodeProcess, ReleaseDirectory, wait_until};
 
 use super::{restore, with_key};
 use crate::cluster_world::{ctl_of, id_of, wait_for_log};
@@ -48,23 +48,24 @@ async fn a_half_migrated_cluster_fails_over_and_its_backups_restore() -> anyhow:
     let directory = tempfile::tempdir()?;
     let (programs, key) = with_key(directory.path())?;
     let place = directory.path().join("backups").display().to_string();
-    let released = programs
+    let released = ReleaseDirectory::of("e7bdea4").unpack_cluster()?;
+    std::fs::write(released.path().join("node.toml"), CONFIG)?;
+    let without_space = programs
         .clone()
-        .with_environment("JOURNEY_TEST_FORMAT", "3");
-    let plan = ClusterPlan::of(3, 1);
-    let mut cluster = ClusterProcess::start_with(&released, plan, Some(CONFIG)).await?;
+        .with_environment("JOURNEY__DISK__LOW", "100TiB");
+    let mut cluster = tokio::task::block_in_place(|| {
+        ClusterProcess::start_together(&without_space, 3, 2, released)
+    })?;
     send(cluster.addresses(), 0..100).await?;
-    cluster
-        .node(LATE)
-        .set_environment("JOURNEY__DISK__LOW", "100TiB");
-    for at in 0..3 {
+    for at in 0..LATE {
         cluster.node(at).terminate()?;
-        cluster.node(at).set_environment("JOURNEY_TEST_FORMAT", "4");
+        cluster
+            .node(at)
+            .set_environment("JOURNEY__DISK__LOW", "3MiB");
         cluster.node(at).restart()?;
     }
     cluster.wait_whole().await?;
     let ctl = Ctl::new(&programs, cluster.nodes()[0].address());
-    ctl.json(&["upgrade", "finalize"])?;
     wait_for_log(&cluster, LATE, "migration is waiting for disk space").await?;
     lead_on_the_late_node(&cluster).await?;
     let from_sled = ctl.json(&["backup", "create", "--to", &place])?;

@@ -60,7 +60,7 @@ pub(super) fn record(kept: &ReleaseDirectory, programs: &Programs) -> anyhow::Re
     event("fay", "consent", pause)?;
     run(&["customer", "erase", "gus", "--yes"])?;
     node.kill()?;
-    pack(directory.path(), &kept.path().join(ARCHIVE))
+    pack(directory.path(), &["data"], &kept.path().join(ARCHIVE))
 }
 
 fn write_event(file: &Path, customer: &str, name: &str, properties: &Value) -> anyhow::Result<()> {

@@ -29,8 +29,9 @@ impl ReleaseDirectory {
         }
     }
 
-    /// That in a directory.
-    pub(super) fn at(path: &Path) -> Self {
+    /// The recorded data in a directory.
+    #[must_use]
+    pub fn at(path: &Path) -> Self {
         let path = path.to_path_buf();
         Self { path }
     }
@@ -68,16 +69,35 @@ impl ReleaseDirectory {
         unpack(&self.path.join(super::contacts::ARCHIVE))
     }
 
+    /// A copy of the three-node cluster with its backup. It has its own report, so [`Self::at`]
+    /// accepts it. Releases from `e7bdea4` on have it.
+    ///
+    /// # Errors
+    /// When it cannot be unpacked.
+    pub fn unpack_cluster(&self) -> anyhow::Result<tempfile::TempDir> {
+        unpack(&self.path.join(super::cluster::ARCHIVE))
+    }
+
     /// Programs by whose clock the directory was left so long ago: what a customer waits for does
     /// not depend on the day on which a test runs.
     ///
     /// # Errors
     /// When the report does not say when that was.
     pub fn programs(&self, programs: &Programs, later: Duration) -> anyhow::Result<Programs> {
+        let ahead_ms = self.clock_ahead_ms(later)?.to_string();
+        let programs = programs.clone();
+        Ok(programs.with_environment("JOURNEY_TEST_CLOCK_AHEAD_MS", &ahead_ms))
+    }
+
+    /// The offset of the clock of [`Self::programs`] from the machine's.
+    ///
+    /// # Errors
+    /// As [`Self::programs`].
+    pub fn clock_ahead_ms(&self, later: Duration) -> anyhow::Result<i64> {
         let left_at = &self.report()?["left_at"];
-        let left_at: jiff::Timestamp = left_at.as_str().context("when was it left?")?.parse()?;
+        let left_at: jiff::Timestamp = left_at.as_str().context("no `left_at`")?.parse()?;
         let clock = left_at.checked_add(jiff::SignedDuration::try_from(later)?)?;
-        Ok(programs.clone().with_clock_at(clock))
+        Ok(clock.as_millisecond() - jiff::Timestamp::now().as_millisecond())
     }
 
     /// Starts a node on an unpacked copy.
@@ -141,14 +161,14 @@ pub(crate) fn unpack(archive: &Path) -> anyhow::Result<tempfile::TempDir> {
     Ok(directory)
 }
 
-/// Packs `data` of a directory, the same bytes for the same files.
-pub(super) fn pack(directory: &Path, archive: &Path) -> anyhow::Result<()> {
+/// Packs entries of a directory. The same files give the same bytes.
+pub(super) fn pack(directory: &Path, entries: &[&str], archive: &Path) -> anyhow::Result<()> {
     let mut command = Command::new("tar");
     command.args(["--create", "--use-compress-program=gzip -9"]);
     command.args(["--sort=name", "--mtime=@0"]);
     command.args(["--owner=root:0", "--group=root:0", "--file"]);
     command.arg(archive).arg("--directory").arg(directory);
-    let status = command.arg("data").status()?;
+    let status = command.args(entries).status()?;
     anyhow::ensure!(status.success(), "packing {}: {status}", archive.display());
     Ok(())
 }

@@ -23,7 +23,7 @@ use crate::hanging_engine::hang_file;
 use crate::node_process::{NodeProcess, Programs};
 
 /// The event on whose deciding that binary panics.
-const POISON: &str = "boom";
+pub(super) const POISON: &str = "boom";
 /// Milliseconds that each flush takes longer while a turn is paused, so that the process can be
 /// killed in the middle.
 const SLOW_FLUSH_MS: &str = "3000";
@@ -54,6 +54,7 @@ pub fn record_release(arguments: impl Iterator<Item = OsString>) -> ExitCode {
 async fn record(kept: &ReleaseDirectory, programs: &Programs) -> anyhow::Result<()> {
     std::fs::create_dir_all(kept.path())?;
     super::contacts::record(kept, programs)?;
+    super::cluster::record(kept, programs).await?;
     let directory = tempfile::tempdir()?;
     let data = directory.path().join("data");
     let arguments = arguments(directory.path())?;
@@ -85,7 +86,11 @@ async fn record(kept: &ReleaseDirectory, programs: &Programs) -> anyhow::Result<
     );
     report["left_at"] = json!(jiff::Timestamp::now().to_string());
 
-    pack(directory.path(), &kept.path().join("node.tar.gz"))?;
+    pack(
+        directory.path(),
+        &["data"],
+        &kept.path().join("node.tar.gz"),
+    )?;
     let text = serde_json::to_string_pretty(&report)?;
     std::fs::write(kept.path().join("report.json"), text + "\n")?;
     let journal = kept.path().join("journal.gz");
@@ -96,7 +101,7 @@ async fn record(kept: &ReleaseDirectory, programs: &Programs) -> anyhow::Result<
 }
 
 /// Situations that the release's binary writes to rows when it stops.
-async fn checkpointed(client: &Client) -> anyhow::Result<()> {
+pub(super) async fn checkpointed(client: &Client) -> anyhow::Result<()> {
     let files = vec![wire::SourceFile {
         name: "situations.yaml".to_owned(),
         text: JOURNEYS.to_owned(),
@@ -128,7 +133,9 @@ async fn checkpointed(client: &Client) -> anyhow::Result<()> {
 }
 
 /// Situations that only its log knows of, and what a worker has in hand.
-async fn in_log_only(client: &Client) -> anyhow::Result<(WorkerSession, Vec<wire::Effect>)> {
+pub(super) async fn in_log_only(
+    client: &Client,
+) -> anyhow::Result<(WorkerSession, Vec<wire::Effect>)> {
     sign_up(client, WAITING / 2..WAITING).await?;
     busy(client, IDS_REMEMBERED / 2..IDS_REMEMBERED).await?;
     let purchase = |id: &str| with("loyal", id, "purchase", "value", Value::Int(60));

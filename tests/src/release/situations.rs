@@ -8,7 +8,7 @@ use journey_client::wire;
 pub(super) const JOURNEYS: &str = include_str!("situations.yaml");
 
 /// Texts are given up after two attempts; letters are tried again only after an hour.
-const CONFIG: &str = "\
+pub(super) const CONFIG: &str = "\
 [channels.sms.retry]
 attempts-max = 2
 pause-first = '10ms'

@@ -1,0 +1,62 @@
+//! The three-node clusters of earlier releases, and their backups, open whole.
+
+use anyhow::Context as _;
+use journey_types::StoredFormat;
+use tests::{ClusterProcess, Ctl, NodeProcess, ReleaseDirectory, report};
+
+use super::{AT_ONCE, LATER, RELEASES, expect_no_differences, expect_to_go_on};
+use crate::backup::restore;
+use crate::world::programs;
+
+/// The first release has its clusters in `restart.rs`, and no backups.
+fn releases() -> &'static [&'static str] {
+    &RELEASES[1..]
+}
+
+async fn open_cluster(release: &str) -> anyhow::Result<()> {
+    let directory = ReleaseDirectory::of(release).unpack_cluster()?;
+    let recorded = ReleaseDirectory::at(directory.path());
+    let at_once = recorded.programs(&programs(), AT_ONCE)?;
+    let mut cluster =
+        tokio::task::block_in_place(|| ClusterProcess::start_together(&at_once, 3, 2, directory))?;
+    cluster.wait_whole().await?;
+    let ctl = Ctl::new(&programs(), cluster.nodes()[0].address());
+    let status = ctl.json(&["upgrade", "status"])?;
+    assert_eq!(status["format"], StoredFormat::BASE.get(), "{status}");
+    expect_no_differences(&recorded.report()?, &report(&ctl)?)?;
+    ctl.json(&["upgrade", "finalize"])?;
+
+    let clock_ahead_ms = recorded.clock_ahead_ms(LATER)?.to_string();
+    for at in 0..3 {
+        let node = cluster.node(at);
+        node.kill()?;
+        node.set_environment("JOURNEY_TEST_CLOCK_AHEAD_MS", &clock_ahead_ms);
+    }
+    tokio::task::block_in_place(|| cluster.restart(&[0, 1, 2]))?;
+    cluster.wait_whole().await?;
+    expect_to_go_on(&recorded, &cluster.nodes()[0]).await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_stopped_cluster_of_each_release_opens_whole_and_continues() -> anyhow::Result<()> {
+    for release in releases() {
+        open_cluster(release).await.context(*release)?;
+    }
+    Ok(())
+}
+
+#[test]
+fn the_backup_of_each_release_restores_whole() -> anyhow::Result<()> {
+    for release in releases() {
+        let directory = ReleaseDirectory::of(release).unpack_cluster()?;
+        let recorded = ReleaseDirectory::at(directory.path());
+        let path = |name| directory.path().join(name).display().to_string();
+        let data = directory.path().join("restored");
+        let restored = restore(&path("backups"), &path("backup.key"), &data)?;
+        assert_eq!(restored.code, 0, "{release}: {restored:?}");
+        let node = NodeProcess::start(&recorded.programs(&programs(), AT_ONCE)?, &data, &[])?;
+        let now = report(&Ctl::new(&programs(), node.address()))?;
+        expect_no_differences(&recorded.report()?, &now).context(*release)?;
+    }
+    Ok(())
+}
