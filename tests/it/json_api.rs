@@ -110,8 +110,6 @@ async fn roles_workspaces_and_the_audit_log_apply() -> anyhow::Result<()> {
         |line: &str, body: &[u8]| verdict(&http_request(closed.node.http(), line, &as_node, body)?);
     let pause = "POST /journey.v1.JourneyService/PauseJourney";
     assert_eq!(send(pause, br#"{"id":"hello"}"#)?, "200");
-    let relay = "POST /journey.v1.IdentityService/Relay";
-    assert_eq!(send(relay, b"{}")?, "400 FAILED_PRECONDITION");
     let internal = "POST /journey.internal.v1.NodeService/GetSums";
     assert_eq!(send(internal, b"{}")?, "404 UNKNOWN_RPC");
 

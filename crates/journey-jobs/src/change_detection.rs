@@ -17,13 +17,13 @@ use futures::future::join_all;
 use journey_discovery::{Alerts, Evidence};
 use journey_node::coordinator::SharedValue;
 use journey_node::error::internal;
-use journey_node::internal_client::InternalClient;
 use journey_node::job::{Job, JobSpec, Next};
+use journey_node::limits::EVIDENCE_SIZE_BYTES_MAX;
 use journey_node::node::Node;
 use journey_node::router::scope::peer_request;
 use journey_node::routes::Leader;
-use journey_proto::internal::Topic;
-use journey_proto::v1 as wire;
+use journey_proto::internal::node_service_client::NodeServiceClient;
+use journey_proto::internal::{GetEvidenceRequest, GetEvidenceResponse, Topic};
 use journey_types::{SlotMap, TimeSpan, Timestamp};
 use parking_lot::Mutex;
 use tokio::time::Instant;
@@ -133,8 +133,8 @@ impl ChangeDetection {
 /// Adds the evidence of the other leaders to this node's.
 async fn sum_evidence(
     node: &Node,
-    own: wire::GetEvidenceResponse,
-) -> Result<wire::GetEvidenceResponse, Status> {
+    own: GetEvidenceResponse,
+) -> Result<GetEvidenceResponse, Status> {
     let mut answers = vec![own];
     answers.extend(of_others(node).await);
     let sum = tokio::task::spawn_blocking(move || {
@@ -142,7 +142,7 @@ async fn sum_evidence(
         let evidence = all
             .into_iter()
             .filter_map(|(workspace, it)| Some((workspace, serde_json::to_vec(&it).ok()?.into())));
-        wire::GetEvidenceResponse {
+        GetEvidenceResponse {
             partitions: seen.into_iter().collect(),
             evidence: evidence.collect(),
         }
@@ -151,7 +151,7 @@ async fn sum_evidence(
 }
 
 /// Returns the evidence of the leaders that respond. Some partitions are a fair sample of all.
-async fn of_others(node: &Node) -> Vec<wire::GetEvidenceResponse> {
+async fn of_others(node: &Node) -> Vec<GetEvidenceResponse> {
     let table = node.routes().table();
     let leaders: BTreeSet<_> = table.leaders.values().copied().collect();
     let others = leaders.into_iter().filter(|id| Some(*id) != table.own);
@@ -161,8 +161,9 @@ async fn of_others(node: &Node) -> Vec<wire::GetEvidenceResponse> {
     });
     let asked = others.map(|leader| async move {
         let channel = node.channels().of(&leader).ok()?;
-        let request = peer_request(wire::GetEvidenceRequest {}, &[]);
-        let answer = InternalClient::new(node, channel)
+        let request = peer_request(GetEvidenceRequest {}, &[]);
+        let answer = NodeServiceClient::new(channel)
+            .max_decoding_message_size(EVIDENCE_SIZE_BYTES_MAX)
             .get_evidence(request)
             .await;
         answer.ok().map(Response::into_inner)
@@ -171,7 +172,7 @@ async fn of_others(node: &Node) -> Vec<wire::GetEvidenceResponse> {
 }
 
 /// Returns the partitions that the responses cover, and their evidence by workspace.
-fn merge(answers: Vec<wire::GetEvidenceResponse>) -> (BTreeSet<u32>, BTreeMap<String, Evidence>) {
+fn merge(answers: Vec<GetEvidenceResponse>) -> (BTreeSet<u32>, BTreeMap<String, Evidence>) {
     let mut seen = BTreeSet::new();
     let mut all: BTreeMap<String, Evidence> = BTreeMap::new();
     for answer in answers {
@@ -195,7 +196,7 @@ fn merge(answers: Vec<wire::GetEvidenceResponse>) -> (BTreeSet<u32>, BTreeMap<St
 /// Updates the node's alerts, and returns them for each workspace that has any.
 fn judge(
     node: &Node,
-    sum: wire::GetEvidenceResponse,
+    sum: GetEvidenceResponse,
     moved_at: Option<Timestamp>,
 ) -> BTreeMap<String, Alerts> {
     let (seen, mut all) = merge(vec![sum]);

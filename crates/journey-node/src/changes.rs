@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use journey_discovery::{Alerts, ChangeKind};
-use journey_proto::v1 as wire;
+use journey_proto::internal::GetEvidenceResponse;
 use journey_types::Timestamp;
 
 /// The results of this node's latest change detection run.
@@ -12,7 +12,7 @@ pub struct Watching {
     /// Whether change detection is disabled.
     pub is_off: bool,
     /// The evidence from this node's partitions.
-    pub own: wire::GetEvidenceResponse,
+    pub own: GetEvidenceResponse,
     /// The time of the latest run.
     pub looked_at: Option<Timestamp>,
     /// The number of partitions that the run covered.

@@ -5,12 +5,13 @@ use std::collections::BTreeMap;
 use journey_codec::{decode_counts, encode_counts};
 use journey_customer::{JourneyCounts, Learned, ModelKey, Sums};
 use journey_partition::PartitionHandle;
-use journey_proto::v1 as wire;
+use journey_proto::internal::node_service_client::NodeServiceClient;
+use journey_proto::internal::{GetSumsRequest, GetSumsResponse};
 use journey_types::JourneyId;
 use tonic::Status;
 
 use crate::error::{ServerError, internal};
-use crate::internal_client::InternalClient;
+use crate::limits::LEARNED_SIZE_BYTES_MAX;
 use crate::node::Node;
 use crate::router::scope::RequestScope;
 
@@ -21,16 +22,20 @@ type Part = (JourneyId, ModelKey, Sums);
 ///
 /// # Errors
 /// When a leader is unavailable, or its response cannot be decoded.
-pub async fn gather(node: &Node, scope: &RequestScope) -> Result<wire::GetSumsResponse, Status> {
+pub async fn gather(node: &Node, scope: &RequestScope) -> Result<GetSumsResponse, Status> {
     let scope = RequestScope {
         only: scope.only.clone(),
         ..RequestScope::default()
     };
     let scatter = node.scatter(&scope).await?;
     let mut parts = parts_here(&scatter.here);
-    let call =
-        |channel, request| async { InternalClient::new(node, channel).get_sums(request).await };
-    for there in scatter.ask(node, &wire::GetSumsRequest {}, call).await? {
+    let call = |channel, request| async {
+        NodeServiceClient::new(channel)
+            .max_decoding_message_size(LEARNED_SIZE_BYTES_MAX)
+            .get_sums(request)
+            .await
+    };
+    for there in scatter.ask(node, &GetSumsRequest {}, call).await? {
         parts.extend(decode(there)?);
     }
     Ok(encode(parts))
@@ -38,7 +43,7 @@ pub async fn gather(node: &Node, scope: &RequestScope) -> Result<wire::GetSumsRe
 
 /// Adds up the sums of these partitions.
 #[must_use]
-pub fn sums_here(partitions: &[PartitionHandle]) -> wire::GetSumsResponse {
+pub fn sums_here(partitions: &[PartitionHandle]) -> GetSumsResponse {
     encode(parts_here(partitions))
 }
 
@@ -46,7 +51,7 @@ pub fn sums_here(partitions: &[PartitionHandle]) -> wire::GetSumsResponse {
 ///
 /// # Errors
 /// When the sums cannot be decoded.
-pub fn models(sums: wire::GetSumsResponse) -> Result<Learned, ServerError> {
+pub fn models(sums: GetSumsResponse) -> Result<Learned, ServerError> {
     decode(sums).map(Learned::of)
 }
 
@@ -55,7 +60,7 @@ fn parts_here(partitions: &[PartitionHandle]) -> Vec<Part> {
     partitions.flat_map(PartitionHandle::learned_sums).collect()
 }
 
-fn encode(parts: Vec<Part>) -> wire::GetSumsResponse {
+fn encode(parts: Vec<Part>) -> GetSumsResponse {
     let mut all: BTreeMap<JourneyId, JourneyCounts> = BTreeMap::new();
     for (subject, key, sums) in parts {
         let learned = &mut all.entry(subject).or_default().learned;
@@ -63,12 +68,12 @@ fn encode(parts: Vec<Part>) -> wire::GetSumsResponse {
     }
     let counts = all.iter();
     let counts = counts.map(|(subject, it)| (subject.to_string(), encode_counts(it)));
-    wire::GetSumsResponse {
+    GetSumsResponse {
         counts: counts.collect(),
     }
 }
 
-fn decode(sums: wire::GetSumsResponse) -> Result<Vec<Part>, ServerError> {
+fn decode(sums: GetSumsResponse) -> Result<Vec<Part>, ServerError> {
     let mut parts = Vec::new();
     for (subject, counts) in sums.counts {
         let subject = JourneyId::new(subject).map_err(internal)?;

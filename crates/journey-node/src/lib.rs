@@ -39,7 +39,6 @@ pub mod identity;
 pub mod images;
 pub mod ingest;
 pub mod ingest_budget;
-pub mod internal_client;
 pub mod job;
 mod job_status;
 mod journal;

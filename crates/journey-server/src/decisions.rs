@@ -8,7 +8,6 @@ use std::sync::Arc;
 use journey_customer::{Choice, Command, Question, Rejection, Reply};
 use journey_node::convert::requested_customer;
 use journey_node::error::ServerError;
-use journey_node::learned::sums_here;
 use journey_node::node::Node;
 use journey_node::router::route::Routed;
 use journey_node::router::scope::RequestScope;
@@ -47,15 +46,6 @@ impl DecisionService for DecisionApi {
         let (mut response, missing) = read.await?;
         response.partitions_missing = missing;
         Ok(Response::new(response))
-    }
-
-    async fn get_sums(
-        &self,
-        request: Request<wire::GetSumsRequest>,
-    ) -> Result<Response<wire::GetSumsResponse>, Status> {
-        let scope = RequestScope::of(request.metadata())?;
-        let scatter = self.0.scatter(&scope).await?;
-        Ok(Response::new(sums_here(&scatter.here)))
     }
 }
 

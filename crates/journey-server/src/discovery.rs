@@ -49,11 +49,4 @@ impl DiscoveryService for DiscoveryApi {
             partitions_missing: self.0.n_partitions().saturating_sub(n_seen),
         }))
     }
-
-    async fn get_evidence(
-        &self,
-        _: Request<wire::GetEvidenceRequest>,
-    ) -> Result<Response<wire::GetEvidenceResponse>, Status> {
-        Ok(Response::new(self.0.watching.lock().own.clone()))
-    }
 }

@@ -147,18 +147,6 @@ impl IdentityService for IdentityApi {
             .await
             .map(Response::new)
     }
-
-    async fn relay(&self, request: Request<wire::RelayRequest>) -> Answer<wire::RelayResponse> {
-        let scope = RequestScope::of(request.metadata())?;
-        if !scope.is_forwarded {
-            let reason = "Relay is what nodes ask of one another".to_owned();
-            return Err(ServerError::Precondition { reason }.into());
-        }
-        self.0
-            .relay(&scope, request.get_ref())
-            .await
-            .map(Response::new)
-    }
 }
 
 async fn merge(

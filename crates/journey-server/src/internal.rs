@@ -1,23 +1,17 @@
-//! The service that only other nodes call. Its first three calls also have a released form in a
-//! public service.
+//! The service that only other nodes call.
 
 use std::sync::Arc;
 
 use journey_node::erasure_counts;
+use journey_node::error::ServerError;
+use journey_node::learned::sums_here;
 use journey_node::node::Node;
 use journey_node::received::erasure::find_erased;
 use journey_node::router::scope::RequestScope;
 use journey_proto::internal;
 use journey_proto::internal::node_service_server::NodeService;
-use journey_proto::v1 as wire;
-use journey_proto::v1::decision_service_server::DecisionService as _;
-use journey_proto::v1::discovery_service_server::DiscoveryService as _;
-use journey_proto::v1::identity_service_server::IdentityService as _;
 use tonic::{Request, Response, Status};
 
-use crate::decisions::DecisionApi;
-use crate::discovery::DiscoveryApi;
-use crate::identity::IdentityApi;
 use crate::received::{rejected, tail};
 
 /// Implements `NodeService`.
@@ -29,9 +23,15 @@ pub(crate) struct InternalApi(pub(crate) Arc<Node>);
 impl NodeService for InternalApi {
     async fn relay(
         &self,
-        request: Request<wire::RelayRequest>,
-    ) -> Result<Response<wire::RelayResponse>, Status> {
-        IdentityApi(Arc::clone(&self.0)).relay(request).await
+        request: Request<internal::RelayRequest>,
+    ) -> Result<Response<internal::RelayResponse>, Status> {
+        let scope = RequestScope::of(request.metadata())?;
+        if !scope.is_forwarded {
+            let reason = "only nodes can call Relay".to_owned();
+            return Err(ServerError::Precondition { reason }.into());
+        }
+        let response = self.0.relay(&scope, request.get_ref()).await?;
+        Ok(Response::new(response))
     }
 
     async fn relay_batch(
@@ -45,18 +45,18 @@ impl NodeService for InternalApi {
 
     async fn get_sums(
         &self,
-        request: Request<wire::GetSumsRequest>,
-    ) -> Result<Response<wire::GetSumsResponse>, Status> {
-        DecisionApi(Arc::clone(&self.0)).get_sums(request).await
+        request: Request<internal::GetSumsRequest>,
+    ) -> Result<Response<internal::GetSumsResponse>, Status> {
+        let scope = RequestScope::of(request.metadata())?;
+        let scatter = self.0.scatter(&scope).await?;
+        Ok(Response::new(sums_here(&scatter.here)))
     }
 
     async fn get_evidence(
         &self,
-        request: Request<wire::GetEvidenceRequest>,
-    ) -> Result<Response<wire::GetEvidenceResponse>, Status> {
-        DiscoveryApi(Arc::clone(&self.0))
-            .get_evidence(request)
-            .await
+        _: Request<internal::GetEvidenceRequest>,
+    ) -> Result<Response<internal::GetEvidenceResponse>, Status> {
+        Ok(Response::new(self.0.watching.lock().own.clone()))
     }
 
     async fn read_live(

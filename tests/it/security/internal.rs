@@ -1,6 +1,7 @@
-//! The calls between nodes require the admin role, on their internal and their released paths.
+//! The calls between nodes require the admin role.
 
-use journey_client::wire::{self, Role};
+use journey_client::wire::Role;
+use journey_proto::internal::RelayRequest;
 use tests::wait_until;
 use tonic::client::Grpc;
 use tonic::transport::Endpoint;
@@ -9,13 +10,10 @@ use tonic_prost::ProstCodec;
 
 use super::{ADMIN, ClosedNode};
 
-const PATHS: [&str; 6] = [
+const PATHS: [&str; 3] = [
     "/journey.internal.v1.NodeService/Relay",
     "/journey.internal.v1.NodeService/GetSums",
     "/journey.internal.v1.NodeService/GetEvidence",
-    "/journey.v1.IdentityService/Relay",
-    "/journey.v1.DecisionService/GetSums",
-    "/journey.v1.DiscoveryService/GetEvidence",
 ];
 
 /// Makes a call as another node does, and returns its status code.
@@ -24,7 +22,7 @@ async fn call(closed: &ClosedNode, path: &str, token: Option<&str>) -> anyhow::R
     let mut grpc = Grpc::new(endpoint.connect().await?);
     grpc.ready().await?;
     // The requests of the other two calls have no fields, so they ignore this one.
-    let mut request = Request::new(wire::RelayRequest {
+    let mut request = Request::new(RelayRequest {
         erased_of: Some(0),
         ..Default::default()
     });
@@ -39,7 +37,7 @@ async fn call(closed: &ClosedNode, path: &str, token: Option<&str>) -> anyhow::R
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn calls_between_nodes_require_the_admin_role_on_both_paths() -> anyhow::Result<()> {
+async fn calls_between_nodes_require_the_admin_role() -> anyhow::Result<()> {
     let closed = ClosedNode::start().await?;
     let roles = [
         Role::Ingest,

@@ -7,7 +7,7 @@ use std::time::Duration;
 use journey_archive::{Archive, ArchiveError};
 use journey_discovery::{Evidence, Watch};
 use journey_node::node::Node;
-use journey_proto::v1 as wire;
+use journey_proto::internal::GetEvidenceResponse;
 use journey_types::{Lsn, PartitionId, Timestamp, WorkspaceId};
 use parking_lot::Mutex;
 use tokio::time::Instant;
@@ -41,15 +41,11 @@ struct Followed {
 impl Following {
     /// Returns the evidence of the archives that were read to their ends. The first read of an
     /// archive pauses at the deadline.
-    pub(super) async fn read_on(
-        &mut self,
-        node: &Node,
-        deadline: Instant,
-    ) -> wire::GetEvidenceResponse {
+    pub(super) async fn read_on(&mut self, node: &Node, deadline: Instant) -> GetEvidenceResponse {
         self.follow_leaderships(node);
         let mut all: Vec<_> = self.0.iter().collect();
         all.sort_by_key(|(_, it)| !it.lock().has_learned);
-        let mut answer = wire::GetEvidenceResponse::default();
+        let mut answer = GetEvidenceResponse::default();
         let mut sums: BTreeMap<WorkspaceId, Evidence> = BTreeMap::new();
         for (partition, followed) in all {
             let now = node.now();

@@ -1,7 +1,7 @@
 //! Removes erased customers from backups.
 
 use journey_partition::ErasedCustomer;
-use journey_proto::v1 as wire;
+use journey_proto::internal::{ErasedIdentifier, RelayRequest};
 use journey_types::{PartitionId, Sequence, StoredFormat, Timestamp};
 use tonic::Status;
 
@@ -44,13 +44,13 @@ async fn erased_in(
     node: &Node,
     partition: PartitionId,
     since: Timestamp,
-) -> Result<Vec<wire::ErasedIdentifier>, Status> {
-    let mut request = wire::RelayRequest {
+) -> Result<Vec<ErasedIdentifier>, Status> {
+    let mut request = RelayRequest {
         erased_of: Some(partition.get()),
         since_ms: since.unix_ms(),
         ..Default::default()
     };
-    let mut erased: Vec<wire::ErasedIdentifier> = Vec::new();
+    let mut erased: Vec<ErasedIdentifier> = Vec::new();
     loop {
         let page = node.relay(&RequestScope::default(), &request).await?.erased;
         if erased.last().is_some_and(|last| !page.contains(last)) {

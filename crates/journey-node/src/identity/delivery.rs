@@ -5,8 +5,7 @@ use journey_codec::{decode_relay_message, encode_relay_message};
 use journey_customer::{RelayBody, RelayLane, RelayMessage, Reply};
 use journey_partition::{Answer, PartitionHandle, Refusal};
 use journey_proto::internal::node_service_client::NodeServiceClient;
-use journey_proto::internal::{RelayBatchRequest, RelayBatchResponse};
-use journey_proto::v1 as wire;
+use journey_proto::internal::{RelayBatchRequest, RelayBatchResponse, RelayRequest, RelayResponse};
 use journey_types::{BackupMark, CustomerKey, StoredFormat};
 use prost::Message as _;
 use tonic::Status;
@@ -21,7 +20,7 @@ use crate::routes::Target;
 
 /// One sender's encoded messages for one receiver, in order.
 #[derive(Debug)]
-pub struct Delivery(wire::RelayRequest);
+pub struct Delivery(RelayRequest);
 
 impl Delivery {
     /// Encodes as many of the messages as fit into a request. The receiver's partition accepts them
@@ -35,7 +34,7 @@ impl Delivery {
             size_bytes += message.len();
             has_room
         });
-        Self(wire::RelayRequest {
+        Self(RelayRequest {
             workspace: receiver.workspace.to_string(),
             customer_id: receiver.customer.to_string(),
             parcels: fitting.collect(),
@@ -69,7 +68,7 @@ pub struct Arrival {
 }
 
 impl Arrival {
-    fn of(response: wire::RelayResponse) -> Result<Self, ServerError> {
+    fn of(response: RelayResponse) -> Result<Self, ServerError> {
         let answer = response.answer.map(|bytes| decode_relay_message(&bytes));
         Ok(Self {
             n_messages: response.arrived as usize,
@@ -168,8 +167,8 @@ impl Node {
     pub(super) async fn deliver_here(
         &self,
         handle: &PartitionHandle,
-        request: &wire::RelayRequest,
-    ) -> Result<wire::RelayResponse, ServerError> {
+        request: &RelayRequest,
+    ) -> Result<RelayResponse, ServerError> {
         let answers = self.submit_deliveries(handle, &[request]).await?;
         response_to(&answers, handle.backup_mark())
     }
@@ -193,7 +192,7 @@ impl Node {
         if answers.iter().all(is_partition_unavailable) {
             response_to(&answers, mark)?;
         }
-        let mut arrivals = vec![wire::RelayResponse::default(); request.deliveries.len()];
+        let mut arrivals = vec![RelayResponse::default(); request.deliveries.len()];
         let mut answers = answers.as_slice();
         for (position, delivery) in positions.into_iter().zip(deliveries) {
             let own = answers.split_off(..delivery.parcels.len());
@@ -206,7 +205,7 @@ impl Node {
     async fn submit_deliveries(
         &self,
         handle: &PartitionHandle,
-        deliveries: &[&wire::RelayRequest],
+        deliveries: &[&RelayRequest],
     ) -> Result<Vec<Answer>, ServerError> {
         let (partition, mut commands) = (handle.partition(), Vec::new());
         for delivery in deliveries {
@@ -232,7 +231,7 @@ fn is_partition_unavailable(answer: &Answer) -> bool {
 }
 
 /// The response to one delivery. The messages before the first failure count as arrived.
-fn response_to(answers: &[Answer], mark: BackupMark) -> Result<wire::RelayResponse, ServerError> {
+fn response_to(answers: &[Answer], mark: BackupMark) -> Result<RelayResponse, ServerError> {
     let (reason, is_temporary) = match answers.first() {
         Some(Answer::Rejected(rejection)) => (rejection.to_string(), rejection_code(rejection).1),
         Some(Answer::Refused(refusal)) => (refusal.to_string(), refusal.is_retryable()),
@@ -247,7 +246,7 @@ fn response_to(answers: &[Answer], mark: BackupMark) -> Result<wire::RelayRespon
                 };
                 Some(encode_relay_message(message))
             });
-            return Ok(wire::RelayResponse {
+            return Ok(RelayResponse {
                 arrived: replies.map(|_| 1).sum(),
                 answer,
                 backup_mark: mark.get(),

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use journey_customer::CustomerState;
 use journey_partition::{Erasures, PartitionHandle};
-use journey_proto::v1 as wire;
+use journey_proto::internal::{ErasedIdentifier, RelayRequest, RelayResponse};
 
 use crate::error::{ServerError, internal};
 use crate::limits::PAGE_SIZE_MAX;
@@ -32,8 +32,8 @@ pub(crate) fn is_erased_address(state: &CustomerState) -> bool {
 /// Some of those who were erased from a partition that is led here.
 pub(super) async fn page(
     handle: PartitionHandle,
-    request: &wire::RelayRequest,
-) -> Result<wire::RelayResponse, ServerError> {
+    request: &RelayRequest,
+) -> Result<RelayResponse, ServerError> {
     let found = found_in(handle).await?;
     let since = found
         .customers()
@@ -41,14 +41,14 @@ pub(super) async fn page(
     let page = since
         .skip(usize::try_from(request.skip).unwrap_or(usize::MAX))
         .take(PAGE_SIZE_MAX);
-    let erased = page.map(|it| wire::ErasedIdentifier {
+    let erased = page.map(|it| ErasedIdentifier {
         workspace: it.customer.workspace.to_string(),
         customer_id: it.customer.customer.to_string(),
         through: it.through.get(),
         at_ms: it.at.unix_ms(),
         disowned_by: it.disowned_by.map(|id| id.to_string()).unwrap_or_default(),
     });
-    Ok(wire::RelayResponse {
+    Ok(RelayResponse {
         erased: erased.collect(),
         ..Default::default()
     })

@@ -6,7 +6,8 @@ use futures::future::BoxFuture;
 use journey_codec::{decode_state, decode_timeline_segment, encode_state, encode_timeline_segment};
 use journey_customer::CustomerState;
 use journey_partition::{PartitionHandle, Remembered};
-use journey_proto::v1 as wire;
+use journey_proto::internal::node_service_client::NodeServiceClient;
+use journey_proto::internal::{RelayRequest, RelayResponse};
 use journey_types::{CustomerKey, PartitionId};
 use tokio::time::{Instant, sleep};
 use tonic::Status;
@@ -14,8 +15,7 @@ use tonic::Status;
 use super::erased;
 use crate::convert::requested_customer;
 use crate::error::{ServerError, internal};
-use crate::internal_client::InternalClient;
-use crate::limits::{IDENTITY_POLL_INTERVAL, IDENTITY_WAIT_MAX};
+use crate::limits::{FORWARD_ANSWER_SIZE_BYTES_MAX, IDENTITY_POLL_INTERVAL, IDENTITY_WAIT_MAX};
 use crate::node::Node;
 use crate::router::route::Routed;
 use crate::router::scope::{RequestScope, peer_request};
@@ -130,8 +130,8 @@ impl Node {
     pub fn relay<'r>(
         &'r self,
         scope: &'r RequestScope,
-        request: &'r wire::RelayRequest,
-    ) -> BoxFuture<'r, Result<wire::RelayResponse, Status>> {
+        request: &'r RelayRequest,
+    ) -> BoxFuture<'r, Result<RelayResponse, Status>> {
         let customer = || requested_customer(&request.workspace, &request.customer_id);
         Box::pin(self.read(scope, move || async move {
             let partition = match request.erased_of {
@@ -139,7 +139,8 @@ impl Node {
                 None => self.partition_of(&customer()?),
             };
             let call = |channel| async {
-                InternalClient::new(self, channel)
+                NodeServiceClient::new(channel)
+                    .max_decoding_message_size(FORWARD_ANSWER_SIZE_BYTES_MAX)
                     .relay(peer_request(request.clone(), &[]))
                     .await
             };
@@ -160,7 +161,7 @@ impl Node {
         &self,
         handle: &PartitionHandle,
         key: &CustomerKey,
-    ) -> Result<wire::RelayResponse, ServerError> {
+    ) -> Result<RelayResponse, ServerError> {
         // What another customer has told must be seen here.
         handle
             .prove_leadership()
@@ -176,15 +177,15 @@ impl Node {
                     .map(|it| encode_timeline_segment(it.packed())),
             );
         }
-        Ok(wire::RelayResponse {
+        Ok(RelayResponse {
             rows,
             ..Default::default()
         })
     }
 }
 
-fn about(key: &CustomerKey) -> wire::RelayRequest {
-    wire::RelayRequest {
+fn about(key: &CustomerKey) -> RelayRequest {
+    RelayRequest {
         workspace: key.workspace.to_string(),
         customer_id: key.customer.to_string(),
         ..Default::default()
