@@ -11,21 +11,18 @@ use journey_analysis::limits::SEARCH_PAGE_MAX;
 use journey_customer::CustomerState;
 use journey_model::Catalog;
 use journey_node::error::{ServerError, internal};
-use journey_node::layout::Layout;
 use journey_node::node::Node;
 use journey_node::paging::{Page, not_of_this_list, page_size};
 use journey_node::router::scope::{RequestScope, peer_request};
 use journey_node::routes::{Leader, Target};
 use journey_partition::{OperationPreview, PartitionHandle};
 use journey_transport::CallChannel;
-use journey_types::{
-    CustomerId, CustomerKey, PartitionId, Slot, StoredFormat, WorkspaceId, slot_of,
-};
+use journey_types::{CustomerId, CustomerKey, PartitionId, Slot, WorkspaceId, slot_of};
 use prost::Message;
 use tokio::time::Instant;
 use tonic::{Request, Response, Status};
 
-use self::cursor::{Cursor, is_legacy};
+use self::cursor::Cursor;
 use crate::limits::CUSTOMERS_LOOKED_AT_PER_PAGE;
 use crate::slot_scan::SlotScan;
 
@@ -76,30 +73,18 @@ pub(crate) struct Source<'s> {
 }
 
 /// Returns the page with this size and token. A forwarded request covers only adjacent slots of one
-/// partition. If its token is a legacy token, an empty next token means the end of the partition.
+/// partition.
 pub(crate) async fn page<S: Selection>(
     node: &Node,
     scope: &RequestScope,
     selection: &S,
     (size, token): (u32, &str),
 ) -> Result<Found<S::Item>, Status> {
-    let layout = node.layout();
-    let uses_legacy_tokens = if scope.is_forwarded {
-        is_legacy(token)
-    } else {
-        node.must_store(StoredFormat::SLOT_MOVES).is_err()
-    };
-    if uses_legacy_tokens && layout.n_moves > 0 {
-        // The sender has not learned of the resize yet, and would skip the moved slots.
-        return Err(ServerError::SlotMoving.into());
-    }
     let mut listing = Listing {
         node,
         selection,
         page: Page::new(page_size(size)?),
-        cursor: Cursor::parse(token, &layout.slots)?,
-        layout,
-        uses_legacy_tokens,
+        cursor: Cursor::parse(token)?,
         n_scanned: 0,
         deadline: S::HAS_DEADLINE.then(|| Instant::now() + SEARCH_PAGE_MAX),
     };
@@ -112,10 +97,7 @@ pub(crate) async fn page<S: Selection>(
         if listing.page.is_full() {
             break;
         }
-        let is_partition_done = |slot: &Slot| {
-            scope.is_forwarded && uses_legacy_tokens && node.partition_of_slot(*slot) != partition
-        };
-        let Some(next) = next.filter(|it| !is_partition_done(it)) else {
+        let Some(next) = next else {
             return Ok((listing.page.into_items(), String::new()));
         };
         listing.cursor = Cursor::Slot(next);
@@ -123,7 +105,7 @@ pub(crate) async fn page<S: Selection>(
             break;
         }
     }
-    let token = listing.token();
+    let token = listing.cursor.token();
     Ok((listing.page.into_items(), token))
 }
 
@@ -134,9 +116,6 @@ struct Listing<'l, S: Selection> {
     page: Page<S::Item>,
     /// The position up to which the page is complete.
     cursor: Cursor,
-    /// The layout at the start of the page, to which legacy tokens refer.
-    layout: Arc<Layout>,
-    uses_legacy_tokens: bool,
     /// The number of the workspace's customers that were scanned.
     n_scanned: usize,
     deadline: Option<Instant>,
@@ -187,7 +166,7 @@ impl<S: Selection> Listing<'_, S> {
         leader: Leader,
     ) -> Result<Option<Slot>, Status> {
         let size = u32::try_from(self.page.n_left()).unwrap_or(u32::MAX);
-        let (selection, token) = (self.selection, self.token());
+        let (selection, token) = (self.selection, self.cursor.token());
         let call =
             |channel| selection.forward(channel, peer_request((size, token.clone()), &[partition]));
         let (items, next_token) = self.node.forward(partition, leader, call).await?;
@@ -196,16 +175,10 @@ impl<S: Selection> Listing<'_, S> {
                 CustomerId::new(S::customer_id(&item)).map_err(|_| not_of_this_list())?;
             self.take(customer, Some(item));
         }
-        if self.page.is_full() {
+        if self.page.is_full() || next_token.is_empty() {
             return Ok(None);
         }
-        if next_token.is_empty() {
-            let slots = self.layout.slots.ranges_of(partition).next();
-            return Ok(slots
-                .filter(|_| is_legacy(&token))
-                .and_then(|it| Slot::new(it.end())));
-        }
-        match Cursor::parse(&next_token, &self.layout.slots)? {
+        match Cursor::parse(&next_token)? {
             Cursor::Slot(next) => Ok(Some(next)),
             cursor @ Cursor::After(_) => {
                 self.cursor = cursor;
@@ -224,12 +197,6 @@ impl<S: Selection> Listing<'_, S> {
         if self.n_scanned >= CUSTOMERS_LOOKED_AT_PER_PAGE {
             self.page.end();
         }
-    }
-
-    fn token(&self) -> String {
-        let legacy = self.cursor.legacy_token(&self.layout.slots, self.owner());
-        let legacy = legacy.filter(|_| self.uses_legacy_tokens);
-        legacy.unwrap_or_else(|| self.cursor.token())
     }
 
     fn owner(&self) -> PartitionId {
