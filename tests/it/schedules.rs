@@ -1,12 +1,11 @@
-//! Schedules on a running node: per-customer timers, and the switch to stored format 4.
+//! Schedules on a running node: per-customer timers.
 
 use std::time::SystemTime;
 
-use journey_client::Client;
 use journey_types::{TimeSpan, Timestamp, Value};
-use tests::{Ctl, NodeProcess, wait_until};
+use tests::wait_until;
 
-use crate::world::{World, accept, counts, event_with, programs, publish};
+use crate::world::{World, accept, counts, event_with, publish};
 
 fn journey(trigger: &str) -> String {
     format!(
@@ -72,45 +71,5 @@ async fn each_customer_enters_once_when_their_own_clock_shows_the_time() -> anyh
         "{explained:?}"
     );
     world.expect_no_warnings();
-    Ok(())
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn upgrade_status_lists_changed_schedules_and_finalize_repeats_no_run() -> anyhow::Result<()>
-{
-    let directory = tempfile::tempdir()?;
-    let earlier = programs().with_environment("JOURNEY_TEST_FORMAT", "3");
-    let mut node = NodeProcess::start(&earlier, directory.path(), &["--partitions", "2"])?;
-    let client = Client::connect(node.address()).await?;
-    let rejected = publish(&client, &journey("anniversary: birthday")).await;
-    let error = rejected.unwrap_err().to_string();
-    assert!(error.contains("requires stored format 4"), "{error}");
-    let with_offset = now()?.to_string().replace('Z', "-07:00");
-    publish(&client, &journey(&format!("schedule: '{with_offset}'"))).await?;
-
-    node.terminate()?;
-    node.set_environment("JOURNEY_TEST_FORMAT", "4");
-    node.restart()?;
-    let ctl = Ctl::new(&programs(), node.address());
-    let rejected = ctl.run(&["upgrade", "finalize"])?;
-    assert!(
-        rejected.stderr.contains("would run again at"),
-        "{rejected:?}"
-    );
-
-    let client = Client::connect(node.address()).await?;
-    publish(&client, &journey("schedule: 0 9 1/1 * *")).await?;
-    let status = ctl.run(&["upgrade", "status"])?;
-    assert!(
-        status.stdout.contains("news: `0 9 1/1 * *`: `N/1` now"),
-        "{status:?}"
-    );
-    let finalized = ctl.run(&["upgrade", "finalize"])?;
-    assert!(
-        finalized.stdout.contains("format 4 is in effect"),
-        "{finalized:?}"
-    );
-    assert!(!finalized.stdout.contains("N/1"), "{finalized:?}");
-    publish(&client, &journey("anniversary: birthday")).await?;
     Ok(())
 }

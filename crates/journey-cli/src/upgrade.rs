@@ -8,7 +8,7 @@ use journey_client::wire;
 use crate::arguments::UpgradeCommand;
 use crate::asking::{CHANGE_MAX, LOOK_MAX, ask};
 use crate::nodes::Nodes;
-use crate::output::{Output, counted, instant, remark, table_text};
+use crate::output::{Output, counted, remark, table_text};
 
 /// Pause between two looks at partitions that adopt a format.
 const LOOK_INTERVAL: Duration = Duration::from_millis(250);
@@ -82,34 +82,5 @@ fn upgrade_text(upgrade: &wire::Upgrade) -> String {
     let headings = ["node", "release", "reads format", "data encrypted"];
     let nodes = table_text(&headings, upgrade.nodes.iter().map(row).collect());
     let format = upgrade.format;
-    let schedules = schedule_changes_text(&upgrade.schedule_changes);
-    format!(
-        "format {format} is in effect\n{nodes}\n{schedules}{}",
-        upgrade.note
-    )
-}
-
-fn schedule_changes_text(changes: &[wire::ScheduleChange]) -> String {
-    if changes.is_empty() {
-        return String::new();
-    }
-    let time = |at: Option<_>| at.map_or_else(|| "none".to_owned(), |at| instant(Some(&at)));
-    let mut text = "the runs of these schedules change when the upgrade is finalized:\n".to_owned();
-    for change in changes {
-        text += &format!(
-            "  {}: `{}`: {}\n    next run: {} before finalizing, {} after\n",
-            change.journey,
-            change.schedule,
-            change.reason,
-            time(change.next_run_before),
-            time(change.next_run_after),
-        );
-        if change.blocks_until.is_some() {
-            let until = time(change.blocks_until);
-            text += &format!(
-                "    finalizing is rejected until {until}, so that the run is not repeated\n"
-            );
-        }
-    }
-    text
+    format!("format {format} is in effect\n{nodes}\n{}", upgrade.note)
 }

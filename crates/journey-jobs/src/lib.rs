@@ -39,6 +39,7 @@ mod sources;
 pub mod storage_migration;
 mod stream_lag;
 mod stream_webhook;
+mod summaries_start;
 mod timer_index;
 mod unserved;
 mod usage;
@@ -117,6 +118,9 @@ pub fn spawn_all(jobs: &Supervisor, parts: &JobParts, shared: &Shared) {
     }
     if let Some(writer) = RestoreLogWriter::of(node(), &shared.backups) {
         jobs.spawn(writer);
+    }
+    if let Some(job) = summaries_start::SummariesStart::of(node()) {
+        jobs.spawn(job);
     }
     for (name, connector) in parts.node.configured_connectors() {
         jobs.spawn(ConnectorJob::new(node(), name, connector));

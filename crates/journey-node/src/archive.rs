@@ -5,6 +5,7 @@ pub mod backfill_requests;
 pub mod moved;
 pub(crate) mod paced_reader;
 pub mod pages;
+pub mod summaries_start;
 
 use std::sync::Arc;
 

@@ -57,13 +57,6 @@ pub(super) fn render(upgrade: &Upgrade, may_change: bool) -> Markup {
             thead { tr { th { "Node" } th { "Release" } th { "Newest supported format" } th { "Data encrypted" } } }
             tbody { @for node in &upgrade.nodes { (row(node)) } }
         } }
-        @if !upgrade.schedule_changes.is_empty() {
-            h2 { "Schedule changes" }
-            p { "The runs of these schedules change when the upgrade is finalized." }
-            ul { @for change in &upgrade.schedule_changes {
-                li { (change.journey) ", " code { (change.schedule) } ": " (prose(&change.reason)) "." }
-            } }
-        }
         @if may_change && is_ready(upgrade) {
             h2 { "Finalize" }
             form.choice method="post" {

@@ -5,14 +5,13 @@ use std::collections::BTreeSet;
 use journey_consensus::SettingKind::FeatureGate;
 use journey_customer::engagement::METRIC_PREFIX;
 use journey_model::{CheckReport, Diagnostic, HistoryCall, Source};
+use journey_node::archive::summaries_start::SUMMARIES_START;
 use journey_node::node::{Node, within};
 use journey_proto::v1 as wire;
-use journey_types::{EVENT_SUMMARIES, StoredFormat, TimeSpan, Timestamp};
+use journey_types::{EVENT_SUMMARIES, TimeSpan, Timestamp};
 
 use super::backfill_requests::archive_start;
 
-/// The setting with the time at which an upgraded cluster began to keep event summaries.
-pub(crate) const SUMMARIES_START: &str = "summaries-start";
 /// The setting with the time of the latest import of summaries, which have no individual events.
 const LAST_IMPORT: &str = "summaries-import";
 /// A time is recorded again only after this span, so that the batches of an import cause one write.
@@ -85,9 +84,9 @@ fn recorded(node: &Node, name: &str) -> Option<Timestamp> {
 }
 
 /// Stores the current time. A failure affects only warnings, so it does not fail the request.
-pub(crate) async fn record(node: &Node, name: &str) {
+async fn record(node: &Node, name: &str) {
     let is_stale = recorded(node, name) < Some(node.now().minus(RESOLUTION));
-    if is_stale && node.must_store(StoredFormat::SAFEGUARDS).is_ok() {
+    if is_stale {
         let (metadata, now) = (node.metadata(), Some(node.now().to_string()));
         let version = metadata
             .current()

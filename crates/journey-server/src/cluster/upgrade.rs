@@ -1,13 +1,11 @@
 //! Rolling upgrades: reports the active and supported stored formats, and finalizes an upgrade.
 
-use crate::archive::history_gaps;
 use journey_consensus::MetadataError;
-use journey_model::{Catalog, SAFE_DEFAULTS_ADVICE, SAFE_DEFAULTS_WARNING};
+use journey_model::{SAFE_DEFAULTS_ADVICE, SAFE_DEFAULTS_WARNING};
 use journey_node::error::ServerError;
 use journey_node::node::Node;
 use journey_proto::v1 as wire;
-use journey_types::{StoredFormat, Timestamp};
-use journey_wire::timestamp_to_wire;
+use journey_types::StoredFormat;
 
 use super::status_poll::StatusPoll;
 
@@ -33,10 +31,7 @@ pub(super) fn status(node: &Node, poll: &StatusPoll) -> wire::Upgrade {
             wire::NodeRelease {
                 node: node.record.id.get(),
                 release: report.map_or_else(String::new, |report| report.release.clone()),
-                // A release that reports no format supports only the first.
-                newest_format: report.map_or(0, |report| {
-                    report.newest_format.max(StoredFormat::FIRST.get())
-                }),
+                newest_format: report.map_or(0, |report| report.newest_format),
                 holds_unsealed: report.is_some_and(|report| report.holds_unencrypted),
             }
         })
@@ -51,8 +46,7 @@ pub(super) fn status(node: &Node, poll: &StatusPoll) -> wire::Upgrade {
         .flatten()
         .filter(|leader| leader.group > 0 && is_behind(leader.stored_format));
     let mut note = note(&next, active_format);
-    if active_format >= StoredFormat::SAFEGUARDS && node.catalog().policies.safe_defaults.is_none()
-    {
+    if node.catalog().policies.safe_defaults.is_none() {
         note = format!("{note}\nwarning: {SAFE_DEFAULTS_WARNING}; {SAFE_DEFAULTS_ADVICE}");
     }
     wire::Upgrade {
@@ -64,50 +58,7 @@ pub(super) fn status(node: &Node, poll: &StatusPoll) -> wire::Upgrade {
         partitions_behind: u32::try_from(behind.count()).unwrap_or(u32::MAX),
         note,
         nodes,
-        schedule_changes: if active_format < StoredFormat::SCHEDULES {
-            schedule_changes(&node.catalog(), node.now())
-        } else {
-            Vec::new()
-        },
     }
-}
-
-/// The published schedules whose future runs change with stored format 4.
-fn schedule_changes(catalog: &Catalog, now: Timestamp) -> Vec<wire::ScheduleChange> {
-    let plans = catalog
-        .scheduled
-        .iter()
-        .filter_map(|it| catalog.newest_plan(it));
-    let changes = plans.flat_map(|plan| {
-        plan.schedules().filter_map(move |schedule| {
-            let change = schedule.change(now, plan.zone.as_deref())?;
-            Some(wire::ScheduleChange {
-                journey: plan.journey.to_string(),
-                schedule: schedule.text.clone(),
-                reason: change.reason.to_owned(),
-                next_run_before: change.next_run_before.map(timestamp_to_wire),
-                next_run_after: change.next_run_after.map(timestamp_to_wire),
-                blocks_until: change.blocks_until.map(timestamp_to_wire),
-            })
-        })
-    });
-    changes.collect()
-}
-
-/// Rejects the switch to the corrected schedules while it could repeat a single run.
-fn require_no_repeated_run(changes: &[wire::ScheduleChange]) -> Result<(), ServerError> {
-    let blocking = changes
-        .iter()
-        .filter_map(|it| Some((it.blocks_until.as_ref()?, it)));
-    let Some((until, change)) = blocking.max_by_key(|(until, _)| until.seconds) else {
-        return Ok(());
-    };
-    let until = Timestamp::from_unix_ms(until.seconds * 1_000);
-    let reason = format!(
-        "the schedule `{}` of journey `{}` has reached its uncorrected time and would run again at {until}: finalize after that time, or remove the trigger",
-        change.schedule, change.journey
-    );
-    Err(ServerError::Precondition { reason })
 }
 
 /// Activates the newest format that every node supports.
@@ -123,7 +74,6 @@ pub(super) async fn finalize(node: &Node, poll: &StatusPoll) -> Result<(), Serve
         }
         Next::Ready(next) => next,
     };
-    require_no_repeated_run(&status.schedule_changes)?;
     metadata.finalize_format(next).await.map_err(|error| {
         if let MetadataError::Conflict { .. } = error {
             let reason = error.to_string();
@@ -131,9 +81,7 @@ pub(super) async fn finalize(node: &Node, poll: &StatusPoll) -> Result<(), Serve
         }
         let reason = format!("format {next} cannot be activated: {error}");
         ServerError::Unavailable { reason }
-    })?;
-    history_gaps::record(node, history_gaps::SUMMARIES_START).await;
-    Ok(())
+    })
 }
 
 fn next(nodes: &[wire::NodeRelease], active_format: StoredFormat) -> Next {

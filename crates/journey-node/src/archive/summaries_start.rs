@@ -1,0 +1,14 @@
+//! The time at which an upgraded cluster began to keep event summaries.
+
+use journey_consensus::{MetadataState, SettingKind};
+
+/// The name of the setting. Its value is a timestamp.
+pub const SUMMARIES_START: &str = "summaries-start";
+
+/// Whether the cluster has events from before its summaries, but has not recorded their start.
+#[must_use]
+pub fn is_unrecorded(metadata: &MetadataState) -> bool {
+    let setting = metadata.setting(SettingKind::FeatureGate, SUMMARIES_START);
+    // A cluster with the safe defaults was created with event summaries.
+    setting.is_none() && !metadata.has_safe_defaults()
+}
