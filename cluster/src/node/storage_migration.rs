@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use journey_jobs::storage_migration::{MigrationJob, REQUIRED_FORMAT};
+use journey_jobs::storage_migration::MigrationJob;
 use journey_node::local_partitions::LocalPartitions;
 use journey_node::node_error::NodeError;
 
@@ -17,16 +17,13 @@ pub(super) async fn start(
     let Some(migration) = context.data_directory.migration() else {
         return Ok(());
     };
-    if context.metadata.current().stored_format() >= REQUIRED_FORMAT {
-        let migration = migration.clone();
-        let finished = tokio::task::spawn_blocking(move || migration.finish_if_empty()).await;
-        if finished.map_err(|error| NodeError::Task(error.to_string()))?? {
-            return Ok(());
-        }
+    let attempt = migration.clone();
+    let finished = tokio::task::spawn_blocking(move || attempt.finish_if_empty()).await;
+    if finished.map_err(|error| NodeError::Task(error.to_string()))?? {
+        return Ok(());
     }
     assembly.jobs.spawn(MigrationJob::new(
         migration,
-        context.metadata.watch(),
         Arc::clone(&context.local_member.health),
         partitions.work_budget().clone(),
         assembly.failed.clone(),

@@ -1,21 +1,16 @@
-//! Moves the node's customers from sled to the customer database, once the upgrade is finalized.
+//! Moves the node's customers from sled to the customer database.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use journey_consensus::MetadataState;
 use journey_node::disk::DiskLevel;
 use journey_node::health::{DiskReport, Health};
-use journey_node::job::{Job, JobSpec, Next, StopStage, next_change};
+use journey_node::job::{Job, JobSpec, Next, StopStage};
 use journey_node::node_error::{Failed, NodeError};
 use journey_node::work_budget::{WorkBudget, WorkKind};
 use journey_storage::{MigrationProgress, MigrationStep, StorageMigration};
-use journey_types::{Backoff, StoredFormat};
-use tokio::sync::watch;
+use journey_types::Backoff;
 use tokio_util::sync::CancellationToken;
-
-/// With this stored format, the cluster has no node whose release lacks the customer database.
-pub const REQUIRED_FORMAT: StoredFormat = StoredFormat::new(4);
 
 const NAME: &str = "storage-migration";
 /// Interval between attempts to take a step while other storage work blocks the migration.
@@ -33,12 +28,10 @@ const FREE_SPACE_DIVISOR: u64 = 2;
 #[derive(Debug, Clone)]
 pub struct MigrationJob {
     migration: StorageMigration,
-    metadata: watch::Receiver<Arc<MetadataState>>,
     health: Arc<Health>,
     budget: WorkBudget,
     failed: Failed,
     retry: Backoff,
-    is_finalized: bool,
     is_short_of_space: bool,
     n_trees_logged: Option<usize>,
 }
@@ -48,19 +41,16 @@ impl MigrationJob {
     #[must_use]
     pub const fn new(
         migration: StorageMigration,
-        metadata: watch::Receiver<Arc<MetadataState>>,
         health: Arc<Health>,
         budget: WorkBudget,
         failed: Failed,
     ) -> Self {
         Self {
             migration,
-            metadata,
             health,
             budget,
             failed,
             retry: RETRY,
-            is_finalized: false,
             is_short_of_space: false,
             n_trees_logged: None,
         }
@@ -144,12 +134,6 @@ impl Job for MigrationJob {
     }
 
     async fn step(&mut self, _: &CancellationToken) -> Next {
-        self.is_finalized = self.is_finalized
-            || self.metadata.borrow_and_update().stored_format() >= REQUIRED_FORMAT;
-        if !self.is_finalized {
-            self.report("waiting for `journeyctl upgrade finalize`".to_owned());
-            return Next::OnChange;
-        }
         if !self.may_step() {
             return Next::After(START_INTERVAL);
         }
@@ -177,14 +161,6 @@ impl Job for MigrationJob {
                 Next::Done
             }
         }
-    }
-
-    async fn changed(&mut self) {
-        // Later changes of the metadata must not shorten the delay before a retry.
-        if self.is_finalized {
-            std::future::pending::<()>().await;
-        }
-        next_change(&mut self.metadata).await;
     }
 }
 

@@ -8,8 +8,8 @@ use anyhow::Context as _;
 use journey_client::ClusterClient;
 use journey_client::wire::IngestMode;
 use journey_client::wire::event_result::Status;
-use journey_storage::limits::{STATE_SEGMENT_SIZE_BYTES, STATE_VALUE_SIZE_BYTES_MAX};
-use journey_storage::{Engine, Put, Row, Scan, SledEngine, SledOptions, Tree};
+use journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX;
+use journey_storage::{Engine, Put, Row, Scan, Tree};
 use tests::{ClusterProcess, Programs, groups_at_rest, wait_until};
 
 use super::{partitions, replicas_on};
@@ -99,32 +99,6 @@ fn flip_copies(paths: &[PathBuf], value: &[u8]) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Flips a bit of one customer in sled's file. The start verifies only the newest segments, so filler
-/// rows push the customer's page out of them first.
-fn damage_page(data_dir: &Path) -> anyhow::Result<()> {
-    let engine = open_state(data_dir)?;
-    let (_, rows) = customer_rows(&engine)?;
-    let row = &rows[rows.len() / 2].1;
-    let filler = engine.tree("filler")?;
-    for n in 0..=STATE_SEGMENT_SIZE_BYTES / STATE_VALUE_SIZE_BYTES_MAX {
-        let value = vec![1; STATE_VALUE_SIZE_BYTES_MAX];
-        filler.put_ordered(&[Put::set(n.to_be_bytes().to_vec(), value)])?;
-    }
-    engine.flush_durable()?;
-    drop((filler, engine));
-    drop(open_state(data_dir)?);
-    flip_copies(&[data_dir.join("state/db")], row)
-}
-
-fn open_state(data_dir: &Path) -> anyhow::Result<SledEngine> {
-    Ok(SledEngine::open(SledOptions {
-        path: data_dir.join("state"),
-        segment_size_bytes: STATE_SEGMENT_SIZE_BYTES,
-        value_size_bytes_max: STATE_VALUE_SIZE_BYTES_MAX,
-        cache_capacity_bytes: 8 << 20,
-    })?)
-}
-
 async fn start(programs: &Programs) -> anyhow::Result<(ClusterProcess, BTreeMap<u32, String>)> {
     let cluster = ClusterProcess::start(programs, 3, PARTITIONS).await?;
     let customers = customers_of(&client_of(&cluster, 0).await?, PARTITIONS).await?;
@@ -202,23 +176,10 @@ async fn replica_that_reads_a_corrupt_row_is_rebuilt_and_its_node_keeps_running(
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn scrub_finds_a_corrupt_block_and_the_node_rebuilds_itself() -> anyhow::Result<()> {
-    scrub_finds(damage_block, &programs()).await
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn scrub_finds_a_corrupt_page_of_sled_before_the_migration() -> anyhow::Result<()> {
-    let programs = programs().with_environment("JOURNEY_TEST_FORMAT", "3");
-    scrub_finds(damage_page, &programs).await
-}
-
-async fn scrub_finds(
-    damage: fn(&Path) -> anyhow::Result<()>,
-    programs: &Programs,
-) -> anyhow::Result<()> {
     if !tests::long_tests_wanted() {
         return Ok(());
     }
-    let (mut cluster, customers) = start(programs).await?;
+    let (mut cluster, customers) = start(&programs()).await?;
     // Enough customers for pages that hold nothing else, which a start does not read.
     let events = (0..400).map(|n| event(&format!("idle{n}"), "1", "seen"));
     let nodes = ClusterClient::new(cluster.addresses())?;
@@ -227,7 +188,7 @@ async fn scrub_finds(
     cluster
         .node(DAMAGED)
         .set_environment("JOURNEY__STORAGE__SCRUB_EVERY", "5s");
-    restart_with(&mut cluster, damage).await?;
+    restart_with(&mut cluster, damage_block).await?;
     wait_for_log(&cluster, DAMAGED, "scrub failed").await?;
     wait_for_log(&cluster, DAMAGED, "node rebuilt").await?;
     assert_ne!(id_of(&cluster, DAMAGED).await?, former);
