@@ -15,7 +15,7 @@ use journey_node::health::Health;
 use journey_node::node::Node;
 use journey_node::node_error::NodeError;
 use journey_storage::SalvageFiles;
-use journey_types::{Lsn, StoredFormat};
+use journey_types::Lsn;
 
 use crate::stopped_node::StoppedNode;
 
@@ -25,7 +25,6 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Whether the cluster has one node, whose rows can therefore change outside the log.
 pub(crate) fn is_possible(metadata: &MetadataState) -> bool {
     metadata.nodes().filter(|it| it.is_member()).count() == 1
-        && metadata.stored_format() >= StoredFormat::SAFEGUARDS
 }
 
 /// Waits until the running node should restart for a salvage.

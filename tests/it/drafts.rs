@@ -1,4 +1,4 @@
-//! Drafts through the API: concurrency, retries, limits, tenants, failover, backups and upgrades.
+//! Drafts through the API: concurrency, retries, limits, tenants, failover and backups.
 
 use journey_client::wire::{self, Role};
 use journey_client::{Client, ClientError};
@@ -222,16 +222,5 @@ async fn a_draft_survives_the_loss_of_the_node_that_saved_it() -> anyhow::Result
     assert_eq!(wait_until("the retry succeeds", retry).await?, saved);
     let undo = async || second.undo_draft(at(&saved)).await.ok();
     assert_eq!(wait_until("the undo succeeds", undo).await?.text, JOURNEY);
-    Ok(())
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn drafts_need_the_finalized_format() -> anyhow::Result<()> {
-    let directory = tempfile::tempdir()?;
-    let programs = programs().with_environment("JOURNEY_TEST_FORMAT", "3");
-    let node = NodeProcess::start(&programs, directory.path(), &["--partitions", "1"])?;
-    let client = Client::connect(node.address()).await?;
-    expect_error(create(&client, &[]).await, "journeyctl upgrade finalize");
-    assert!(list(&client).await?.is_empty());
     Ok(())
 }

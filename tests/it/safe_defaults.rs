@@ -3,10 +3,9 @@
 #[cfg(long_tests)]
 mod sending;
 
-use journey_client::Client;
-use tests::{Ctl, NodeProcess, http_get, http_post};
+use tests::{http_get, http_post};
 
-use crate::world::{World, accept, event, programs, publish};
+use crate::world::{World, accept, event, publish};
 
 const NEWS: &str = "
 journey: news
@@ -71,37 +70,6 @@ async fn a_missing_purpose_is_reported_until_a_policy_sets_a_default() -> anyhow
     let explained = world.ctl.run(&["customer", "explain", "ann"])?.stdout;
     let reason = "the customer has no consent for this purpose";
     assert!(explained.contains(reason), "{explained}");
-    Ok(())
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn new_keys_are_rejected_until_the_upgrade_is_finalized() -> anyhow::Result<()> {
-    let directory = tempfile::tempdir()?;
-    let earlier = programs().with_environment("JOURNEY_TEST_FORMAT", "3");
-    let mut node = NodeProcess::start(&earlier, directory.path(), &["--partitions", "2"])?;
-    let client = Client::connect(node.address()).await?;
-    publish(&client, NEWS).await?;
-    let calendar_cap = "policy: caps\ncaps: { daily: { max: 1, per: calendar_day } }";
-    let documents = [
-        (MARKETING_BY_DEFAULT, "default_purpose"),
-        (calendar_cap, "calendar_day"),
-        (RISK, "public_title"),
-    ];
-    for (yaml, key) in documents {
-        let error = publish(&client, yaml).await.unwrap_err().to_string();
-        let cause = format!("uses `{key}`, which requires stored format 4");
-        assert!(error.contains(&cause), "{error}");
-    }
-
-    node.terminate()?;
-    node.set_environment("JOURNEY_TEST_FORMAT", "4");
-    node.restart()?;
-    let finalized = Ctl::new(&programs(), node.address()).json(&["upgrade", "finalize"])?;
-    assert_eq!(finalized["format"], 4, "{finalized}");
-    let client = Client::connect(node.address()).await?;
-    for (yaml, _) in documents {
-        publish(&client, yaml).await?;
-    }
     Ok(())
 }
 

@@ -46,7 +46,6 @@ transcripts! {
     search,
     simulate,
     startup,
-    stored_formats,
     stream_consumers,
     struggles,
     suppressions,

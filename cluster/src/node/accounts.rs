@@ -10,7 +10,6 @@ use journey_node::access::{AccessRules, Tokens, user_info};
 use journey_node::error::ServerError;
 use journey_node::node::Node;
 use journey_partition::Clock;
-use journey_types::StoredFormat;
 use serde_json::{Map, Value};
 
 use super::context::NodeContext;
@@ -72,6 +71,5 @@ pub(crate) fn setup_url(node: &Node) -> Option<String> {
     let (access, tokens) = (node.access(), node.access().tokens());
     let is_unused = node.metadata().current().revision() == 0 && tokens.all().is_empty();
     let is_due = !tokens.has_users() && (is_unused || !access.requires_token());
-    node.must_store(StoredFormat::SAFEGUARDS).ok()?;
     Some(node.console().filter(|_| is_due)?.setup_url())
 }

@@ -8,8 +8,8 @@ use journey_node::router::scope::RequestScope;
 use journey_partition::{PartitionHandle, ReportError};
 use journey_proto::v1 as wire;
 use journey_proto::v1::report_service_client::ReportServiceClient;
-use journey_types::report::{Dimension, InvalidReport, Metric, Report, ReportQuery};
-use journey_types::{JourneyId, StoredFormat};
+use journey_types::JourneyId;
+use journey_types::report::{InvalidReport, Report, ReportQuery};
 use journey_wire::report_from_wire;
 use tonic::Status;
 
@@ -27,16 +27,6 @@ pub async fn gather(
     let range = request.range.get_or_insert_default();
     range.from = query.buckets.start().to_string();
     range.to = query.buckets.end().to_string();
-    if node.must_store(StoredFormat::SAFEGUARDS).is_err() {
-        // A node of the previous release rejects the newer names, which have no counts yet.
-        let is_known = |it: &String| it.parse::<Metric>().is_ok_and(|it| !it.needs_format_5());
-        request.metrics.retain(is_known);
-        request.group_by.retain(|it| it != Dimension::Link.as_str());
-        let has_no_metric = request.metrics.is_empty() && !query.metrics.is_empty();
-        if has_no_metric || query.filter.contains_key(&Dimension::Link) {
-            return Ok(Report::new(query.buckets.clone()));
-        }
-    }
     let call = |channel, request| async move {
         let mut service = ReportServiceClient::new(channel)
             .max_decoding_message_size(FORWARD_ANSWER_SIZE_BYTES_MAX);

@@ -123,6 +123,6 @@ pub(crate) fn message_status(status: MessageStatus) -> Markup {
     let is_good = matches!(status, MessageStatus::Sent | MessageStatus::Delivered);
     let is_bad = matches!(status, MessageStatus::Bounced | MessageStatus::Failed);
     let hint = (status == MessageStatus::Unspecified)
-        .then_some("Statuses are recorded only with storage format 4 or later.");
+        .then_some("This message is from a release that did not record statuses.");
     html! { span.tag.good[is_good].bad[is_bad] title=[hint] { (message_status_name(status)) } }
 }

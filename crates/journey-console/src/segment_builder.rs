@@ -58,7 +58,7 @@ async fn create(app: App, sent: Sent) -> Result<Done, Fault> {
     let id = journey_edit::id_from_title(sent.field("name"), |id| taken.contains(id));
     let when = or_everyone(sent.field("when"));
     let mut segment = Value::map([(KIND, id.as_str().into())]);
-    // A title needs stored format 5, so a name that the id already spells has none.
+    // A name that the id already spells needs no title.
     let name = sent.field("name").trim();
     if !name.is_empty() && name != crate::format::segment_name(&id) {
         segment.set("title", name.into());

@@ -25,8 +25,8 @@ const CARDS: [(Metric, &str); 6] = [
 pub(crate) struct Trends(pub(crate) Report);
 
 impl Trends {
-    /// Returns `None` if there are no reports, as before an upgrade is finalized. Trends are never
-    /// the only content of a page, so the page is shown without them.
+    /// Returns `None` if the report fails. Trends are never the only content of a page, so the page
+    /// is shown without them.
     pub(crate) async fn read(client: &Client, journey: &str, time_zone: &str) -> Option<Self> {
         let metrics = CARDS.map(|(metric, _)| metric).into_iter();
         let metrics = metrics.chain([Metric::Opened, Metric::RevenueBeforeMessage]);

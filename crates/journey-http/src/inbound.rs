@@ -14,7 +14,7 @@ use journey_node::node::Node;
 use journey_proto::v1 as wire;
 use journey_types::{
     AddressId, Channel, ChannelKind, CustomerEvent, CustomerId, CustomerKey, EventId, EventName,
-    Fingerprint, IdentifierKind, InvalidId, SourceName, StoredFormat, Value,
+    Fingerprint, IdentifierKind, InvalidId, SourceName, Value,
 };
 use journey_wire::event_to_wire;
 use tonic::Status;
@@ -39,8 +39,6 @@ pub(crate) async fn receive(
     item: Inbound,
 ) -> Result<(), HttpError> {
     let node = &backend.node;
-    let can_store = node.must_store(StoredFormat::CHANNELS);
-    can_store.map_err(|_| HttpError::unavailable("FAILED_PRECONDITION"))?;
     let address = Address::new(&item.address);
     let address = address.ok_or_else(|| HttpError::invalid("invalid_sender", "it is empty"))?;
     let invalid = |error: InvalidId| HttpError::invalid("invalid_message", error.to_string());

@@ -49,7 +49,7 @@ use journey_partition::{Clock, ErasedCustomer, PartitionHandle};
 use journey_proto::internal::WriteBackupRequest;
 use journey_proto::v1 as wire;
 use journey_transport::Dialer;
-use journey_types::{ClusterKey, PartitionId, SlotRange, StoredFormat, Timestamp, with_sources};
+use journey_types::{ClusterKey, PartitionId, SlotRange, Timestamp, with_sources};
 use journey_wire::timestamp_to_wire;
 use tokio::sync::{mpsc, watch};
 use tonic::Streaming;
@@ -159,13 +159,6 @@ impl Backups {
         self.check_released("write a backup")?;
         let to = Some(request.to).filter(|to| !to.is_empty());
         let place = BackupPlace::of(&self.config, to)?;
-        if self.metadata.current().stored_format() < StoredFormat::BACKUP_MARKS {
-            let reason = "a backup writes journal markers that earlier releases cannot read; once every \
-                 node runs this release, run `journeyctl upgrade finalize`, then take the backup";
-            return Err(ServerError::Precondition {
-                reason: reason.to_owned(),
-            });
-        }
         let Ok(_only) = self.taking.try_lock() else {
             let reason = "this node is already taking a backup; wait for it to finish".to_owned();
             return Err(ServerError::Conflict { reason });

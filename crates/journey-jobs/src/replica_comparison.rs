@@ -22,7 +22,7 @@ use journey_node::state_hashes::hash_of;
 use journey_node::work_budget::WorkKind;
 use journey_proto::internal as wire;
 use journey_transport::Dialer;
-use journey_types::{BackupMark, NodeId, PartitionId, StoredFormat, Timestamp};
+use journey_types::{BackupMark, NodeId, PartitionId, Timestamp};
 use parking_lot::Mutex;
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
@@ -109,10 +109,6 @@ impl ReplicaComparison {
     }
 
     async fn compare_all(&self) {
-        // Marks stand in the journals only then.
-        if self.metadata.current().stored_format() < StoredFormat::BACKUP_MARKS {
-            return;
-        }
         let all = self.partitions.all();
         self.found
             .differing

@@ -2,8 +2,6 @@
 
 use std::fmt;
 
-use journey_types::StoredFormat;
-
 use crate::node::Node;
 
 /// The reason why an email has no working unsubscribe link. It is displayed as the cause.
@@ -13,8 +11,6 @@ pub enum MissingLink {
     NoPublicUrl,
     /// No listener of the node serves its public URL.
     NoListener,
-    /// Messages have no token, which a link needs.
-    NotFinalized,
     /// The email is an HTTP request, to which the node cannot add a link.
     Request,
 }
@@ -28,7 +24,6 @@ impl MissingLink {
                 "set the public URL in the console's Settings, or start every node with --public-url and --public-listen"
             }
             Self::NoListener => "start every node with --public-url and --public-listen",
-            Self::NotFinalized => "run `journeyctl upgrade finalize`",
             Self::Request => "put `{{ unsubscribe_url }}` in the request",
         }
     }
@@ -39,9 +34,6 @@ impl fmt::Display for MissingLink {
         formatter.write_str(match self {
             Self::NoPublicUrl => "the node has no public URL, so journeyd adds no unsubscribe link",
             Self::NoListener => "the node has no public listener that serves the unsubscribe link",
-            Self::NotFinalized => {
-                "the upgrade is not finalized, so journeyd adds no unsubscribe link"
-            }
             Self::Request => "journeyd cannot add an unsubscribe link to an HTTP request",
         })
     }
@@ -55,8 +47,6 @@ impl Node {
             Some(MissingLink::NoPublicUrl)
         } else if !self.serves_public_url {
             Some(MissingLink::NoListener)
-        } else if self.must_store(StoredFormat::MESSAGING).is_err() {
-            Some(MissingLink::NotFinalized)
         } else {
             is_request_without_link.then_some(MissingLink::Request)
         }

@@ -18,7 +18,7 @@ use journey_storage::RebuildFiles;
 use journey_transport::Dialer;
 use journey_types::{
     ClusterIncarnations, ClusterKey, ConnectorId, CustomerKey, EffectOrigin, PartitionId,
-    StoredFormat, Timestamp, WorkspaceId, slot_of,
+    Timestamp, WorkspaceId, slot_of,
 };
 use tokio::sync::{oneshot, watch};
 use tokio::time::Instant;
@@ -192,21 +192,6 @@ impl Node {
     /// Authenticates callers and resolves their permissions.
     pub const fn access(&self) -> &Access {
         &self.access
-    }
-
-    /// Checks that the cluster may store data in `format`.
-    ///
-    /// # Errors
-    /// [`ServerError::Precondition`] until the upgrade to that format is finalized.
-    pub fn must_store(&self, format: StoredFormat) -> Result<(), ServerError> {
-        if self.metadata().current().stored_format() >= format {
-            return Ok(());
-        }
-        let reason = "nodes of an earlier release cannot read this: once every node runs this one, \
-             finalize the upgrade with `journeyctl upgrade finalize`";
-        Err(ServerError::Precondition {
-            reason: reason.to_owned(),
-        })
     }
 
     /// The ingest budget, from which calls reserve capacity before they are decoded.

@@ -3,8 +3,7 @@
 pub mod erasure;
 
 use journey_consensus::{MetadataState, NewDocument};
-use journey_model::{Catalog, Directive, DocumentKind, Instruction, Operation, OperationDraft};
-use journey_types::StoredFormat;
+use journey_model::{Catalog, DocumentKind, Instruction, Operation, OperationDraft};
 
 use crate::control;
 use crate::error::ServerError;
@@ -48,30 +47,19 @@ impl Asker<'_> {
     }
 }
 
-/// Builds the documents that store a draft. Until the cluster's stored format supports operations,
-/// only the journey controls are stored.
+/// Builds the documents that store a draft.
 ///
 /// # Errors
-/// When the draft republishes a retired version, or needs a stored format that is not in effect.
+/// When the draft republishes a retired version.
 pub fn documents_of(
     draft: &OperationDraft<'_>,
     metadata: &MetadataState,
 ) -> Result<Vec<NewDocument>, ServerError> {
-    let mut directives = draft.operation.directives.iter();
-    if directives.any(Directive::queues_events)
-        && metadata.stored_format() < StoredFormat::PENDING_ENTRIES
-    {
-        let reason = "a pause can queue events only after the upgrade is finalized: run `journeyctl upgrade finalize`, or pause without queuing";
-        let reason = reason.to_owned();
-        return Err(ServerError::Precondition { reason });
-    }
     let controls = draft.changed_controls();
     let mut documents: Vec<_> = controls
         .map(|(journey, it)| control::document_of(journey, it))
         .collect();
-    if metadata.stored_format() >= StoredFormat::OPERATIONS {
-        documents.push(document_of(&draft.operation));
-    }
+    documents.push(document_of(&draft.operation));
     for (journey, version) in &draft.republished {
         let mut versions = metadata
             .versions(DocumentKind::Journey.word(), journey.as_str())

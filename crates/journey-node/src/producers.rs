@@ -10,7 +10,7 @@ use futures::future::{join, join_all};
 use journey_partition::Refusal;
 use journey_proto::v1 as wire;
 use journey_proto::v1::producer_service_client::ProducerServiceClient;
-use journey_types::{Advance, PartitionId, StoredFormat};
+use journey_types::{Advance, PartitionId};
 use tonic::Status;
 
 use self::convert::{advance_from_wire, position_from_wire, producer_to_wire};
@@ -30,7 +30,6 @@ pub async fn advance(
     scope: &RequestScope,
     mut request: wire::AdvanceRequest,
 ) -> Result<(), Status> {
-    node.must_store(StoredFormat::PRODUCERS)?;
     if request.forget && !scope.is_forwarded && node.layout().resize.is_some() {
         // A move in progress would bring the producer back to its target.
         let reason = "a producer cannot be removed while the cluster is being resized; repeat the command after the resize";

@@ -17,7 +17,7 @@ pub mod store;
 
 use journey_proto::v1 as wire;
 use journey_proto::v1::event_result::Status;
-use journey_types::{StoredFormat, Value};
+use journey_types::Value;
 
 use self::record::{ERASED, Record};
 use crate::node::Node;
@@ -62,9 +62,7 @@ fn keep(node: &Node, event: &wire::CustomerEvent, mut record: Record) {
     if reason != ERASED {
         node.rejected_events().count(sender.kind());
     }
-    // An earlier release would not erase customers from the files.
-    let may_store = node.metadata().current().stored_format() >= StoredFormat::TRACKING;
-    if may_store && !NOT_STORED.contains(&reason.as_str()) {
+    if !NOT_STORED.contains(&reason.as_str()) {
         record.received.id = node.rejected_events().insert(record.clone());
     }
     let live = node.live_events();

@@ -5,7 +5,7 @@
 
 use journey_consensus::{MetadataError, MetadataHandle, MetadataState, SettingKind};
 use journey_customer::RestoreState;
-use journey_types::{NodeId, StoredFormat, Timestamp};
+use journey_types::{NodeId, Timestamp};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
@@ -190,7 +190,7 @@ fn read<T: DeserializeOwned>(metadata: &MetadataState, name: &str) -> Option<T> 
     serde_json::from_str(&metadata.setting(SettingKind::FeatureGate, name)?.value).ok()
 }
 
-/// Changes a setting. Before stored format 5, only the hold itself is stored.
+/// Changes a setting.
 async fn update<T: Serialize + DeserializeOwned>(
     metadata: &MetadataHandle,
     name: &str,
@@ -199,8 +199,7 @@ async fn update<T: Serialize + DeserializeOwned>(
     let (kind, latest) = (SettingKind::FeatureGate, metadata.latest().await?);
     let setting = latest.setting(kind, name);
     let value = serde_json::json!(change(read(&latest, name))).to_string();
-    let is_stored = name == SETTING || latest.stored_format() >= StoredFormat::SAFEGUARDS;
-    if is_stored && setting.is_none_or(|it| it.value != value) {
+    if setting.is_none_or(|it| it.value != value) {
         let version = setting.map_or(0, |it| it.version);
         metadata
             .set_setting(kind, name, version, Some(value))

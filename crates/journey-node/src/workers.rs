@@ -7,7 +7,6 @@ pub mod subscription;
 pub mod unsent;
 
 use journey_partition::Dispatch;
-use journey_types::StoredFormat;
 
 use crate::node::Node;
 
@@ -15,8 +14,6 @@ impl Node {
     /// The token by which bounces and receipts find a message. Calls and tasks have none.
     #[must_use]
     pub fn message_token(&self, dispatch: &Dispatch) -> Option<String> {
-        // Nodes of an earlier release cannot resolve a token.
-        self.must_store(StoredFormat::MESSAGING).ok()?;
         let Dispatch { customer, row, .. } = dispatch;
         row.token(self.cluster_key(), self.origin_at(row.created_at), customer)
     }

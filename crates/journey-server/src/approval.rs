@@ -11,7 +11,6 @@ use journey_node::access::grant::Grant;
 use journey_node::error::ServerError;
 use journey_node::node::Node;
 use journey_node::settings::check_room;
-use journey_types::StoredFormat;
 use sha2::{Digest as _, Sha256};
 
 use crate::limits::CANARY_BAKE_DEFAULT;
@@ -40,10 +39,6 @@ pub(crate) async fn give(
     report: &CheckReport,
     canary: Option<CanarySize>,
 ) -> Result<(), ServerError> {
-    if canary.is_some() {
-        // A node without drafts would ignore the limit.
-        node.must_store(StoredFormat::DRAFTS)?;
-    }
     if caller.id.is_empty() {
         let reason =
             "approvals require authentication, which is not enabled on this cluster".to_owned();
@@ -52,10 +47,7 @@ pub(crate) async fn give(
     let name = digest_of(report);
     let approval = Approval {
         by: caller.person().to_owned(),
-        name: node
-            .must_store(StoredFormat::SAFEGUARDS)
-            .is_ok()
-            .then(|| caller.name.clone()),
+        name: Some(caller.name.clone()),
         at_ms: node.now().unix_ms(),
         canary,
     };

@@ -21,7 +21,6 @@ use journey_proto::internal::node_service_client::RUN_CONTACT_TURN;
 use journey_proto::internal::{ContactTurnRequest, ContactTurnResponse};
 use journey_proto::v1 as wire;
 use journey_proto::v1::contact_service_server::ContactService;
-use journey_types::StoredFormat;
 use tokio::time::{Instant, sleep};
 use tonic::{Request, Response, Status};
 
@@ -86,7 +85,6 @@ async fn run(node: &Node, request: Request<Call>) -> Result<ContactTurnResponse,
     let (workspace, named) = request::customer_of(&call);
     let key = requested_customer(workspace, named)?;
     scope.workspaces.admit(&key.workspace)?;
-    node.must_store(StoredFormat::CHANNELS)?;
     let mut turn = ContactTurnRequest {
         customer_id: key.customer.to_string(),
         has_started_lookup: false,

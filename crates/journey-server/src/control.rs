@@ -24,7 +24,7 @@ use journey_node::operations::{Asker, documents_of};
 use journey_node::router::scope::RequestScope;
 use journey_partition::core::limits::DISPATCH_AFTER_TURN_MAX;
 use journey_proto::v1 as wire;
-use journey_types::{JourneyId, StoredFormat, Timestamp};
+use journey_types::{JourneyId, Timestamp};
 use tokio::time::Instant;
 use tonic::Status;
 
@@ -73,16 +73,13 @@ pub(crate) async fn instruct(
         let mut draft = asker.draft(node, catalog)?;
         let added = draft.add(Directive::of_all(id.clone(), verb.clone()));
         added.map_err(|reason| ServerError::Precondition { reason })?;
-        // In earlier stored formats, no entry is pending.
-        if skips_pending && metadata.stored_format() >= StoredFormat::PENDING_ENTRIES {
+        if skips_pending {
             draft.skip_pending_entries();
         }
         if draft.changed_controls().next().is_none() {
             return Ok(Vec::new());
         }
-        if metadata.stored_format() >= StoredFormat::OPERATIONS {
-            operation.store(draft.operation.number, Ordering::Relaxed);
-        }
+        operation.store(draft.operation.number, Ordering::Relaxed);
         documents_of(&draft, metadata)
     });
     let (revision, changed) = written.await?;

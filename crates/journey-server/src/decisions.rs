@@ -15,7 +15,7 @@ use journey_partition::Answer;
 use journey_proto::v1 as wire;
 use journey_proto::v1::decision_service_client::DECIDE;
 use journey_proto::v1::decision_service_server::DecisionService;
-use journey_types::{CustomerKey, StoredFormat, Value};
+use journey_types::{CustomerKey, Value};
 use journey_wire::read_map;
 use tonic::{Request, Response, Status};
 
@@ -117,7 +117,6 @@ fn question_of(
     key: &CustomerKey,
     request: &wire::DecideRequest,
 ) -> Result<Question, ServerError> {
-    node.must_store(StoredFormat::DECISIONS)?;
     let catalog = node.catalog();
     let placement = request
         .placement

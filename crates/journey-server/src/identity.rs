@@ -18,7 +18,7 @@ use journey_node::node::Node;
 use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
 use journey_proto::v1::identity_service_server::IdentityService;
-use journey_types::{CustomerKey, StoredFormat};
+use journey_types::CustomerKey;
 use tonic::{Request, Response, Status};
 
 pub use self::deletion::erase_customer;
@@ -33,7 +33,6 @@ type Answer<T> = Result<Response<T>, Status>;
 impl IdentityApi {
     /// The requested customer's key, if the caller is authorized for it.
     fn admit<M>(
-        &self,
         request: &Request<M>,
         workspace: &str,
         id: &str,
@@ -42,7 +41,6 @@ impl IdentityApi {
         RequestScope::of(request.metadata())?
             .workspaces
             .admit(&key.workspace)?;
-        self.0.must_store(StoredFormat::IDENTITIES)?;
         Ok(key)
     }
 
@@ -50,7 +48,7 @@ impl IdentityApi {
         &self,
         request: &Request<wire::IdentifierRequest>,
     ) -> Result<CustomerKey, ServerError> {
-        let key = self.admit(
+        let key = Self::admit(
             request,
             &request.get_ref().workspace,
             &request.get_ref().customer_id,
@@ -65,7 +63,7 @@ impl IdentityApi {
 impl IdentityService for IdentityApi {
     async fn merge(&self, request: Request<wire::MergeRequest>) -> Answer<wire::Person> {
         let asked = request.get_ref();
-        let one = self.admit(&request, &asked.workspace, &asked.customer_id)?;
+        let one = Self::admit(&request, &asked.workspace, &asked.customer_id)?;
         let other = asked
             .other_id
             .parse()
@@ -128,7 +126,7 @@ impl IdentityService for IdentityApi {
 
     async fn import(&self, request: Request<wire::ImportRequest>) -> Answer<wire::Person> {
         let asked = request.get_ref();
-        let workspace = self.admit(&request, &asked.workspace, "anybody")?.workspace;
+        let workspace = Self::admit(&request, &asked.workspace, "anybody")?.workspace;
         audit(&self.0, &request).await?;
         let key = import::import(&self.0, workspace, asked).await?;
         Ok(Response::new(person_to_wire(
@@ -141,7 +139,7 @@ impl IdentityService for IdentityApi {
         request: Request<wire::CreateLinkRequest>,
     ) -> Answer<wire::CreateLinkResponse> {
         let asked = request.get_ref();
-        let key = self.admit(&request, &asked.workspace, &asked.customer_id)?;
+        let key = Self::admit(&request, &asked.workspace, &asked.customer_id)?;
         audit(&self.0, &request).await?;
         privacy_page::create_link(&self.0, &key, asked, &caller_of(&request).name)
             .await

@@ -11,11 +11,9 @@ use journey_consensus::{MetadataError, MetadataState, SettingKind};
 use journey_node::access::grant::Workspaces;
 use journey_node::error::ServerError;
 use journey_node::images::{IMAGE_PATH, read, to_record};
-use journey_node::missing_link::MissingLink;
 use journey_node::node::{Node, within};
 use journey_proto::v1 as wire;
 use journey_proto::v1::image_service_server::ImageService;
-use journey_types::StoredFormat;
 use journey_wire::timestamp_to_wire;
 use sha2::{Digest as _, Sha256};
 use tokio::sync::Semaphore;
@@ -99,7 +97,6 @@ impl ImageService for ImageApi {
         };
         let record = to_record(&image, &BASE64.encode(&prepared.file));
         let latest = self.latest().await?;
-        self.node.must_store(StoredFormat::SAFEGUARDS)?;
         self.node.admit_documents()?;
         let others = latest.images().filter(|it| it.0 != id);
         check_room(others.map(|it| it.1.value.len()).chain([record.len()]))?;
@@ -155,8 +152,7 @@ impl ImageService for ImageApi {
 /// The reason why recipients cannot load this node's images, and the fix.
 pub(crate) fn unreachable(node: &Node) -> Option<(&'static str, &'static str)> {
     let cause = "no public URL leads to this node, so recipients cannot load uploaded images";
-    let missing = node.missing_link(false);
-    let missing = missing.filter(|it| *it != MissingLink::NotFinalized)?;
+    let missing = node.missing_link(false)?;
     Some((cause, missing.advice()))
 }
 

@@ -18,7 +18,6 @@ use journey_node::router::scope::RequestScope;
 use journey_node::{catalogs, results, retirement};
 use journey_proto::v1 as wire;
 use journey_proto::v1::journey_service_server::JourneyService;
-use journey_types::StoredFormat;
 use tonic::{Request, Response, Status};
 
 use self::publish::{checked, publish, refuse_canaries, sources_of};
@@ -202,7 +201,6 @@ impl JourneyService for JourneyApi {
         &self,
         request: Request<wire::ApproveJourneysRequest>,
     ) -> Result<Response<wire::ApproveJourneysResponse>, Status> {
-        self.node.must_store(StoredFormat::CALLERS)?;
         audit(&self.node, &request).await?;
         let caller = caller_of(&request);
         let workspaces = Workspaces::of(request.metadata())?;

@@ -20,7 +20,6 @@ use journey_node::node::Node;
 use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
 use journey_proto::v1::operation_service_server::OperationService;
-use journey_types::StoredFormat;
 use tonic::{Request, Response, Status};
 
 use crate::access::caller_of;
@@ -56,7 +55,6 @@ impl OperationService for OperationApi {
         &self,
         request: Request<wire::StartOperationRequest>,
     ) -> Result<Response<wire::StartOperationResponse>, Status> {
-        self.node.must_store(StoredFormat::OPERATIONS)?;
         audit(&self.node, &request).await?;
         let scope = RequestScope::of(request.metadata())?;
         let started = start::start(&self.node, &scope.workspaces, request.get_ref());
@@ -112,7 +110,6 @@ impl OperationService for OperationApi {
         &self,
         request: Request<wire::PublishEditRequest>,
     ) -> Result<Response<wire::PublishEditResponse>, Status> {
-        self.node.must_store(StoredFormat::OPERATIONS)?;
         self.node.admit_documents()?;
         audit(&self.node, &request).await?;
         let (scope, caller) = (RequestScope::of(request.metadata())?, caller_of(&request));

@@ -27,7 +27,7 @@ use journey_node::error::ServerError;
 use journey_node::node::Node;
 use journey_proto::v1 as wire;
 use journey_proto::v1::document_service_server::DocumentService;
-use journey_types::{JourneyId, StoredFormat};
+use journey_types::JourneyId;
 use tonic::{Request, Response, Status};
 
 use self::blockers::Blockers;
@@ -82,7 +82,6 @@ enum Action {
 }
 
 async fn change(node: &Node, action: Action, request: &ChangeRequest) -> ChangeResult {
-    node.must_store(StoredFormat::RETENTION)?;
     let (caller, workspaces) = (caller_of(request), Workspaces::of(request.metadata())?);
     let request = request.get_ref();
     let _one_at_a_time = node.publishing.lock().await;

@@ -10,8 +10,8 @@ use journey_node::results::global_holdout;
 use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
 use journey_proto::v1::report_service_server::ReportService;
+use journey_types::JourneyId;
 use journey_types::report::{Funnel, Interval, Report, ReportQuery};
-use journey_types::{JourneyId, StoredFormat};
 use journey_wire::{
     funnel_to_wire, report_query_from_wire, report_range_from_wire, report_to_wire,
 };
@@ -52,7 +52,7 @@ impl ReportService for ReportApi {
             allow_partial,
         } = request.into_inner();
         let id = published_id(&node.catalog_for(&scope.workspaces), &journey);
-        let id = once_ready(node, &scope, &journey, id)?;
+        let id = retry_if_behind(&scope, &journey, id)?;
         let buckets = report_range_from_wire(range.as_ref()).buckets(Interval::Total, node.now());
         let query = Funnel::query(buckets.map_err(invalid)?);
         let request = wire::GetReportRequest {
@@ -109,32 +109,21 @@ fn journeys_of(
             None => published_id(&catalog, journey).map(|id| vec![id]),
         },
     };
-    once_ready(node, scope, journey, ids)
+    retry_if_behind(scope, journey, ids)
 }
 
-/// Returns the result of resolving a journey, after checking that every node keeps series.
-fn once_ready<T>(
-    node: &Node,
+/// Makes the failure to resolve a forwarded request's journey retryable. The node that forwards has
+/// resolved the journey, so this node's metadata is behind.
+fn retry_if_behind<T>(
     scope: &RequestScope,
     journey: &str,
-    id: Result<T, ServerError>,
+    resolved: Result<T, ServerError>,
 ) -> Result<T, ServerError> {
-    let active = node.metadata().current().stored_format();
-    let is_ready = active >= StoredFormat::SERIES;
-    if scope.is_forwarded && (id.is_err() || !is_ready) {
-        // The node that forwards has checked both, so this node's metadata may be behind.
+    if scope.is_forwarded && resolved.is_err() {
         let reason = format!("this node cannot report on journey `{journey}` yet");
         return Err(ServerError::Unavailable { reason });
     }
-    if !is_ready {
-        let reason = format!(
-            "reports require stored format {}, but the cluster is on format {active}: upgrade \
-             every node, then run `journeyctl upgrade finalize`",
-            StoredFormat::SERIES
-        );
-        return Err(ServerError::Precondition { reason });
-    }
-    id
+    resolved
 }
 
 /// Returns the report, and the partitions that it omits.

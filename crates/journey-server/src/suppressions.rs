@@ -18,7 +18,6 @@ use journey_node::node::Node;
 use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
 use journey_proto::v1::suppression_service_server::SuppressionService;
-use journey_types::{StoredFormat, WorkspaceId};
 use tonic::{Request, Response, Status};
 
 use self::filter::Filter;
@@ -31,15 +30,6 @@ pub(crate) struct SuppressionApi(pub(crate) Arc<Node>);
 
 type Answer<T> = Result<Response<T>, Status>;
 
-impl SuppressionApi {
-    /// The requested workspace, if the caller has access to it.
-    fn admit(&self, scope: &RequestScope, workspace: &str) -> Result<WorkspaceId, ServerError> {
-        let workspace = admitted_workspace(scope, workspace)?;
-        self.0.must_store(StoredFormat::MESSAGING)?;
-        Ok(workspace)
-    }
-}
-
 #[tonic::async_trait]
 #[journey_macros::without_lifetime_bounds]
 impl SuppressionService for SuppressionApi {
@@ -48,7 +38,7 @@ impl SuppressionService for SuppressionApi {
         request: Request<wire::ListSuppressionsRequest>,
     ) -> Answer<wire::ListSuppressionsResponse> {
         let (scope, asked) = (RequestScope::of(request.metadata())?, request.get_ref());
-        let workspace = self.admit(&scope, &asked.workspace)?;
+        let workspace = admitted_workspace(&scope, &asked.workspace)?;
         let filter = Filter::new(workspace, asked.filter.as_ref())?;
         let listed = if asked.address.is_empty() {
             let page = || list::page(&self.0, &scope, &filter, asked);
@@ -64,7 +54,8 @@ impl SuppressionService for SuppressionApi {
         request: Request<wire::AddSuppressionsRequest>,
     ) -> Answer<wire::AddSuppressionsResponse> {
         let asked = request.get_ref();
-        let workspace = self.admit(&RequestScope::of(request.metadata())?, &asked.workspace)?;
+        let workspace =
+            admitted_workspace(&RequestScope::of(request.metadata())?, &asked.workspace)?;
         check_count("suppressions", asked.suppressions.len())?;
         audit(&self.0, &request).await?;
         let added = add::add(&self.0, &workspace, &asked.suppressions);
@@ -76,7 +67,8 @@ impl SuppressionService for SuppressionApi {
         request: Request<wire::RemoveSuppressionsRequest>,
     ) -> Answer<wire::RemoveSuppressionsResponse> {
         let asked = request.get_ref();
-        let workspace = self.admit(&RequestScope::of(request.metadata())?, &asked.workspace)?;
+        let workspace =
+            admitted_workspace(&RequestScope::of(request.metadata())?, &asked.workspace)?;
         check_count("addresses", asked.addresses.len())?;
         let filter = Filter::new(workspace, asked.filter.as_ref())?;
         audit(&self.0, &request).await?;

@@ -21,7 +21,7 @@ use journey_node::router::scope::RequestScope;
 use journey_partition::{Answer, PartitionHandle, Refusal};
 use journey_proto::v1 as wire;
 use journey_proto::v1::message_service_client::SEND_MESSAGE;
-use journey_types::{CustomerId, CustomerKey, Fingerprint, PartitionId, StoredFormat};
+use journey_types::{CustomerId, CustomerKey, Fingerprint, PartitionId};
 use tokio::time::{Instant, sleep};
 use tonic::Status;
 
@@ -49,11 +49,7 @@ pub async fn send(
 ) -> Result<wire::SendMessageResponse, Status> {
     admitted_workspace(&scope, &asked.workspace)?;
     let mut key = requested_customer(&asked.workspace, &asked.customer_id)?;
-    node.must_store(StoredFormat::CHANNELS)?;
     let request = Arc::new(request::read(node, &key, asked)?);
-    if request.to.is_some() || request.envelope.needs_email() {
-        node.must_store(StoredFormat::SAFEGUARDS)?;
-    }
     key.customer = request.identifier.clone();
     if scope.is_forwarded && !asked.merged_into.is_empty() {
         key = requested_customer(&asked.workspace, &asked.merged_into)?;

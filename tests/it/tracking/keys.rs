@@ -5,10 +5,10 @@ use std::time::{Duration, SystemTime};
 use journey_client::sign_customer_token;
 use journey_client::wire::WriteKeyScope;
 use serde_json::{Value, json};
-use tests::{Ctl, NodeProcess, has_tool, http_request, tool, wait_until};
+use tests::{has_tool, http_request, tool, wait_until};
 
 use super::{Shop, VERIFIED, basic, create_key, post, read_customer, token_for, traits, verdict};
-use crate::world::{programs, publish};
+use crate::world::publish;
 
 /// The address of push messages is in a trait that only this policy makes an address.
 const POLICY: &str = "\
@@ -287,25 +287,4 @@ async fn a_key_over_its_rate_gets_429_and_other_keys_continue() -> anyhow::Resul
     let seconds = lines.find_map(|it| it.strip_prefix("retry-after: ")?.parse().ok());
     assert!(seconds.is_some_and(|it: u32| (100..=301).contains(&it)));
     shop.accept("/v1/page", &call)
-}
-
-#[test]
-fn keys_need_stored_format_4() -> anyhow::Result<()> {
-    let (directory, earlier) = (
-        tempfile::tempdir()?,
-        programs().with_environment("JOURNEY_TEST_FORMAT", "3"),
-    );
-    let node = NodeProcess::start(&earlier, directory.path(), &["--partitions", "2"])?;
-    let ctl = Ctl::new(&programs(), node.address());
-    let rejected = ctl.run(&["write-key", "create", "backend", "--scope", "server"])?;
-    assert!(rejected.stderr.contains("upgrade finalize"), "{rejected:?}");
-    // A leader of an earlier release would store the default traits as a trait.
-    let call = json!({ "userId": "ann", "context": { "locale": "de" } });
-    assert_eq!(post(node.http(), "/v1/identify", &[], &call)?.0, 200);
-    let shown = ctl.run(&["customer", "show", "ann"])?.stdout;
-    assert!(
-        shown.contains("ann") && !shown.contains("locale"),
-        "{shown}"
-    );
-    Ok(())
 }

@@ -15,7 +15,7 @@ use journey_node::archive::backfill_requests::BackfillRequest;
 use journey_node::error::ServerError;
 use journey_node::node::Node;
 use journey_partition::OperationPreview;
-use journey_types::{AggregateId, CatalogRevision, EventName, Sequence, StoredFormat, WorkspaceId};
+use journey_types::{AggregateId, CatalogRevision, EventName, Sequence, WorkspaceId};
 
 use super::archived_events::EventsByCustomer;
 
@@ -54,11 +54,7 @@ pub(super) fn new_aggregates(
                 "`{event}` events come from journeyd itself, and are counted only after you publish \
                  a segment with this condition"
             ),
-            known => {
-                node.must_store(match known {
-                    Some(_) => StoredFormat::BACKFILLED_WINDOWS,
-                    None => StoredFormat::BACKFILLED_AGGREGATES,
-                })?;
+            _ => {
                 new.push(need.clone());
                 continue;
             }

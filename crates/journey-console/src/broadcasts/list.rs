@@ -26,8 +26,7 @@ use crate::{drafts, links};
 const ROWS_WITH_RESULTS_MAX: usize = 25;
 
 pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
-    // A cluster without stored format 4 has no drafts and no reports.
-    let drafts = drafts::all(&app).await.unwrap_or_default();
+    let drafts = drafts::all(&app).await?;
     let drafts = drafts
         .iter()
         .filter(|it| it.bases.is_empty() && it.text.contains(PREFIX));

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use journey_model::{Catalog, JsonEventReader, LineProblem, zone_of_traits};
 use journey_node::node::Node;
 use journey_proto::v1 as wire;
-use journey_types::{CustomerEvent, DEFAULT_TRAITS, StoredFormat, Timestamp, Value, json_of_map};
+use journey_types::{CustomerEvent, DEFAULT_TRAITS, Timestamp, Value, json_of_map};
 use journey_wire::event_to_wire;
 
 use super::browser;
@@ -23,8 +23,6 @@ pub(super) struct CallReader<'c> {
     reader: JsonEventReader,
     catalog: Arc<Catalog>,
     received_at: Timestamp,
-    /// Whether every node knows the property [`DEFAULT_TRAITS`].
-    has_default_traits: bool,
 }
 
 impl<'c> CallReader<'c> {
@@ -34,7 +32,6 @@ impl<'c> CallReader<'c> {
             reader: JsonEventReader::new(caller.defaults.clone()),
             catalog: node.catalog(),
             received_at: node.now(),
-            has_default_traits: node.metadata().current().stored_format() >= StoredFormat::TRACKING,
         }
     }
 
@@ -64,7 +61,7 @@ impl<'c> CallReader<'c> {
             let catalog = self.catalog.within(&event.customer.workspace);
             browser::restrict(&mut event, token, secret, catalog, self.received_at)?;
         }
-        if self.has_default_traits && !default_traits.is_empty() {
+        if !default_traits.is_empty() {
             let value = Value::Map(default_traits);
             event.properties.insert(DEFAULT_TRAITS.to_owned(), value);
         }

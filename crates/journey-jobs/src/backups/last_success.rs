@@ -3,7 +3,7 @@
 
 use journey_backup::is_future_date;
 use journey_consensus::SettingKind;
-use journey_types::{StoredFormat, Timestamp};
+use journey_types::Timestamp;
 
 use super::Backups;
 
@@ -38,12 +38,10 @@ impl Backups {
     /// Records a successful backup, unless a later one is known. A failure does not fail the backup.
     pub(super) async fn record_success(&self, began_at: Timestamp) {
         self.metrics.found(began_at, self.clock.now());
-        let metadata = self.metadata.current();
-        if metadata.stored_format() < StoredFormat::BACKUP_TIMES
-            || self.recorded_success() >= Some(began_at)
-        {
+        if self.recorded_success() >= Some(began_at) {
             return;
         }
+        let metadata = self.metadata.current();
         let setting = metadata.setting(SettingKind::FeatureGate, SETTING);
         let version = setting.map_or(0, |setting| setting.version);
         let value = Some(began_at.unix_ms().to_string());

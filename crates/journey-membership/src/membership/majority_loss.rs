@@ -12,7 +12,7 @@ use journey_node::node_error::NodeError;
 use journey_node::restore_hold::RestoreHold;
 use journey_partition::Clock as _;
 use journey_storage::Engine;
-use journey_types::{NodeId, PartitionId, StoredFormat, TimeSpan};
+use journey_types::{NodeId, PartitionId, TimeSpan};
 
 use super::ASK_INTERVAL;
 use super::wait::Wait;
@@ -64,11 +64,7 @@ pub(super) async fn tell(
 /// may have received refusals.
 async fn hold(metadata: &MetadataHandle, loss: &MajorityLoss) -> Result<(), MetadataError> {
     let latest = metadata.latest().await?;
-    // Earlier releases do not know the hold.
-    let Some(identity) = latest
-        .identity()
-        .filter(|_| latest.stored_format() >= StoredFormat::MESSAGING)
-    else {
+    let Some(identity) = latest.identity() else {
         return Ok(());
     };
     // A move can carry outdated customers into any partition.
@@ -96,10 +92,6 @@ async fn begin_incarnation(
     metadata: &MetadataHandle,
     loss: &MajorityLoss,
 ) -> Result<(), MetadataError> {
-    // Earlier releases cannot read these entries.
-    if metadata.latest().await?.stored_format() < StoredFormat::CALLERS {
-        return Ok(());
-    }
     let now = SystemClock.now();
     let note = AuditNote {
         at_ms: now.unix_ms(),

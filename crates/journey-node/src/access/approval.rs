@@ -11,13 +11,12 @@ use crate::limits::APPROVAL_HOLDS_MS;
 pub struct Approval {
     /// The approver, as [`Grant::person`] identifies them.
     pub by: String,
-    /// The name of the approver's token. Recorded from stored format 5 on.
+    /// The name of the approver's token. Approvals from before stored format 5 have none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
     /// The time of the approval, in Unix milliseconds.
     pub at_ms: i64,
     /// Limits the approval to one canary release, whose first stage is at most this large.
-    /// Requires stored format 4, because earlier nodes ignore the field.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub canary: Option<CanarySize>,
 }

@@ -19,7 +19,7 @@ use journey_types::{AggregateId, PartitionId};
 
 use crate::node::Node;
 
-/// The end of the name of a request that only extends windows. Needs stored format 4.
+/// The end of the name of a request that only extends windows.
 pub const WINDOW_SUFFIX: &str = " w";
 
 /// Aggregates that came with one publish.

@@ -4,7 +4,7 @@ use data_encoding::{BASE64, HEXLOWER};
 use journey_consensus::limits::{CONNECTOR_SIZE_BYTES_MAX, CONNECTORS_MAX};
 use journey_consensus::{MetadataState, Setting, SettingKind};
 use journey_storage::EncryptionKey;
-use journey_types::{ConnectorId, StoredFormat, WorkspaceId};
+use journey_types::{ConnectorId, WorkspaceId};
 
 use super::ConnectorSettings;
 use crate::error::{ServerError, internal};
@@ -33,7 +33,6 @@ impl ConnectorChange {
         node: &Node,
         request: &journey_proto::v1::SaveConnectorRequest,
     ) -> Result<Self, ServerError> {
-        node.must_store(StoredFormat::SAFEGUARDS)?;
         let (name, version) = (request.name.clone(), request.version);
         // The name is one segment of the receipt URL.
         if ConnectorId::new(&name).is_err() || name.contains('/') {

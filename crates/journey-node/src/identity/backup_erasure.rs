@@ -2,7 +2,7 @@
 
 use journey_partition::ErasedCustomer;
 use journey_proto::internal::{ErasedIdentifier, RelayRequest};
-use journey_types::{PartitionId, Sequence, StoredFormat, Timestamp};
+use journey_types::{PartitionId, Sequence, Timestamp};
 use tonic::Status;
 
 use crate::convert::requested_customer;
@@ -15,9 +15,6 @@ use crate::router::scope::RequestScope;
 /// # Errors
 /// When a partition cannot be read, or the backups cannot be rewritten.
 pub async fn erase_from_place(node: &Node, place: Option<String>) -> Result<(), Status> {
-    if node.must_store(StoredFormat::IDENTITIES).is_err() {
-        return Ok(());
-    }
     let Some(since) = node.backup_source().oldest(place.clone()).await? else {
         return Ok(());
     };

@@ -6,7 +6,7 @@ use journey_customer::{RelayBody, RelayLane, RelayMessage, Reply};
 use journey_partition::{Answer, PartitionHandle, Refusal};
 use journey_proto::internal::node_service_client::NodeServiceClient;
 use journey_proto::internal::{RelayBatchRequest, RelayBatchResponse, RelayRequest, RelayResponse};
-use journey_types::{BackupMark, CustomerKey, StoredFormat};
+use journey_types::{BackupMark, CustomerKey};
 use prost::Message as _;
 use tonic::Status;
 
@@ -99,8 +99,8 @@ impl Node {
     }
 
     /// Delivers messages to customers of one partition in one call. A result is `None` if the
-    /// receiver accepted no message, if its slot has moved, or if the leader may be a node of version
-    /// 0.2.0. Use [`Self::deliver`] for such a delivery.
+    /// receiver accepted no message, or if its slot has moved. Use [`Self::deliver`] for such a
+    /// delivery.
     ///
     /// # Errors
     /// When the partition is unavailable or overloaded.
@@ -128,12 +128,6 @@ impl Node {
             let partition = self.partition_of(&receiver);
             match self.reader_of(scope, partition).await? {
                 Target::Here(handle) => Ok(self.deliver_batch_here(&handle, request).await?),
-                // A node of version 0.2.0 does not have this call, so nothing is delivered.
-                Target::There(_)
-                    if self.metadata().current().stored_format() < StoredFormat::MESSAGING =>
-                {
-                    Ok(RelayBatchResponse::default())
-                }
                 Target::There(leader) => {
                     let call = |channel| async move {
                         NodeServiceClient::new(channel)

@@ -10,7 +10,7 @@ use journey_delivery::CONNECTOR_SOURCE;
 use journey_model::{Catalog, SENTIMENT};
 use journey_partition::SubmissionOrder;
 use journey_proto::v1 as wire;
-use journey_types::{CustomerEvent, PartitionId, StoredFormat, Timestamp};
+use journey_types::{CustomerEvent, PartitionId, Timestamp};
 use journey_wire::customer_of;
 use tokio::time::Instant;
 use tonic::Status;
@@ -278,14 +278,8 @@ fn route_of(
 
 /// Whether the event has a second identifier that it does not merge.
 fn is_left_apart(event: &CustomerEvent, catalog: &Catalog) -> bool {
-    let by_rules = || {
-        catalog
-            .within(&event.customer.workspace)
-            .identity
-            .leaves_unmerged(event)
-    };
-    event.other_identifier().is_some()
-        && (catalog.stored_format < StoredFormat::IDENTITIES || by_rules())
+    let identity = &catalog.within(&event.customer.workspace).identity;
+    event.other_identifier().is_some() && identity.leaves_unmerged(event)
 }
 
 /// Validates an event, applies its schema and scores its sentiment.

@@ -7,7 +7,7 @@ use journey_customer::{Command, Rejection};
 use journey_partition::{Answer, Refusal, SubmissionOrder};
 use journey_proto::v1 as wire;
 use journey_proto::v1::producer_service_client::ProducerServiceClient;
-use journey_types::{CustomerKey, PartitionId, StoredFormat, Taken};
+use journey_types::{CustomerKey, PartitionId, Taken};
 use journey_wire::customer_of;
 use tonic::Status;
 
@@ -37,13 +37,12 @@ struct Sorted {
 /// Returns one result for each event. A result without `retry` is final, or `PRODUCER_REFUSED`.
 ///
 /// # Errors
-/// When the request is invalid, or the cluster's stored format does not support producers.
+/// When the request is invalid.
 pub async fn produce(
     node: &Node,
     scope: &RequestScope,
     request: wire::ProduceRequest,
 ) -> Result<Vec<wire::EventResult>, Status> {
-    node.must_store(StoredFormat::PRODUCERS)?;
     let n_events = request.events.len();
     if !(1..=EVENTS_PER_BATCH_MAX).contains(&n_events) {
         let text = format!("contains {n_events} events, 1 to {EVENTS_PER_BATCH_MAX} are allowed");

@@ -11,7 +11,7 @@ use journey_model::Catalog;
 use journey_partition::{PartitionError, PartitionHandle};
 use journey_proto::internal;
 use journey_proto::internal::node_service_client::FIND_ERASED;
-use journey_types::{CustomerKey, PartitionId, StoredFormat, Timestamp, WorkspaceId, with_sources};
+use journey_types::{CustomerKey, PartitionId, Timestamp, WorkspaceId, with_sources};
 use tonic::Status;
 
 use super::limits::{ERASURE_CHECKS_PER_CALL_MAX, RETENTION};
@@ -58,21 +58,19 @@ pub async fn remove_erased(node: &Node) -> Result<(), Status> {
 /// The numbers of the partitions whose customers this node's records name.
 pub fn named_partitions(node: &Node) -> BTreeSet<String> {
     let mut named = BTreeSet::new();
-    if node.metadata().current().stored_format() >= StoredFormat::TRACKING {
-        let mut note = |record: &Record| {
-            named.extend(
-                record
-                    .customers(node.cluster_key())
-                    .iter()
-                    .map(|key| node.partition_of(key)),
-            );
-            false
-        };
-        for record in node.rejected_events().all() {
-            note(&record);
-        }
-        node.live_events().remove(&mut note);
+    let mut note = |record: &Record| {
+        named.extend(
+            record
+                .customers(node.cluster_key())
+                .iter()
+                .map(|key| node.partition_of(key)),
+        );
+        false
+    };
+    for record in node.rejected_events().all() {
+        note(&record);
     }
+    node.live_events().remove(&mut note);
     named.iter().map(ToString::to_string).collect()
 }
 
@@ -85,10 +83,6 @@ pub async fn remove_erased_by(
     node: &Node,
     counts: Option<&internal::ErasureCounts>,
 ) -> Result<(), Status> {
-    // Until then nothing is stored, and a leader may not know the call.
-    if node.metadata().current().stored_format() < StoredFormat::TRACKING {
-        return Ok(());
-    }
     let mut progress = node.erasure_checks.lock().await;
     let was_resizing = node.layout().resize.is_some();
     let mut named: BTreeMap<PartitionId, Named> = BTreeMap::new();

@@ -12,7 +12,7 @@ use journey_customer::{
 use journey_model::{Catalog, GlobalHoldout};
 use journey_proto::v1 as wire;
 use journey_proto::v1::report_service_client::ReportServiceClient;
-use journey_types::{StoredFormat, WorkspaceId};
+use journey_types::WorkspaceId;
 use journey_wire::timestamp_to_wire;
 use tonic::Status;
 
@@ -37,11 +37,6 @@ pub async fn answer(
     workspace: &WorkspaceId,
 ) -> Result<wire::GlobalHoldoutReport, Status> {
     let mut report = wire::GlobalHoldoutReport::default();
-    let format = node.metadata().current().stored_format();
-    if !scope.is_forwarded && format < StoredFormat::CHANNELS {
-        // Nothing is counted yet, and other nodes may not have this call.
-        return Ok(report);
-    }
     let counts = gather(node, scope, workspace).await?;
     if scope.is_forwarded {
         report.node_sums = encode_counts(&counts);

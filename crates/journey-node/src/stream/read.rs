@@ -4,7 +4,7 @@ use futures::future::BoxFuture;
 use journey_archive::RecordType;
 use journey_proto::internal::{PartitionRecords, ReadPartitionRequest, StreamIndexes};
 use journey_proto::v1 as wire;
-use journey_types::{StoredFormat, WorkspaceId};
+use journey_types::WorkspaceId;
 use tonic::Status;
 
 use super::cursor::Cursor;
@@ -62,7 +62,6 @@ pub fn record_types(names: &[String]) -> Result<(), String> {
 /// When the position is invalid, the stream is disabled, or a partition has no leader.
 pub fn seek(node: &Node, start: wire::StreamStart) -> BoxFuture<'_, Result<Cursor, Status>> {
     Box::pin(async move {
-        node.must_store(StoredFormat::OUTBOUND_STREAM)?;
         if start.latest && start.since.is_some() {
             return Err(ServerError::invalid("start", "set only one of latest and since").into());
         }
@@ -85,7 +84,6 @@ pub fn seek(node: &Node, start: wire::StreamStart) -> BoxFuture<'_, Result<Curso
 /// # Errors
 /// As [`seek`].
 pub async fn read(node: &Node, query: &Query, mut cursor: Cursor) -> Result<StreamPage, Status> {
-    node.must_store(StoredFormat::OUTBOUND_STREAM)?;
     if cursor.origin != node.origin() {
         return restart(node, query, &cursor).await;
     }

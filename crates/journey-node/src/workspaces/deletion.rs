@@ -8,7 +8,7 @@ use journey_consensus::limits::PUBLISH_DOCUMENTS_MAX;
 use journey_consensus::{MetadataState, NewDocument};
 use journey_model::{Catalog, Context, DocumentKind, TOMBSTONE_HASH, WorkspaceDeletion};
 use journey_proto::v1 as wire;
-use journey_types::{PartitionId, StoredFormat, WorkspaceId};
+use journey_types::{PartitionId, WorkspaceId};
 use journey_wire::timestamp_to_wire;
 
 use crate::error::ServerError;
@@ -19,9 +19,8 @@ use crate::{catalogs, control};
 /// Starts a deletion, unless one is running.
 ///
 /// # Errors
-/// Before stored format 4, and when the metadata cannot be written.
+/// When the metadata cannot be written.
 pub async fn start(node: &Node, workspace: &WorkspaceId) -> Result<(), ServerError> {
-    node.must_store(StoredFormat::RETENTION)?;
     let written = control::write(node, |_, catalog| {
         let earlier = catalog.deletions.get(workspace);
         if earlier.is_some_and(WorkspaceDeletion::is_running) {

@@ -11,7 +11,7 @@ use journey_node::node::Node;
 use journey_proto::v1 as wire;
 use journey_proto::v1::Role;
 use journey_proto::v1::access_service_server::AccessService;
-use journey_types::{StoredFormat, Timestamp, WorkspaceId};
+use journey_types::{Timestamp, WorkspaceId};
 use journey_wire::timestamp_from_wire;
 use tonic::{Request, Response, Status};
 
@@ -38,10 +38,6 @@ impl AccessService for AccessApi {
         &self,
         request: Request<wire::CreateTokenRequest>,
     ) -> Result<Response<wire::CreateTokenResponse>, Status> {
-        self.node.must_store(StoredFormat::CALLERS)?;
-        if request.get_ref().roles().any(|role| role == Role::Viewer) {
-            self.node.must_store(StoredFormat::SAFEGUARDS)?;
-        }
         audit(&self.node, &request).await?;
         let (creator, request) = (caller_of(&request), request.into_inner());
         let now = self.node.now();
@@ -100,7 +96,6 @@ impl AccessService for AccessApi {
         &self,
         request: Request<wire::CreateWriteKeyRequest>,
     ) -> Result<Response<wire::CreateWriteKeyResponse>, Status> {
-        self.node.must_store(StoredFormat::TRACKING)?;
         let (key, text) = WriteKey::new(request.get_ref(), self.node.now())?;
         audit(&self.node, &request).await?;
         self.node.access().write_keys().add(&key).await?;

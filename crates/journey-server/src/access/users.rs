@@ -9,7 +9,6 @@ use journey_node::error::ServerError;
 use journey_node::node::Node;
 use journey_proto::v1 as wire;
 use journey_proto::v1::user_service_server::UserService;
-use journey_types::StoredFormat;
 use tonic::{Request, Response, Status};
 
 use super::layer::{shown_token, word};
@@ -56,7 +55,6 @@ impl UserService for UserApi {
         &self,
         request: Request<wire::InviteUserRequest>,
     ) -> Result<Response<wire::PasswordLink>, Status> {
-        self.node.must_store(StoredFormat::SAFEGUARDS)?;
         let user = team::invited(&self.node, request.get_ref())?;
         audit_with(&self.node, &request, subject_of(&user)).await?;
         let link = team::invite(&self.node, &user, request.get_ref().send_email);

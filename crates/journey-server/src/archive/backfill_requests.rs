@@ -10,7 +10,7 @@ use journey_node::error::ServerError;
 use journey_node::node::{Node, within};
 use journey_node::router::scope::RequestScope;
 use journey_node::settings::check_room;
-use journey_types::{StoredFormat, Timestamp};
+use journey_types::Timestamp;
 use journey_wire::timestamp_from_wire;
 use tokio::time::timeout;
 
@@ -27,12 +27,11 @@ pub(crate) async fn request_backfills(
     revision: u64,
     report: &CheckReport,
 ) -> Result<(), ServerError> {
-    if !can_backfill(node) {
+    if !node.archives().are_kept() {
         return Ok(());
     }
     let metadata = node.metadata();
-    let windows = report.extended_windows.keys().copied();
-    let windows: Vec<_> = windows.filter(|_| can_backfill_windows(node)).collect();
+    let windows: Vec<_> = report.extended_windows.keys().copied().collect();
     let new = report.new_aggregate_ids.chunks(AGGREGATES_PER_REQUEST_MAX);
     let windows = windows.chunks(AGGREGATES_PER_REQUEST_MAX);
     for (aggregates, suffix) in new
@@ -61,17 +60,16 @@ pub(crate) async fn backfill_notes(
     revision: u64,
     report: &CheckReport,
 ) -> Vec<String> {
-    let new = (report.new_aggregates.iter()).map(|label| (label, can_backfill(node)));
-    let windows =
-        (report.extended_windows.values()).map(|label| (label, can_backfill_windows(node)));
-    let labels: Vec<_> = new.chain(windows).collect();
-    let outcome = if labels.iter().any(|(_, is_backfilled)| *is_backfilled) {
+    let windows = report.extended_windows.values();
+    let labels: Vec<_> = report.new_aggregates.iter().chain(windows).collect();
+    let is_backfilled = node.archives().are_kept();
+    let outcome = if is_backfilled && !labels.is_empty() {
         outcome(node, revision).await
     } else {
         String::new()
     };
     let has_summaries = node.metadata().current().has_safe_defaults();
-    let note = |(label, is_backfilled): (&String, bool)| {
+    let note = |label: &String| {
         let calls = report.history_calls.iter().map(|(_, it)| it);
         let calls = calls.filter(|it| label.starts_with(&it.label));
         if has_summaries && calls.map(|it| it.is_summarized).min() == Some(true) {
@@ -115,12 +113,4 @@ pub(super) async fn archive_start(node: &Node) -> Option<Option<Timestamp>> {
     let described = timeout(PUBLISH_WAIT_MAX, super::describe(node, &scope, &request)).await;
     let since = described.ok()?.ok()?.complete_since;
     Some(since.as_ref().map(timestamp_from_wire))
-}
-
-fn can_backfill(node: &Node) -> bool {
-    node.archives().are_kept() && node.must_store(StoredFormat::BACKFILLED_AGGREGATES).is_ok()
-}
-
-fn can_backfill_windows(node: &Node) -> bool {
-    can_backfill(node) && node.must_store(StoredFormat::BACKFILLED_WINDOWS).is_ok()
 }

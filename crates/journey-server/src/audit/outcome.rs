@@ -10,7 +10,6 @@ use journey_node::api_metrics::code_name;
 use journey_node::error::ServerError;
 use journey_node::node::Node;
 use journey_proto::rpc::Responses;
-use journey_types::StoredFormat;
 use tonic::{Code, Response, Status};
 
 /// The call of an entry that records a failure.
@@ -44,8 +43,7 @@ impl AuditedCall {
         caller: &str,
         subject: String,
     ) -> Result<(), ServerError> {
-        let is_tracked = node.metadata().current().stored_format() >= StoredFormat::SAFEGUARDS;
-        let call_id = if is_tracked { rand::random() } else { 0 };
+        let call_id = rand::random();
         self.call_id.store(call_id, Ordering::Relaxed);
         append(node, caller, self.name, subject, call_id).await
     }
@@ -110,10 +108,6 @@ pub(crate) async fn append(
     subject: String,
     call_id: u64,
 ) -> Result<(), ServerError> {
-    // Nodes of an earlier release cannot read audit entries.
-    if node.metadata().current().stored_format() < StoredFormat::CALLERS {
-        return Ok(());
-    }
     let note = AuditNote {
         at_ms: node.now().unix_ms(),
         caller: caller.to_owned(),

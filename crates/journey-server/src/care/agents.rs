@@ -10,7 +10,7 @@ use journey_node::router::route::Routed;
 use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
 use journey_proto::v1::care_service_client::{CLAIM_TASK, RELEASE_TASK};
-use journey_types::{EffectId, StoredFormat};
+use journey_types::EffectId;
 use sha2::{Digest as _, Sha256};
 use tonic::{Request, Response, Status};
 
@@ -57,7 +57,6 @@ pub(super) async fn assign(
     let mut request = request.into_inner();
     let id = task_id(node, &scope, &request.id)?;
     request.agent = Some(identify(&caller, &scope, request.agent.take())?);
-    node.must_store(StoredFormat::TASK_ASSIGNEES)?;
     let attempt = || assign_once(node, &scope, &request, &id, is_release);
     node.follow_moves(&scope, attempt).await.map(Response::new)
 }

@@ -7,7 +7,7 @@ use journey_node::layout::{Layout, Resize, found_groups};
 use journey_node::node::Node;
 use journey_node::producers::lag::find_lagging;
 use journey_proto::v1 as wire;
-use journey_types::{N_SLOTS, NodeId, StoredFormat};
+use journey_types::{N_SLOTS, NodeId};
 use tonic::Status;
 
 use super::status_poll::StatusPoll;
@@ -25,7 +25,6 @@ pub(super) async fn resize(
         if !plan.changed {
             return Ok(plan);
         }
-        node.must_store(StoredFormat::SLOT_MOVES)?;
         check_producers(node).await?;
         if request.dry_run {
             return Ok(plan);

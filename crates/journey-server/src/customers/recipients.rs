@@ -8,8 +8,8 @@ use journey_customer::CustomerState;
 use journey_node::error::ServerError;
 use journey_node::node::Node;
 use journey_proto::v1 as wire;
+use journey_types::WorkspaceId;
 use journey_types::report::{Dimension, Metric};
-use journey_types::{StoredFormat, WorkspaceId};
 use journey_wire::labels_from_wire;
 
 use super::message_log::check_journey;
@@ -27,8 +27,6 @@ impl<'r> Recipients<'r> {
         workspace: &WorkspaceId,
         asked: &'r wire::MessageFilter,
     ) -> Result<Self, ServerError> {
-        // A node of the previous release would ignore the filter and return all its customers.
-        node.must_store(StoredFormat::SAFEGUARDS)?;
         check_journey(&node.catalog(), workspace, &asked.journey)?;
         let mut metrics = Metric::OF_RECIPIENTS.into_iter();
         let Some(metric) = metrics.find(|it| it.as_str() == asked.metric) else {

@@ -13,7 +13,6 @@ use journey_node::limits::DRAFT_TEXT_SIZE_BYTES_MAX;
 use journey_node::node::{Node, within};
 use journey_node::paging::{Page, page_size, token_parts, token_text};
 use journey_proto::v1 as wire;
-use journey_types::StoredFormat;
 
 use super::stored::{Stored, digest};
 
@@ -65,7 +64,6 @@ impl Store<'_> {
         request: &wire::CreateDraftRequest,
     ) -> Result<wire::CreateDraftResponse, ServerError> {
         let latest = self.latest().await?;
-        self.node.must_store(StoredFormat::DRAFTS)?;
         let mut draft = self.empty_draft(request);
         draft.body.text.clone_from(&request.text);
         self.add_bases(&mut draft, &request.bases)?;

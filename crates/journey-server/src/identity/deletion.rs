@@ -11,7 +11,7 @@ use journey_node::ingest::ingest;
 use journey_node::node::Node;
 use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
-use journey_types::{Channel, CustomerKey, StoredFormat, Value, json_of_map};
+use journey_types::{Channel, CustomerKey, Value, json_of_map};
 use journey_wire::timestamp_to_wire;
 use tonic::{Code, Status};
 
@@ -30,7 +30,6 @@ pub async fn erase_customer(
     id: &str,
 ) -> Result<(), Status> {
     let key = requested_customer(workspace, id)?;
-    node.must_store(StoredFormat::IDENTITIES)?;
     let call = AuditedCall::new(Arc::clone(node), "Erase");
     let subject = format!("a customer of workspace {}", key.workspace);
     call.begin(node, caller, subject).await?;

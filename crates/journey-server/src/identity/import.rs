@@ -11,9 +11,7 @@ use journey_node::convert::requested_customer;
 use journey_node::error::ServerError;
 use journey_node::node::Node;
 use journey_proto::v1 as wire;
-use journey_types::{
-    AggregateId, CustomerKey, StoredFormat, Timestamp, Value, WorkspaceId, read_json,
-};
+use journey_types::{AggregateId, CustomerKey, Timestamp, Value, WorkspaceId, read_json};
 use ring::signature::KeyPair as _;
 use ring::signature::{ED25519, UnparsedPublicKey};
 use tonic::{Code, Status};
@@ -51,7 +49,7 @@ pub(super) async fn import(
         share.history.clear();
     }
     let has_summaries = person.iter().any(|it| !it.summaries.by_name.is_empty());
-    if (trusted == own && has_summaries) || node.must_store(StoredFormat::SAFEGUARDS).is_err() {
+    if trusted == own && has_summaries {
         share.summaries = Default::default();
     }
     let origin = format!("{named} of cluster {}", &trusted[..16]);

@@ -44,7 +44,6 @@ pub(crate) async fn publish(
     report: CheckReport,
     operation: Option<Vec<NewDocument>>,
 ) -> Result<wire::PublishJourneysResponse, ServerError> {
-    require_formats(node, &report)?;
     refuse_deleted_workspaces(catalog, &report)?;
     for document in report
         .documents
@@ -144,21 +143,6 @@ async fn staying_notes(
         ))
     };
     plans.into_iter().filter_map(|plan| note(plan)).collect()
-}
-
-/// Rejects documents that a node of an earlier release could not compile.
-fn require_formats(node: &Node, report: &CheckReport) -> Result<(), ServerError> {
-    let active = node.metadata().current().stored_format();
-    for document in &report.documents {
-        if let Some((key, format)) = document.required_format.filter(|it| it.1 > active) {
-            let reason = format!(
-                "{} `{}` uses `{key}`, which requires stored format {format}, but the cluster is on format {active}: upgrade every node, then run `journeyctl upgrade finalize`",
-                document.kind, document.id
-            );
-            return Err(ServerError::Precondition { reason });
-        }
-    }
-    Ok(())
 }
 
 fn refuse_deleted_workspaces(catalog: &Catalog, report: &CheckReport) -> Result<(), ServerError> {

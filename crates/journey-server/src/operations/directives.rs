@@ -162,14 +162,6 @@ fn condition_of(
         });
         ServerError::invalid_all(violations.collect())
     })?;
-    if let Some(syntax) = condition.newer_syntax()
-        && catalog.stored_format < journey_types::StoredFormat::DATES
-    {
-        let reason = format!(
-            "the filter uses `{syntax}`, which earlier releases cannot read: upgrade every node, then run `journeyctl upgrade finalize`"
-        );
-        return Err(ServerError::Precondition { reason });
-    }
     // An aggregate exists only if a document uses it, and covers only the longest window in use.
     let id = journey.as_str();
     let around = catalog.around(catalog.owners.of(DocumentKind::Journey, id));

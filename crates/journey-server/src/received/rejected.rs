@@ -11,7 +11,7 @@ use journey_node::received::erasure::{flush, remove_erased, remove_expired};
 use journey_node::router::scope::peer_request;
 use journey_proto::internal;
 use journey_proto::v1 as wire;
-use journey_types::{CustomerKey, StoredFormat};
+use journey_types::CustomerKey;
 use prost::Message as _;
 use tokio::time::timeout;
 use tonic::Status;
@@ -87,9 +87,6 @@ pub(super) async fn get(
 /// # Errors
 /// `UNAVAILABLE` if no responding node does, and another node does not respond.
 pub(crate) async fn names_customer(node: &Node, key: &CustomerKey) -> Result<bool, Status> {
-    if node.must_store(StoredFormat::TRACKING).is_err() {
-        return Ok(false);
-    }
     let request = internal::ReadRejectedRequest {
         filter: Some(wire::ReceivedEventFilter {
             workspace: key.workspace.to_string(),

@@ -7,7 +7,6 @@ use journey_consensus::MetadataState;
 use journey_model::{Catalog, CheckReport, CheckedDocument, DocumentKind};
 use journey_node::error::ServerError;
 use journey_node::node::Node;
-use journey_types::StoredFormat;
 use tonic::Status;
 
 use super::blockers::{Blockers, rejection};
@@ -30,7 +29,6 @@ impl<'p> Prune<'p> {
         &self,
         node: &Node,
     ) -> Result<(Vec<CheckedDocument>, Vec<String>), Status> {
-        node.must_store(StoredFormat::RETENTION)?;
         let mut missing = self.missing()?;
         let mut notes = Vec::new();
         if missing.is_empty() {

@@ -15,7 +15,7 @@ use journey_node::router::scope::RequestScope;
 use journey_partition::{CustomerScan, OperationPreview, ScannedCustomer};
 use journey_proto::v1 as wire;
 use journey_proto::v1::workspace_service_client::PREVIEW_RETENTION;
-use journey_types::{PartitionId, StoredFormat, WorkspaceId};
+use journey_types::{PartitionId, WorkspaceId};
 use tokio::time::Instant;
 use tonic::Status;
 
@@ -29,7 +29,6 @@ pub(super) async fn page(
     scope: &RequestScope,
     request: &wire::PreviewRetentionRequest,
 ) -> Result<wire::PreviewRetentionResponse, Status> {
-    node.must_store(StoredFormat::RETENTION)?;
     let first = first_slot(node, &request.page_token)?;
     let (number, after) = match first {
         Some(slot) => (node.partition_of_slot(slot).get(), String::new()),

@@ -2,7 +2,7 @@
 
 use journey_customer::{Address, SendClaim};
 use journey_model::{Catalog, SignupForm, Source, check};
-use journey_types::{CatalogRevision, ClusterKey, StoredFormat, TimeSpan, Timestamp};
+use journey_types::{CatalogRevision, ClusterKey, TimeSpan, Timestamp};
 
 use super::mailbox::{mailbox_of, n_unconfirmed, stamp};
 use super::proof_of_work::{challenge, has_zero_bits, is_solved};
@@ -28,8 +28,6 @@ topics: [ { purpose: news, label: News }, { purpose: tips, label: Tips } ]
 
 fn form() -> SignupForm {
     let report = check(&[Source::new("form.yaml", FORM)], &Catalog::default());
-    let format = report.documents[1].required_format;
-    assert_eq!(format, Some(("form", StoredFormat::SAFEGUARDS)));
     let documents = Vec::from_iter(report.documents.into_iter().map(|it| it.published(1)));
     let catalog = Catalog::build(CatalogRevision::default(), &documents).unwrap();
     catalog.forms["news"][0].clone()

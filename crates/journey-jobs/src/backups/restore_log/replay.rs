@@ -20,9 +20,7 @@ use journey_node::restore_hold::RestoreHold;
 use journey_node::router::scope::RequestScope;
 use journey_partition::{PartitionError, PartitionHandle};
 use journey_proto::v1 as wire;
-use journey_types::{
-    AddressId, ClusterKey, CustomerKey, Slot, StoredFormat, Timestamp, slot_of, with_sources,
-};
+use journey_types::{AddressId, ClusterKey, CustomerKey, Slot, Timestamp, slot_of, with_sources};
 use journey_wire::timestamp_to_wire;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -123,11 +121,7 @@ async fn erasure_requests(
         .filter_map(|it| Some((key_of(it, &it.subject)?, it.at_ms)));
     let (erased, partition, key) = (erased.collect(), partition.clone(), *node.cluster_key());
     let found = tokio::task::spawn_blocking(move || find_erased(&partition, &key, erased));
-    let mut found = found.await.map_err(internal)?.map_err(internal)?;
-    if node.must_store(StoredFormat::SAFEGUARDS).is_err() {
-        found.retain(|it| !it.0.customer.is_pseudonym());
-    }
-    Ok(found)
+    found.await.map_err(internal)?.map_err(internal)
 }
 
 fn find_erased(
@@ -344,12 +338,9 @@ impl RecoveryReplay {
                 changes.push((kind, id, setting.version, user.cloned()));
             }
         }
-        if self.node.must_store(StoredFormat::SAFEGUARDS).is_ok() {
-            let users = tokens.users.iter();
-            let lost = users.filter(|it| known.setting(SettingKind::User, it.0).is_none());
-            changes
-                .extend(lost.map(|(id, it)| (SettingKind::User, id.as_str(), 0, Some(it.clone()))));
-        }
+        let users = tokens.users.iter();
+        let lost = users.filter(|it| known.setting(SettingKind::User, it.0).is_none());
+        changes.extend(lost.map(|(id, it)| (SettingKind::User, id.as_str(), 0, Some(it.clone()))));
         for (kind, id, version, value) in changes {
             let metadata = self.node.metadata();
             metadata.set_setting(kind, id, version, value).await?;

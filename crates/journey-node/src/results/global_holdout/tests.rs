@@ -3,7 +3,7 @@
 use journey_customer::{Count, HoldoutMembership};
 use journey_model::{Source, check};
 use journey_proto::v1::arm_comparison::Verdict;
-use journey_types::{CatalogRevision, CustomerKey, Timestamp, draw};
+use journey_types::{CatalogRevision, CustomerKey, StoredFormat, Timestamp, draw};
 
 use super::*;
 
