@@ -17,7 +17,6 @@ mod demo;
 mod dev;
 mod files;
 mod log_level;
-mod log_targets;
 mod logging;
 mod mail_catcher;
 mod memory;

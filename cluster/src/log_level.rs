@@ -8,7 +8,6 @@ use parking_lot::Mutex;
 use tracing_subscriber::{EnvFilter, Registry, reload};
 
 use crate::config::{LogConfig, log_level_problem};
-use crate::log_targets::with_moved_targets;
 
 /// These client libraries log their traffic, including credentials and records, so they are always
 /// silenced. The sources report failures themselves.
@@ -39,7 +38,6 @@ pub(crate) fn of(config: &LogConfig) -> reload::Layer<EnvFilter, Registry> {
 
 /// Builds the filter for a validated level. Falls back to `info` if parsing fails.
 pub(crate) fn filter_of(level: &str) -> EnvFilter {
-    let level = with_moved_targets(level);
     EnvFilter::try_new(format!("{LOG_FILTER},{level},{SILENCED}"))
         .unwrap_or_else(|_| EnvFilter::new(format!("{LOG_FILTER},info,{SILENCED}")))
 }

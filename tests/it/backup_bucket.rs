@@ -106,7 +106,7 @@ async fn bucket_holds_backups_as_a_directory_does() -> anyhow::Result<()> {
     let ctl = Ctl::new(&server.programs(&key), node.address());
     let missing = ctl.run(&["backup", "create", "--to", "s3://nowhere"])?;
     assert!(missing.stderr.contains("NoSuchBucket"), "{missing:?}");
-    // Release 0.2.0 accepts such a prefix.
+    // A prefix can have empty segments and spaces.
     let place = "s3://backups/eu//my shop";
     let created = ctl.json(&["backup", "create", "--to", place])?;
     let name = created["name"].as_str().unwrap_or_default();

@@ -311,7 +311,7 @@ steps:
 content: hi
 variants: [ { channel: push, body: 'Dear {{ customer.id }} of {{ entry.properties.street }}' } ]
 ";
-    let config = "[log]\nlevel = \"info,journey_server=trace,journey_partition=trace,cluster=debug\"\nformat = \"json\"\n";
+    let config = "[log]\nlevel = \"info,journey_server=trace,journey_node=trace,journey_jobs=trace,journey_membership=trace,journey_partition=trace,cluster=debug\"\nformat = \"json\"\n";
     let world = World::start_with(config).await?;
     publish(&world.client, MESSAGE).await?;
     let street = journey_types::Value::Text("Secret Street 7".into());

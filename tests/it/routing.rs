@@ -410,7 +410,7 @@ async fn stream_directly(
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_stream_to_a_node_that_leads_no_more_goes_on_once() -> anyhow::Result<()> {
+async fn a_forwarded_stream_is_not_forwarded_again() -> anyhow::Result<()> {
     let cluster = ClusterProcess::start(&programs(), 3, PARTITIONS).await?;
     for at in 0..3 {
         // On a busy machine somebody else may lead in between.
@@ -421,11 +421,12 @@ async fn a_stream_to_a_node_that_leads_no_more_goes_on_once() -> anyhow::Result<
             (leaders(&cluster).await.ok()? == before).then_some((first, last))
         });
         let (first, last) = asked.await?;
-        assert_eq!(first.iter().find(|result| result.retry), None);
-        let refused: Vec<_> = last.iter().filter(|result| result.retry).collect();
-        assert!(!refused.is_empty(), "one node leads them all");
-        let reasons: BTreeSet<&str> = refused.iter().map(|result| &*result.reason).collect();
-        assert!(reasons.contains("NOT_LEADER"), "{reasons:?}");
+        for results in [first, last] {
+            let refused: Vec<_> = results.iter().filter(|result| result.retry).collect();
+            assert!(!refused.is_empty(), "one node leads them all");
+            let reasons: BTreeSet<&str> = refused.iter().map(|result| &*result.reason).collect();
+            assert!(reasons.contains("NOT_LEADER"), "{reasons:?}");
+        }
     }
     Ok(())
 }

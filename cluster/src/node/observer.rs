@@ -305,7 +305,6 @@ impl Rounds {
             }
             samples::of_actor(local, tolerates_leaderless, &mut found);
             if let Some(reason) = local.handle.stopped_if_free() {
-                // Nodes of version 0.2.0 parse the start of this text during a rolling upgrade.
                 stopped.push((*id, format!("partition {id} stopped: {reason}")));
             }
         }

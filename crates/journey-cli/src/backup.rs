@@ -78,7 +78,7 @@ pub(crate) fn progress_text(progress: &wire::BackupProgress) -> String {
     let partitions = counted(progress.partitions, "partition");
     let partitions = format!("{} of {partitions} written", progress.partitions_written);
     match progress.size_bytes {
-        // Nodes of release 0.2.0 report only the partitions.
+        // Nothing is written yet.
         0 => partitions,
         size => format!("{}%, {}, {partitions}", progress.percent, size_text(size)),
     }

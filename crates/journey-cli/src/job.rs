@@ -57,8 +57,7 @@ async fn list(nodes: &Nodes, node: Option<u64>, only_unhealthy: bool) -> anyhow:
         text += &format!("\n{} on node {}: {}", job.name, job.node, job.progress);
     }
     for node in &listed.unreported_nodes {
-        text +=
-            &format!("\nnode {node} reports no jobs: it is unreachable, or runs an older release");
+        text += &format!("\nnode {node} reports no jobs: it is unreachable");
     }
     let json = serde_json::to_value(&listed)?;
     Ok(Page { text, json })

@@ -70,7 +70,6 @@ pub(crate) async fn run(
         journey,
         range,
         interval: layout.interval.to_string(),
-        // The default list has names that a node of the previous release rejects.
         metrics: Vec::from_iter(request.options.metrics.iter().map(ToString::to_string)),
         group_by: layout.group_by.iter().map(ToString::to_string).collect(),
         filter: (filter.map(|(key, label)| (key.to_string(), label.clone()))).collect(),

@@ -52,26 +52,11 @@ pub struct ConsentRow {
 }
 
 impl ConsentRow {
-    /// The rows of a customer, ordered by purpose. A node of an earlier release reports only the
-    /// customer's own answers.
+    /// The rows of a customer, ordered by purpose.
     #[must_use]
     pub fn all(customer: &wire::Customer) -> Vec<Self> {
-        if !customer.consent_statuses.is_empty() {
-            return customer
-                .consent_statuses
-                .iter()
-                .cloned()
-                .map(Self::of)
-                .collect();
-        }
-        let answers = customer.consents.iter().map(|it| wire::ConsentStatus {
-            purpose: it.purpose.clone(),
-            channel: it.channel.clone(),
-            granted: it.granted,
-            source: "explicit".to_owned(),
-            since: it.answered_at,
-        });
-        answers.map(Self::of).collect()
+        let statuses = customer.consent_statuses.iter().cloned();
+        statuses.map(Self::of).collect()
     }
 
     fn of(mut status: wire::ConsentStatus) -> Self {

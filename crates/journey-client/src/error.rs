@@ -91,12 +91,6 @@ impl ClientError {
         matches!(self, Self::Refused { status } if status.code() == Code::NotFound)
     }
 
-    /// Whether a node runs a release that lacks the call.
-    #[must_use]
-    pub fn is_unimplemented(&self) -> bool {
-        matches!(self, Self::Refused { status } if status.code() == Code::Unimplemented)
-    }
-
     /// Whether the caller's token does not allow the call.
     #[must_use]
     pub fn is_permission_denied(&self) -> bool {

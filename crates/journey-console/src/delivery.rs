@@ -96,7 +96,7 @@ fn whole(status: &wire::DeliveryStatus, names: &Names, may_change: bool) -> Mark
         div {
             @if !silent.is_empty() {
                 p.callout.warn {
-                    "Partial result. These nodes are unreachable or run an earlier release: " (silent.join(", ")) "."
+                    "Partial result. These nodes are unreachable: " (silent.join(", ")) "."
                 }
             }
             @for problem in problems(status) { p.callout.bad { (problem) } }

@@ -123,8 +123,6 @@ impl Fetcher {
                     .await
                 {
                     Ok(()) => continue,
-                    // A release without an archive.
-                    Err(status) if status.code() == Code::Unimplemented => continue,
                     Err(status) => {
                         tracing::debug!(partition_id = partition.get(), %status, "archive not fetched");
                         self.silent

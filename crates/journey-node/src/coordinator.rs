@@ -8,7 +8,7 @@
 //! ```
 //!
 //! A node that has no recent value computes the value itself. This one rule covers a lost quorum, a
-//! network split, a coordinator that fails to compute, and a coordinator of an earlier release.
+//! network split, and a coordinator that fails to compute.
 
 pub mod board;
 

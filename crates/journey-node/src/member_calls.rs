@@ -121,29 +121,11 @@ pub async fn report(
     Ok(client.report(request).await?.into_inner())
 }
 
-/// Asks a partition's leader to journal a backup's mark, and returns the snapshot stream.
+/// Asks a partition's leader to journal a backup's mark. The leader then waits for the requests of
+/// the returned sender.
 ///
 /// # Errors
 /// When the node is unreachable, times out or cannot journal the mark.
-pub async fn back_up_partition(
-    dialer: &Dialer,
-    address: &str,
-    request: wire::BackUpPartitionRequest,
-) -> Result<Streaming<wire::BackupPart>, Status> {
-    let marked = async {
-        let mut client = connect(dialer, address).await?;
-        let mut parts = client.back_up_partition(request).await?.into_inner();
-        let first = parts.message().await?;
-        first.ok_or_else(|| Status::unavailable("the node sent nothing"))?;
-        Ok(parts)
-    };
-    within_mark_wait(marked).await
-}
-
-/// Like [`back_up_partition`], but the node then waits for the requests of the returned sender.
-///
-/// # Errors
-/// As [`back_up_partition`], and `UNIMPLEMENTED` from a node of an earlier release.
 pub async fn write_backup_partition(
     dialer: &Dialer,
     address: &str,

@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use journey_analysis::forecasts::limits::PAGES_AT_ONCE_MAX;
 use journey_analysis::forecasts::page::Question;
-use journey_node::error::ServerError;
 use journey_node::limits::FORWARD_ANSWER_SIZE_BYTES_MAX;
 use journey_node::node::Node;
 use journey_node::router::route::Routed;
@@ -13,7 +12,7 @@ use journey_proto::v1 as wire;
 use journey_proto::v1::forecast_service_client::ForecastServiceClient;
 use journey_proto::v1::forecast_service_server::ForecastService;
 use tokio::sync::Semaphore;
-use tonic::{Code, Request, Response, Status};
+use tonic::{Request, Response, Status};
 
 use crate::audiences::may_see_personal_data;
 use crate::operations::edit::planned_catalog;
@@ -44,7 +43,7 @@ impl ForecastApi {
             scope.workspaces.mark(&mut request);
             let mut service = ForecastServiceClient::new(channel)
                 .max_decoding_message_size(FORWARD_ANSWER_SIZE_BYTES_MAX);
-            async move { service.forecast(request).await.map_err(of_old_node) }
+            async move { service.forecast(request).await }
         };
         match node.route_with(scope, partition, call).await? {
             Routed::Local(handle) => {
@@ -56,16 +55,6 @@ impl ForecastApi {
             Routed::Forwarded(response) => Ok(response),
         }
     }
-}
-
-/// An earlier release lacks the service. Without this, the call would look like an outage.
-fn of_old_node(status: Status) -> Status {
-    if status.code() != Code::Unimplemented {
-        return status;
-    }
-    let reason = "a node of an earlier release leads a partition; upgrade all nodes first";
-    let reason = reason.to_owned();
-    ServerError::Precondition { reason }.into()
 }
 
 #[tonic::async_trait]

@@ -52,7 +52,7 @@ pub fn restore_source(backup: &str) -> String {
 }
 
 impl FindingSubject {
-    /// Returns the subject of a finding from a node of any version.
+    /// Returns the subject of a finding.
     #[must_use]
     pub fn of(finding: &wire::Finding) -> Self {
         match Component::try_from(finding.component) {
@@ -65,21 +65,7 @@ impl FindingSubject {
             Ok(Component::Delivery) => Self::Delivery,
             Ok(Component::Channel) => Self::Channel,
             Ok(Component::Backup) => Self::Backup,
-            Ok(Component::Unspecified) => Self::of_untyped(finding),
-            Err(_) => Self::Unknown,
-        }
-    }
-
-    /// Nodes up to version 0.2.0 send only text. Those versions are released, so it cannot change.
-    fn of_untyped(finding: &wire::Finding) -> Self {
-        let node = |text: &str| text.strip_prefix("node ")?.parse::<u64>().ok();
-        match finding.subject.split(' ').next() {
-            Some("partitions") => Self::Partitions,
-            Some("metadata") => {
-                let replica = finding.text.split(':').next().and_then(node);
-                replica.map_or(Self::Metadata, Self::MetadataReplica)
-            }
-            _ => node(&finding.subject).map_or(Self::Unknown, Self::Node),
+            Ok(Component::Unspecified) | Err(_) => Self::Unknown,
         }
     }
 

@@ -5,13 +5,11 @@ use journey_proto::v1 as wire;
 /// Lists the slot ranges of a partition, with `separator` between the first and last slot of each.
 #[must_use]
 pub fn slots_text(partition: &wire::Partition, separator: &str) -> String {
-    let text = |first: u32, last: u32| format!("{first}{separator}{last}");
-    let ranges = partition.slot_ranges.iter();
-    let ranges: Vec<_> = ranges.map(|it| text(it.first_slot, it.last_slot)).collect();
-    match partition.last_slot {
-        _ if !ranges.is_empty() => ranges.join(", "),
-        0 => "none".to_owned(),
-        // Nodes up to version 0.2.0 send only one range.
-        last => text(partition.first_slot, last),
+    if partition.slot_ranges.is_empty() {
+        return "none".to_owned();
     }
+    let text =
+        |range: &wire::SlotRange| format!("{}{separator}{}", range.first_slot, range.last_slot);
+    let ranges: Vec<_> = partition.slot_ranges.iter().map(text).collect();
+    ranges.join(", ")
 }

@@ -101,6 +101,6 @@ async fn the_page_shows_who_delivers_on_every_node() -> anyhow::Result<()> {
     drop(session);
     tab.wait_for_text("No workers are connected").await?;
     cluster.node(1).kill()?;
-    tab.wait_for_text(&format!("an earlier release: {other}."))
+    tab.wait_for_text(&format!("are unreachable: {other}."))
         .await
 }

@@ -18,7 +18,7 @@ use journey_proto::v1::audience_service_client::AudienceServiceClient;
 use journey_types::{AddressId, Channel, N_SLOTS, Slot, Value, WorkspaceId};
 use journey_wire::deduplicate_audience;
 use tokio::time::Instant;
-use tonic::{Code, Status};
+use tonic::Status;
 
 use super::archived_events::ArchivedEvents;
 use super::history::{Backfill, check_segments, is_backfilling, new_aggregates};
@@ -249,7 +249,7 @@ impl Count<'_> {
             let request = peer_request(request.clone(), &[partition]);
             async move {
                 let mut service = AudienceServiceClient::new(channel);
-                service.count_audience(request).await.map_err(of_old_node)
+                service.count_audience(request).await
             }
         };
         let other: wire::CountAudienceResponse = self.node.forward(partition, leader, call).await?;
@@ -283,18 +283,6 @@ fn address_hash(address: AddressId) -> u64 {
     u64::from_be_bytes(*address.bytes().last_chunk().expect("an id has ten bytes"))
 }
 
-/// An earlier release lacks the service. Without this, the call would look like an outage.
-#[must_use]
-pub fn of_old_node(status: Status) -> Status {
-    if status.code() != Code::Unimplemented {
-        return status;
-    }
-    let reason = "a node of an earlier release leads a partition, so the audience cannot be \
-                  counted; upgrade all nodes first";
-    let reason = reason.to_owned();
-    ServerError::Precondition { reason }.into()
-}
-
 fn member(state: &CustomerState) -> wire::AudienceMember {
     let text = |name: &str| state.profile.traits.get(name).and_then(Value::as_text);
     let parts: Vec<&str> = ["first_name", "last_name"]
@@ -306,18 +294,5 @@ fn member(state: &CustomerState) -> wire::AudienceMember {
         customer_id: state.key.customer.to_string(),
         name: short(text("name").unwrap_or(&parts.join(" "))),
         email: short(text("email").unwrap_or_default()),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_node_without_the_service_fails_the_count_with_a_reason() {
-        let status = of_old_node(Status::unimplemented(""));
-        assert_eq!(status.code(), Code::FailedPrecondition);
-        assert!(status.message().contains("earlier release"), "{status}");
-        assert_eq!(of_old_node(Status::aborted("")).code(), Code::Aborted);
     }
 }

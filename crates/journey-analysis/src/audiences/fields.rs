@@ -13,7 +13,7 @@ use journey_proto::v1::audience_service_client::AudienceServiceClient;
 use journey_proto::v1::{self as wire, FieldType};
 use journey_types::{DEFAULT_TRAITS, Lsn, Value, WorkspaceId};
 use tokio::time::{Instant, timeout};
-use tonic::{Code, Response, Status};
+use tonic::Status;
 
 use super::limits::{
     DETAILS_SIZE_BYTES_MAX, EXAMPLE_SIZE_BYTES_MAX, EXAMPLES_MAX, FIELD_CUSTOMERS_MAX,
@@ -48,16 +48,9 @@ pub async fn list(
     let workspace = admitted_workspace(scope, &request.workspace)?;
     let scatter = node.scatter(scope).await?;
     let call = |channel, request| async move {
-        match AudienceServiceClient::new(channel)
+        AudienceServiceClient::new(channel)
             .list_fields(request)
             .await
-        {
-            // The partitions of an earlier release are left out of the sample.
-            Err(status) if status.code() == Code::Unimplemented => {
-                Ok(Response::new(wire::ListFieldsResponse::default()))
-            }
-            answer => answer,
-        }
     };
     let mut sample = Sample::default();
     sample.add_catalog(node.catalog().within(&workspace));

@@ -65,7 +65,7 @@ pub fn answer(
     })
 }
 
-/// Whether the request asks only for the latest entries, as in the first release.
+/// Whether the request asks only for the latest entries.
 fn is_plain(request: &wire::GetTimelineRequest) -> bool {
     request.journey.is_empty()
         && request.since.is_none()

@@ -29,7 +29,11 @@ fn partition() -> wire::Partition {
         last_index: 92,
         first_slot: 768,
         last_slot: 1_023,
-        slot_ranges: Vec::new(),
+        slot_ranges: vec![wire::SlotRange {
+            first_slot: 768,
+            last_slot: 1_023,
+            partition: 3,
+        }],
         replicas: vec![
             wire::PartitionReplica {
                 leads: true,

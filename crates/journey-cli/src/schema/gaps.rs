@@ -53,13 +53,8 @@ pub(super) async fn run(
     let mut gaps: Vec<Gap> = Vec::new();
     for listed in skip_reasons {
         let (journey, skip_reason) = (listed.journey, listed.obstacle.unwrap_or_default());
-        // Nodes up to version 0.2.0 send the cause only as a part of the text.
-        let cause = match skip_reason.detail.as_str() {
-            "" => &skip_reason.text,
-            detail => detail,
-        };
-        let Some(path) =
-            absent_path(cause).filter(|_| catalog.journeys.contains_key(journey.as_str()))
+        let Some(path) = absent_path(&skip_reason.detail)
+            .filter(|_| catalog.journeys.contains_key(journey.as_str()))
         else {
             continue;
         };

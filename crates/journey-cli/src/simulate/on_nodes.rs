@@ -1,6 +1,6 @@
 //! Replays of the archive, on the nodes or in this process.
 
-use journey_client::{Client, timestamp_to_wire, wire, wire_to_timestamp};
+use journey_client::{timestamp_to_wire, wire, wire_to_timestamp};
 use journey_dry_run::{
     Compiled, Notice, ReplayQuestion, SimulationOptions, SimulationReport, SimulationTotals, play,
 };
@@ -93,11 +93,7 @@ impl ArchiveReplay<'_> {
             client.analyze_archive(request).await?
         };
         let Some(done) = done else {
-            if !lacks_archive_role(&client).await {
-                remark(
-                    "replaying locally; `--run-on nodes` gives an approximate result or the reason",
-                );
-            }
+            remark("replaying locally; `--run-on nodes` gives an approximate result or the reason");
             return Ok(None);
         };
         // Without events, there are no totals.
@@ -112,12 +108,4 @@ impl ArchiveReplay<'_> {
         }
         Ok(totals)
     }
-}
-
-/// Whether a local replay will be denied too. A denied analysis does not show that, because an
-/// earlier release denies every call that it does not know.
-async fn lacks_archive_role(client: &Client) -> bool {
-    let may_read = |role| matches!(role, wire::Role::Care | wire::Role::Admin);
-    let caller = client.get_caller(wire::GetCallerRequest {}).await;
-    caller.is_ok_and(|it| !it.name.is_empty() && !it.roles().any(may_read))
 }

@@ -25,8 +25,8 @@ pub struct ArchiveAnalysis {
 
 impl Client {
     /// Runs an analysis on the nodes, without a deadline. Returns `None` if the caller should read
-    /// the archive instead: a node is of an earlier release or has failed, or the analysis is too
-    /// large for it.
+    /// the archive instead: a node has failed, does not know the analysis, or cannot hold it in
+    /// memory.
     ///
     /// # Errors
     /// [`ClientError::Refused`] with the node's reason and details.
@@ -40,11 +40,10 @@ impl Client {
         if request.question.len() > QUESTION_SIZE_BYTES_MAX {
             return Ok(None);
         }
-        // An earlier release denies unknown calls to every role except admin.
-        let is_unknown =
-            |it: &Status| matches!(it.code(), Code::Unimplemented | Code::PermissionDenied);
         match self.receive_analysis(request).await {
-            Err(ClientError::Refused { status }) if is_unknown(&status) => Ok(None),
+            Err(ClientError::Refused { status }) if status.code() == Code::Unimplemented => {
+                Ok(None)
+            }
             Err(error) if error.is_retryable() => Ok(None),
             received => received.map(Some),
         }

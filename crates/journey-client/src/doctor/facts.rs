@@ -141,10 +141,7 @@ async fn settings(client: &Client, node: u64) -> Fact<wire::NodeSettings> {
     let parts = vec![Part::Configuration.into()];
     let response = client.diagnose(wire::DiagnoseRequest { node, parts }).await;
     let response = response.map_err(unreadable)?;
-    response.settings.ok_or_else(|| {
-        let detail = format!("release {} does not report its settings", response.release);
-        Problem::unchecked(detail, "upgrade the node")
-    })
+    Ok(response.settings.unwrap_or_default())
 }
 
 async fn sender(

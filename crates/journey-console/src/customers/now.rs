@@ -59,10 +59,6 @@ fn row(instance: &Instance, names: &Names, progress: Option<&InstanceProgress>) 
 
 /// The waits of an instance without their times, which have their own column.
 fn reason(instance: &Instance) -> String {
-    if instance.waits.is_empty() {
-        // A node of version 0.2.0 has answered.
-        return instance.waits_for.clone();
-    }
     let waits = instance
         .waits
         .iter()

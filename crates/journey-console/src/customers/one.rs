@@ -4,13 +4,11 @@
 use futures::{join, try_join};
 use journey_client::wire::{
     Customer, CustomerEmotion, ExplainCustomerRequest, ExplainCustomerResponse, GetCustomerRequest,
-    GetTimelineRequest, GetTimelineResponse, IdentifierRequest, ListInstancesRequest,
-    ListSetAsideRequest, ParkedCustomer, SetAsideFilter,
+    GetTimelineRequest, GetTimelineResponse, IdentifierRequest, ListSetAsideRequest,
+    ParkedCustomer, SetAsideFilter,
 };
 use journey_client::wire::{CustomerInbox, GetInboxRequest};
-use journey_client::wire::{
-    GetCustomerJourneyMapRequest, GetCustomerJourneyMapResponse, InstanceProgress,
-};
+use journey_client::wire::{GetCustomerJourneyMapRequest, GetCustomerJourneyMapResponse};
 use journey_client::{Client, ClientError, read_map};
 use journey_model::{Normaliser, Policies};
 use maud::{Markup, html};
@@ -60,7 +58,11 @@ impl Known {
             customer_id: id.to_owned(),
             read: None,
         });
-        let instances = journey_map(client, workspace, id);
+        let instances = client.get_customer_journey_map(GetCustomerJourneyMapRequest {
+            workspace: workspace.to_owned(),
+            customer_id: id.to_owned(),
+            ..Default::default()
+        });
         let emotion = client.get_emotion(IdentifierRequest {
             workspace: workspace.to_owned(),
             customer_id: id.to_owned(),
@@ -113,37 +115,6 @@ impl Known {
             names,
         })
     }
-}
-
-/// During an upgrade, the customer's node may only be able to list the instances.
-async fn journey_map(
-    client: &Client,
-    workspace: &str,
-    id: &str,
-) -> Result<GetCustomerJourneyMapResponse, ClientError> {
-    let map = client.get_customer_journey_map(GetCustomerJourneyMapRequest {
-        workspace: workspace.to_owned(),
-        customer_id: id.to_owned(),
-        ..Default::default()
-    });
-    let map = map.await;
-    if !map.as_ref().is_err_and(ClientError::is_unimplemented) {
-        return map;
-    }
-    let listed = client.list_instances(ListInstancesRequest {
-        workspace: workspace.to_owned(),
-        customer_id: id.to_owned(),
-        ..Default::default()
-    });
-    let listed = listed.await?;
-    let instances = listed.instances.into_iter().map(|it| InstanceProgress {
-        instance: Some(it),
-        ..Default::default()
-    });
-    Ok(GetCustomerJourneyMapResponse {
-        instances: instances.collect(),
-        next_page_token: listed.next_page_token,
-    })
 }
 
 async fn explain(

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use journey_client::wire::{
-    CapUse, Consent, ConsentStatus, Customer, CustomerMessage, ExplainCustomerResponse,
-    GetTimelineResponse, HistoryAggregate, Instance, JourneyExplanation, ListCustomersResponse,
-    MessageStatus, ParkedCustomer, Suppression, TimelineEntry,
+    CapUse, ConsentStatus, Customer, CustomerMessage, ExplainCustomerResponse, GetTimelineResponse,
+    HistoryAggregate, Instance, JourneyExplanation, ListCustomersResponse, MessageStatus,
+    ParkedCustomer, Suppression, TimelineEntry,
 };
 use journey_client::{struct_from_map, timestamp_to_wire};
 use journey_types::{Timestamp, Value};
@@ -60,11 +60,12 @@ fn customer() -> Customer {
             ..Default::default()
         }],
         updated_at: at("2026-12-20T12:00:00Z"),
-        consents: vec![Consent {
+        consent_statuses: vec![ConsentStatus {
             purpose: TYPED.to_owned(),
             channel: TYPED.to_owned(),
             granted: true,
-            answered_at: None,
+            source: "explicit".to_owned(),
+            since: None,
         }],
         devices: vec![journey_client::wire::CustomerDevice {
             id: TYPED.to_owned(),

@@ -11,7 +11,6 @@ use journey_node::layout::Layout;
 use journey_node::{marked_partition, member_calls};
 use journey_proto::internal as wire;
 use journey_types::{BackupMark, NodeId, PartitionId, SlotMap, Timestamp};
-use tonic::Code;
 
 use super::base::Base;
 use super::remote::RemotePartition;
@@ -156,18 +155,9 @@ impl Backups {
             changed_since_ms: changed_since.map_or(0, Timestamp::unix_ms),
         };
         let opened = member_calls::write_backup_partition(&self.dialer, &address, request).await;
-        let source = match opened {
-            Ok((requests, parts)) => {
-                let remote = RemotePartition::new(node, partition, requests, parts);
-                Ok(Source::Remote(Box::new(remote)))
-            }
-            Err(status) if status.code() == Code::Unimplemented => {
-                let parts = member_calls::back_up_partition(&self.dialer, &address, request).await;
-                parts.map(marked_partition::receive).map(Source::Chunks)
-            }
-            Err(status) => Err(status),
-        };
-        source.map_err(|status| status.message().to_owned())
+        let (requests, parts) = opened.map_err(|status| status.message().to_owned())?;
+        let remote = RemotePartition::new(node, partition, requests, parts);
+        Ok(Source::Remote(Box::new(remote)))
     }
 }
 

@@ -32,9 +32,8 @@ impl Job for AbandonedClaims {
             .values()
             .filter(|it| it.has_inherited_claims())
             .collect();
-        if !heirs.is_empty()
-            && let Some(before) = self.idle_before().await
-        {
+        if !heirs.is_empty() {
+            let before = self.idle_before().await;
             heirs.iter().for_each(|it| it.release_claims(before));
         }
         Next::After(CHECK_INTERVAL)
@@ -42,8 +41,8 @@ impl Job for AbandonedClaims {
 }
 
 impl AbandonedClaims {
-    /// `None` if a node of an earlier release responds, because it does not report its attempts.
-    async fn idle_before(&self) -> Option<Timestamp> {
+    /// No connector of a responding node is working on a claim from before this time.
+    async fn idle_before(&self) -> Timestamp {
         let (source, metadata) = (self.0.status_source(), self.0.metadata().current());
         let started_before = self.0.now().minus(START_DELAY_MAX);
         let own = source.own();
@@ -53,9 +52,10 @@ impl AbandonedClaims {
         let asks: Vec<_> = others
             .map(|it| source.ask(it.place.peer_address.clone()))
             .collect();
-        let mut reports = join_all(asks).await.into_iter().flatten().chain([own]);
-        reports.try_fold(started_before, |before, report| {
-            Some(before.min(Timestamp::from_unix_ms(report.connectors_idle_before_ms?)))
-        })
+        let reports = join_all(asks).await.into_iter().flatten().chain([own]);
+        reports
+            .filter_map(|report| report.connectors_idle_before_ms)
+            .map(Timestamp::from_unix_ms)
+            .fold(started_before, Timestamp::min)
     }
 }

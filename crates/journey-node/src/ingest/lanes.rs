@@ -44,23 +44,12 @@ use crate::shares::ShareGuard;
 pub struct StreamLanes {
     node: Arc<Node>,
     scope: RequestScope,
-    /// The scope that selects routes: see [`routing_scope`].
-    routing_scope: RequestScope,
     /// Its slot map decides which events share an order.
     layout: Arc<Layout>,
     /// Whether slots may move, or have moved since [`Self::layout`].
     is_resizing: bool,
     orders: BTreeMap<PartitionId, PartitionOrder>,
     lanes: BTreeMap<Leader, Lane>,
-}
-
-/// A node of release 0.2.0 does not resend rejected events. Its lane is therefore routed like a
-/// client's stream, so that the events reach the new leader.
-fn routing_scope(scope: &RequestScope) -> RequestScope {
-    RequestScope {
-        is_forwarded: scope.is_forwarded && !scope.may_go_on,
-        ..scope.clone()
-    }
 }
 
 /// The order of one partition.
@@ -162,7 +151,6 @@ impl StreamLanes {
             layout: node.layout(),
             is_resizing: false,
             node,
-            routing_scope: routing_scope(&scope),
             scope,
             orders: BTreeMap::new(),
             lanes: BTreeMap::new(),
@@ -186,7 +174,7 @@ impl StreamLanes {
 
     /// Whether local shares must go through [`Self::submit_resendable`].
     pub(super) const fn resends_here(&self) -> bool {
-        self.is_resizing && !self.routing_scope.is_forwarded
+        self.is_resizing && !self.scope.is_forwarded
     }
 
     /// Adopts the node's layout if the order allows it. Returns `false` if the events in flight must
@@ -230,7 +218,7 @@ impl StreamLanes {
         };
         let mut in_flight = self.orders.iter().filter(|(_, order)| order.is_under_way());
         in_flight.all(|(partition, order)| {
-            order.route == Some(current_route(&self.node, &self.routing_scope, *partition))
+            order.route == Some(current_route(&self.node, &self.scope, *partition))
                 && !(order.is_resent_here && order.here.is_broken())
                 && !matches!(&order.route, Some(Route::There(leader)) if is_retired(leader))
         })
@@ -242,7 +230,7 @@ impl StreamLanes {
         partition: PartitionId,
         first: &wire::CustomerEvent,
     ) -> Route {
-        let (node, scope) = (&self.node, &self.routing_scope);
+        let (node, scope) = (&self.node, &self.scope);
         let order = self.orders.entry(partition).or_default();
         order.route(first, node.now(), || current_route(node, scope, partition))
     }

@@ -34,8 +34,6 @@ pub const FROM_PEER: &str = "journey-peer";
 pub struct RequestScope {
     /// Whether the request was forwarded. If so, it is rejected for partitions led elsewhere.
     pub is_forwarded: bool,
-    /// Whether the request may be forwarded once more if it cannot be rejected.
-    pub(crate) may_go_on: bool,
     /// The target partitions, or `None` for all.
     pub(crate) only: Option<BTreeSet<PartitionId>>,
     /// The workspaces that the request may access. A forwarding node has already checked them.
@@ -49,13 +47,10 @@ impl RequestScope {
     /// When the list of workspaces or partitions is malformed.
     pub fn of(metadata: &MetadataMap) -> Result<Self, ServerError> {
         let workspaces = Workspaces::of(metadata)?;
-        let scope = metadata.get(FORWARDED);
-        let (is_forwarded, may_go_on) =
-            (scope.is_some(), scope.is_some_and(|scope| scope == FIRST));
+        let is_forwarded = metadata.contains_key(FORWARDED);
         let Some(named) = metadata.get(FORWARDED_PARTITIONS).filter(|_| is_forwarded) else {
             return Ok(Self {
                 is_forwarded,
-                may_go_on,
                 only: None,
                 workspaces,
             });
@@ -73,7 +68,6 @@ impl RequestScope {
         let only = Some(only);
         Ok(Self {
             is_forwarded,
-            may_go_on,
             only,
             workspaces,
         })
@@ -87,7 +81,8 @@ impl RequestScope {
     /// As [`Self::of`].
     pub fn of_ingest(metadata: &MetadataMap, layout: &Layout) -> Result<Self, ServerError> {
         let mut scope = Self::of(metadata)?;
-        let may_be_stale = layout.resize.is_some() || (layout.n_moves > 0 && scope.may_go_on);
+        let ignores_ranges = metadata.get(FORWARDED).is_some_and(|hop| hop == FIRST);
+        let may_be_stale = layout.resize.is_some() || (layout.n_moves > 0 && ignores_ranges);
         if may_be_stale && !metadata.contains_key(FROM_PEER) {
             scope.is_forwarded = false;
         }

@@ -389,8 +389,7 @@ fn retry_at(node: &Node, retry_after: Option<&pbjson_types::Duration>) -> Timest
     node.now().plus(TimeSpan::from_ms(ms.max(0)))
 }
 
-/// The answer of a call or task, if it can be stored. The client libraries of version 0.2.0
-/// recognize these errors by their first words.
+/// The answer of a call or task, if it can be stored.
 fn answer(outcome: &wire::Outcome) -> Result<Value, String> {
     let value = read_value(outcome.answer.clone(), &outcome.answer_json)
         .map_err(|wrong| format!("answer_json {wrong}"))?;

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use journey_analysis::audiences::count::{check_sendable, of_old_node};
+use journey_analysis::audiences::count::check_sendable;
 use journey_analysis::requests::{admitted_workspace, no_journey};
 use journey_customer::CustomerState;
 use journey_model::{Catalog, EntryTrigger, Plan};
@@ -113,7 +113,7 @@ impl Call<'_> {
             request.get_mut().page_token = token_of_slot(first);
             self.scope.workspaces.mark(&mut request);
             let mut service = AudienceServiceClient::new(channel);
-            async move { service.proofread(request).await.map_err(of_old_node) }
+            async move { service.proofread(request).await }
         };
         let handle = match node.route_with(self.scope, partition, call).await? {
             Routed::Local(handle) => handle,

@@ -74,12 +74,6 @@ fn stuck_at(poll: &StatusPoll, node: NodeId, partition: PartitionId) -> Vec<Stri
     let Some(Ok(report)) = poll.nodes.get(&node).map(|node| &node.report) else {
         return Vec::new();
     };
-    if report.typed_problems.is_empty() {
-        // Nodes up to version 0.2.0 name the partition only in the text.
-        let names = [":", " stopped:"].map(|end| format!("partition {partition}{end}"));
-        let is_named = |text: &&String| names.iter().any(|name| text.contains(name));
-        return report.problems.iter().filter(is_named).cloned().collect();
-    }
     let problems = report.typed_problems.iter();
     let problems = problems.filter(|problem| problem.partition == Some(partition.get()));
     problems.map(|problem| problem.text.clone()).collect()
@@ -122,8 +116,6 @@ pub(super) fn health_of(findings: &[wire::Finding]) -> ClusterHealth {
     worst.unwrap_or(ClusterHealth::Healthy)
 }
 
-/// `journeyctl` 0.2.0 recognizes a node by the label `node N`, so the label must not change. The
-/// same applies to `metadata`, and to the `node N:` that starts the text about its replica.
 fn about_node(node: NodeId, severity: ClusterHealth, text: String, advice: &str) -> wire::Finding {
     FindingSubject::Node(node.get()).finding(severity, format!("node {node}"), text, advice)
 }

@@ -5,7 +5,7 @@ use journey_node::node::Node;
 use journey_proto::internal::NodeReport;
 use journey_proto::v1 as wire;
 use journey_types::NodeId;
-use tonic::{Code, Status};
+use tonic::Status;
 
 use super::node_state::no_node;
 use super::status_poll::{PolledNode, StatusPoll};
@@ -67,12 +67,6 @@ fn may_drain(poll: &StatusPoll, id: NodeId) -> Result<&PolledNode, ServerError> 
 }
 
 fn refused(id: NodeId, status: &Status) -> ServerError {
-    if status.code() == Code::Unimplemented {
-        let reason = format!(
-            "node {id} runs a release that transfers leadership only when it is stopped (SIGTERM)"
-        );
-        return ServerError::Precondition { reason };
-    }
     let reason = format!("the request to node {id} failed: {}", status.message());
     ServerError::Unavailable { reason }
 }

@@ -66,9 +66,7 @@ pub(super) async fn ask_all<'a, R>(
 }
 
 fn note(node: NodeId, status: &Status) -> String {
-    let cause = if status.code() == Code::Unimplemented {
-        "runs an earlier release".to_owned()
-    } else if [Code::FailedPrecondition, Code::Internal].contains(&status.code()) {
+    let cause = if [Code::FailedPrecondition, Code::Internal].contains(&status.code()) {
         format!("reports an error ({})", status.message())
     } else {
         "does not respond".to_owned()

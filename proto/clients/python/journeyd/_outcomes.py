@@ -100,7 +100,7 @@ class Outcomes:
             outcome = self._sent.pop(name, None)
             if outcome is None or result.status != api.OutcomeResult.STATUS_REJECTED:
                 continue
-            if outcome.answer_json and _rejects_answer(result):
+            if outcome.answer_json and result.cause == api.OutcomeResult.CAUSE_INVALID_ANSWER:
                 self._add(_unusable(outcome, result.reason))
             else:
                 log.warning("the outcome of an effect is not recorded: %s", result.reason)
@@ -114,13 +114,6 @@ class Outcomes:
         if not self._is_told:
             self._is_told = True
             self._loop.call_soon_threadsafe(self.ready.set)
-
-
-def _rejects_answer(result: api.OutcomeResult) -> bool:
-    if result.cause == api.OutcomeResult.CAUSE_UNSPECIFIED:
-        # Nodes up to version 0.2.0 send only the text.
-        return result.reason.startswith(("the answer ", "answer_json "))
-    return result.cause == api.OutcomeResult.CAUSE_INVALID_ANSWER
 
 
 def _answer(value: object) -> str:

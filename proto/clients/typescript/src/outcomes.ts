@@ -94,11 +94,7 @@ export class Outcomes {
       const outcome = this.#sent.get(name);
       this.#sent.delete(name);
       if (!outcome || result.status !== Status.REJECTED) continue;
-      // Nodes up to version 0.2.0 send only the text.
-      const rejectsAnswer =
-        result.cause === Cause.UNSPECIFIED
-          ? /^(the answer|answer_json) /.test(result.reason)
-          : result.cause === Cause.INVALID_ANSWER;
+      const rejectsAnswer = result.cause === Cause.INVALID_ANSWER;
       if (outcome.answerJson && rejectsAnswer) this.#addUnusable(outcome, result.reason);
       else this.warn(`the outcome of an effect is not recorded: ${result.reason}`);
     }

@@ -95,11 +95,11 @@ fn moves_elections_and_other_nodes_are_waited_for() {
     partitions[0].leader_node = 0;
     partitions[1].replicas[3].role = Role::Joining.into();
     partitions[1].replicas[3].votes = false;
-    status.findings = ["node 2", "node 3"]
-        .map(|subject| wire::Finding {
-            subject: subject.to_owned(),
-            text: "its clock is 2s ahead of most nodes".to_owned(),
-            ..Default::default()
+    status.findings = [2, 3]
+        .map(|node| {
+            let text = "its clock is 2s ahead of most nodes".to_owned();
+            let severity = wire::ClusterHealth::Degraded;
+            FindingSubject::Node(node).finding(severity, format!("node {node}"), text, "")
         })
         .to_vec();
     assert_eq!(
@@ -172,23 +172,13 @@ fn typed_findings_are_judged_by_their_fields_and_not_by_their_text() {
 }
 
 #[test]
-fn findings_of_other_versions_block_unless_they_are_known_to_be_harmless() {
-    for (component, subject, text, is_blocking) in [
-        (0, "node 2", "does not answer", false),
-        (0, "node 21", "does not answer", true),
-        (0, "metadata", "node 2: it is behind", false),
-        (0, "metadata", "node 21: it is behind", true),
-        (0, "metadata", "no leader: node 2: it is behind", true),
-        (0, "partitions 0-1", "2 of 3 replicas", false),
-        (0, "something else", "", true),
-        (99, "node 2", "a component of a later version", true),
-    ] {
+fn a_finding_about_an_unknown_component_blocks() {
+    for component in [0, 99] {
         let finding = wire::Finding {
             component,
-            subject: subject.to_owned(),
-            text: text.to_owned(),
+            subject: "node 2".to_owned(),
             ..Default::default()
         };
-        assert_eq!(blocks(finding), is_blocking, "{subject}: {text}");
+        assert!(blocks(finding), "{component}");
     }
 }

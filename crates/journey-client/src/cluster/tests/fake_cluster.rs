@@ -210,7 +210,7 @@ impl ClusterService for FakeNode {
     ) -> Result<Response<wire::GetTableResponse>, Status> {
         self.answers()?;
         if self.shared.state.lock().tells_nothing {
-            return Err(Status::unimplemented("an older node"));
+            return Err(Status::permission_denied("no access to the table"));
         }
         Ok(Response::new(told(&self.shared)))
     }

@@ -101,6 +101,10 @@ fn a_leader_whose_work_does_not_move_is_unhealthy() {
     said.serving = false;
     said.problems =
         vec!["progress: partition 0: applying: entry 4 is the last, for 9 s".to_owned()];
+    said.typed_problems = vec![journey_proto::internal::NodeProblem {
+        text: said.problems[0].clone(),
+        partition: Some(0),
+    }];
     let status = status(&poll);
     assert_eq!(status.health(), ClusterHealth::Unhealthy);
     assert!(texts(&status)[0].starts_with("node 1: not serving: progress: partition 0"));
