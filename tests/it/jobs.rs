@@ -7,6 +7,7 @@ use journey_client::wire::job::{Scope, State};
 use tests::{ClusterProcess, Ctl, wait_until};
 
 use crate::cluster_world::client_of;
+use crate::restore::Original;
 use crate::world::programs;
 
 const CONTROLLER: &str = "membership-controller";
@@ -93,5 +94,25 @@ async fn one_controller_is_active_and_another_takes_over_after_a_kill() -> anyho
     let table = lines(&ctl, &["--node", &killed.to_string()])?;
     let note = format!("node {killed} reports no jobs: it is unreachable");
     assert!(table.iter().any(|row| row.starts_with(&note)), "{table:?}");
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn migrated_data_records_the_start_of_event_summaries_once() -> anyhow::Result<()> {
+    let state_of_job = |ctl: &Ctl| -> anyhow::Result<Option<State>> {
+        let jobs = list(ctl, &[])?.jobs;
+        let job = jobs.iter().find(|job| job.name == "summaries-start");
+        Ok(job.map(wire::Job::state))
+    };
+    let mut upgraded = Original::start_upgraded().await?;
+    wait_until("the job to finish", || async {
+        (state_of_job(&upgraded.ctl).ok()? == Some(State::Finished)).then_some(())
+    })
+    .await?;
+
+    upgraded.node.terminate()?;
+    upgraded.node.restart()?;
+    let ctl = Ctl::new(&programs(), upgraded.node.address());
+    assert_eq!(state_of_job(&ctl)?, None, "the time is already recorded");
     Ok(())
 }

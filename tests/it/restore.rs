@@ -7,11 +7,12 @@ use std::path::PathBuf;
 
 use journey_backup::{BackupKey, RestoreLog, S3Options, Store};
 use journey_client::{Client, WorkerMessage, wire};
-use journey_types::{EffectId, PartitionId, Value};
+use journey_types::{EffectId, PartitionId, StoredFormat, Value};
 use tests::{ClusterProcess, Ctl, NodeProcess, Programs, free_address, metric, wait_until};
 
 use crate::backup::{marketing_hello, restore_with, with_key};
 use crate::cluster_world::{HELLO, accept_in_time, client_of};
+use crate::restart::unpacked;
 use crate::tracking::create_key;
 use crate::world::{accept, counts, event, event_with, publish, send, write_file};
 
@@ -44,7 +45,23 @@ impl Original {
 
     /// Starts a node in which `pending` has a queued message. `adapt` applies to this node only.
     pub(crate) async fn start_as(adapt: impl FnOnce(Programs) -> Programs) -> anyhow::Result<Self> {
-        let directory = tempfile::tempdir()?;
+        Self::start_in(tempfile::tempdir()?, adapt).await
+    }
+
+    /// Starts a node on the data of a release with stored format 3.
+    pub(crate) async fn start_upgraded() -> anyhow::Result<Self> {
+        let (released, directory) = (unpacked("e7bdea4/backups")?, tempfile::tempdir()?);
+        std::fs::rename(
+            released.path().join("data"),
+            directory.path().join("original"),
+        )?;
+        Self::start_in(directory, |programs| programs).await
+    }
+
+    async fn start_in(
+        directory: tempfile::TempDir,
+        adapt: impl FnOnce(Programs) -> Programs,
+    ) -> anyhow::Result<Self> {
         let (programs, key) = with_key(directory.path())?;
         let place = directory.path().join("backups").display().to_string();
         let programs = programs.with_environment("JOURNEY__BACKUP__TO", &place);
@@ -121,13 +138,10 @@ pub(crate) fn due(ctl: &Ctl) -> anyhow::Result<Vec<(String, u64, u64)>> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_old_backup_of_the_released_format_is_held_while_nodes_join() -> anyhow::Result<()> {
+async fn an_old_backup_is_held_while_nodes_join() -> anyhow::Result<()> {
     let three_days_ago = jiff::Timestamp::now() - jiff::SignedDuration::from_hours(72);
-    let mut original = Original::start_as(|programs| {
-        let programs = programs.with_environment("JOURNEY_TEST_FORMAT", "3");
-        programs.with_clock_at(three_days_ago)
-    })
-    .await?;
+    let mut original =
+        Original::start_as(|programs| programs.with_clock_at(three_days_ago)).await?;
     for n in 0..10 {
         accept(&original.client, event(&format!("c{n}"), "1", "booked")).await?;
     }
@@ -150,7 +164,8 @@ async fn an_old_backup_of_the_released_format_is_held_while_nodes_join() -> anyh
     let health = ctl.run(&["cluster", "health"])?;
     assert!(health.stdout.contains(" and is held"), "{health:?}");
     assert_ne!(health.code, 0, "{health:?}");
-    assert_eq!(ctl.json(&["upgrade", "status"])?["format"], 5);
+    let format = StoredFormat::NEWEST.get();
+    assert_eq!(ctl.json(&["upgrade", "status"])?["format"], format);
     expect_rejection(&ctl, &["backup", "create"], "held after a restore")?;
     expect_rejection(&ctl, &TEST_MESSAGE, "held after a restore")?;
     expect_rejection(

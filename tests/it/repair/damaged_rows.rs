@@ -8,8 +8,8 @@ use anyhow::Context as _;
 use journey_client::ClusterClient;
 use journey_client::wire::IngestMode;
 use journey_client::wire::event_result::Status;
-use journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX;
-use journey_storage::{Engine, Put, Row, Scan, Tree};
+use journey_storage::limits::{STATE_SEGMENT_SIZE_BYTES, STATE_VALUE_SIZE_BYTES_MAX};
+use journey_storage::{Engine, Put, Row, Scan, SledEngine, SledOptions, Tree};
 use tests::{ClusterProcess, Programs, groups_at_rest, wait_until};
 
 use super::{partitions, replicas_on};
@@ -17,6 +17,7 @@ use crate::at_rest::open_customers;
 use crate::cluster_world::{
     accept_in_time, client_of, ctl_of, customers_of, id_of, wait_for_log, wait_healthy,
 };
+use crate::restart::unpacked;
 use crate::world::{event, programs, send};
 
 const PARTITIONS: u32 = 2;
@@ -97,6 +98,32 @@ fn flip_copies(paths: &[PathBuf], value: &[u8]) -> anyhow::Result<()> {
     }
     anyhow::ensure!(n_copies > 0, "the value is in none of {paths:?}");
     Ok(())
+}
+
+/// Flips a bit of one customer in sled's file. The start verifies only the newest segments, so filler
+/// rows push the customer's page out of them first.
+fn damage_page(data_dir: &Path) -> anyhow::Result<()> {
+    let engine = open_state(data_dir)?;
+    let (_, rows) = customer_rows(&engine)?;
+    let row = &rows[rows.len() / 2].1;
+    let filler = engine.tree("filler")?;
+    for n in 0..=STATE_SEGMENT_SIZE_BYTES / STATE_VALUE_SIZE_BYTES_MAX {
+        let value = vec![1; STATE_VALUE_SIZE_BYTES_MAX];
+        filler.put_ordered(&[Put::set(n.to_be_bytes().to_vec(), value)])?;
+    }
+    engine.flush_durable()?;
+    drop((filler, engine));
+    drop(open_state(data_dir)?);
+    flip_copies(&[data_dir.join("state/db")], row)
+}
+
+fn open_state(data_dir: &Path) -> anyhow::Result<SledEngine> {
+    Ok(SledEngine::open(SledOptions {
+        path: data_dir.join("state"),
+        segment_size_bytes: STATE_SEGMENT_SIZE_BYTES,
+        value_size_bytes_max: STATE_VALUE_SIZE_BYTES_MAX,
+        cache_capacity_bytes: 8 << 20,
+    })?)
 }
 
 async fn start(programs: &Programs) -> anyhow::Result<(ClusterProcess, BTreeMap<u32, String>)> {
@@ -180,18 +207,49 @@ async fn scrub_finds_a_corrupt_block_and_the_node_rebuilds_itself() -> anyhow::R
         return Ok(());
     }
     let (mut cluster, customers) = start(&programs()).await?;
+    expect_rebuild_after_scrub(&mut cluster, damage_block).await?;
+    expect_repaired(&cluster, &customers[&0]).await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn scrub_finds_a_corrupt_page_of_sled_before_the_migration() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
+    // The migration waits for disk space, so the released data stays in sled.
+    let programs = programs().with_environment("JOURNEY__DISK__LOW", "100TiB");
+    let data = unpacked("stopped")?;
+    let mut cluster = tokio::task::block_in_place(|| {
+        ClusterProcess::start_together(&programs, 3, PARTITIONS, data)
+    })?;
+    let customers = customers_of(&client_of(&cluster, 0).await?, PARTITIONS).await?;
+    expect_rebuild_after_scrub(&mut cluster, damage_page).await?;
+    // A cluster with low disk space is not healthy.
+    for at in 0..3 {
+        let node = cluster.node(at);
+        node.terminate()?;
+        node.set_environment("JOURNEY__DISK__LOW", "20%");
+        node.restart()?;
+    }
+    expect_repaired(&cluster, &customers[&0]).await
+}
+
+async fn expect_rebuild_after_scrub(
+    cluster: &mut ClusterProcess,
+    damage: fn(&Path) -> anyhow::Result<()>,
+) -> anyhow::Result<()> {
     // Enough customers for pages that hold nothing else, which a start does not read.
     let events = (0..400).map(|n| event(&format!("idle{n}"), "1", "seen"));
     let nodes = ClusterClient::new(cluster.addresses())?;
     nodes.ingest(events.collect(), IngestMode::Live).await?;
-    let former = id_of(&cluster, DAMAGED).await?;
+    let former = id_of(cluster, DAMAGED).await?;
     cluster
         .node(DAMAGED)
         .set_environment("JOURNEY__STORAGE__SCRUB_EVERY", "5s");
-    restart_with(&mut cluster, damage_block).await?;
-    wait_for_log(&cluster, DAMAGED, "scrub failed").await?;
-    wait_for_log(&cluster, DAMAGED, "node rebuilt").await?;
-    assert_ne!(id_of(&cluster, DAMAGED).await?, former);
+    restart_with(cluster, damage).await?;
+    wait_for_log(cluster, DAMAGED, "scrub failed").await?;
+    wait_for_log(cluster, DAMAGED, "node rebuilt").await?;
+    assert_ne!(id_of(cluster, DAMAGED).await?, former);
     assert!(!cluster.nodes()[DAMAGED].data_dir().join("damaged").exists());
-    expect_repaired(&cluster, &customers[&0]).await
+    Ok(())
 }

@@ -6,7 +6,7 @@ use tests::{Ctl, http_get, wait_until};
 
 use super::{MARKETING_BY_DEFAULT, NEWS};
 use crate::restore::Original;
-use crate::world::{World, accept, event_with, programs, publish};
+use crate::world::{World, accept, event_with, publish};
 
 /// Whether a complaint suppresses the address of a new customer.
 async fn suppresses(client: &Client, ctl: &Ctl, customer: &str) -> anyhow::Result<bool> {
@@ -39,21 +39,10 @@ async fn a_new_cluster_suppresses_without_a_policy_and_after_a_restore() -> anyh
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_upgraded_cluster_keeps_its_behavior_until_it_opts_in() -> anyhow::Result<()> {
     const CHANGE: &str = "safe_defaults: true";
-    let earlier = |it: tests::Programs| it.with_environment("JOURNEY_TEST_FORMAT", "4");
-    let mut original = Original::start_as(earlier).await?;
-    let policy = format!("policy: p\n{CHANGE}");
-    let error = publish(&original.client, &policy).await.unwrap_err();
-    assert!(error.to_string().contains("stored format 5"), "{error}");
-
-    let node = &mut original.node;
-    node.terminate()?;
-    node.set_environment("JOURNEY_TEST_FORMAT", "5");
-    node.restart()?;
-    let client = Client::connect(node.address()).await?;
-    original.ctl = Ctl::new(&programs(), node.address());
-    let finalized = original.ctl.run(&["upgrade", "finalize"])?.stdout;
-    assert!(finalized.contains("format 5 is in effect") && finalized.contains(CHANGE));
-    assert!(!suppresses(&client, &original.ctl, "ann").await?);
+    let mut original = Original::start_upgraded().await?;
+    let status = original.ctl.run(&["upgrade", "status"])?.stdout;
+    assert!(status.contains(CHANGE), "{status}");
+    assert!(!suppresses(&original.client, &original.ctl, "ann").await?);
     original.back_up()?;
     original.node.kill()?;
 
@@ -62,7 +51,7 @@ async fn an_upgraded_cluster_keeps_its_behavior_until_it_opts_in() -> anyhow::Re
     assert!(format!("{:?}", publish(&client, NEWS).await?).contains(CHANGE));
     let is_logged = || async { node.warnings().concat().contains(CHANGE).then_some(()) };
     wait_until("the warning in the log", is_logged).await?;
-    publish(&client, &policy).await?;
+    publish(&client, &format!("policy: p\n{CHANGE}")).await?;
     assert!(suppresses(&client, &ctl, "cy").await?);
     Ok(())
 }
