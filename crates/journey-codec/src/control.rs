@@ -62,9 +62,9 @@ pub struct Control {
 impl Control {
     /// Takes over the stored format of an adoption. The step to format 4 starts the backfill.
     pub fn adopt_format(&mut self, adopted: &CatalogAdopted) {
-        let reaches_messaging = self.stored_format < StoredFormat::MESSAGING
-            && adopted.stored_format >= StoredFormat::MESSAGING;
-        self.needs_backfill |= reaches_messaging && self.n_customers > 0;
+        let adds_address_records = self.stored_format < StoredFormat::ADDRESS_RECORDS
+            && adopted.stored_format >= StoredFormat::ADDRESS_RECORDS;
+        self.needs_backfill |= adds_address_records && self.n_customers > 0;
         self.needs_backfill &= !adopted.has_backfilled;
         self.stored_format = adopted.stored_format;
     }

@@ -174,7 +174,7 @@ fn entries() -> Vec<(&'static str, JournalEntry)> {
         revision: CatalogRevision::new(3),
         digest: [0xab; 32],
         n_sweeps: 0,
-        stored_format: StoredFormat::BASE,
+        stored_format: StoredFormat::UNVERSIONED,
         retired: Vec::new(),
         waves: BTreeMap::new(),
         has_backfilled: false,

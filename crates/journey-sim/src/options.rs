@@ -98,7 +98,7 @@ pub struct Workload {
 impl Workload {
     /// Everything. Such a run uses the newest stored format.
     pub const ALL: Self = Self::every(true);
-    /// Nothing else. Such a run uses the oldest supported stored format.
+    /// Nothing else. Such a run uses the oldest stored format of a running cluster.
     pub const NONE: Self = Self::every(false);
 
     const fn every(is_on: bool) -> Self {

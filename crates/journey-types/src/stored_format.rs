@@ -13,11 +13,25 @@ pub struct StoredFormat(u32);
 impl StoredFormat {
     /// The format of release `a50e71b`, which cannot share a cluster with any later release.
     pub const FIRST: Self = Self(1);
-    /// The active format until a later one is finalized. It is the oldest format whose nodes can
-    /// share a cluster with this release.
-    pub const BASE: Self = Self(2);
-    /// Adds the count of each skip reason on the last day on which it occurred.
+    /// The format of stored data that names none.
+    pub const UNVERSIONED: Self = Self(2);
+    /// The oldest format that a running cluster has. Older data is migrated to it when it opens.
+    pub const BASE: Self = Self(5);
+    /// The newest format that this release reads.
+    pub const NEWEST: Self = Self(6);
+
+    /// From this format on, replicas count each skip reason on the last day on which it occurred.
     pub const SKIP_REASONS_OF_DAY: Self = Self(3);
+    /// A partition that reaches this format backfills the address records of its customers.
+    pub const ADDRESS_RECORDS: Self = Self(4);
+    /// A partition that reaches this format switches to the corrected meaning of offsets and of
+    /// `N/1` in schedules.
+    pub const CORRECTED_SCHEDULES: Self = Self(4);
+    /// From this format on, replicas keep the hourly counters of reports.
+    pub const SERIES: Self = Self(4);
+    /// From this format on, replicas remove error texts from the counts of journeys.
+    pub const COUNTS_WITHOUT_ERROR_TEXTS: Self = Self(5);
+
     /// The metadata stores tokens, approvals and the caller who requested each change.
     pub const CALLERS: Self = Self(3);
     /// Journals store backup marks.
@@ -63,10 +77,6 @@ impl StoredFormat {
     /// The metadata stores the consumers of the outbound stream.
     pub const OUTBOUND_STREAM: Self = Self(4);
 
-    /// Adds the hourly counters of reports, the fields of facts that they need, and the policy key
-    /// `report_retention`.
-    pub const SERIES: Self = Self(4);
-
     /// Adds anniversaries, schedules in the customer's time zone and more cron syntax. Corrects the
     /// meaning of offsets and of `N/1` in schedules.
     pub const SCHEDULES: Self = Self(4);
@@ -104,9 +114,6 @@ impl StoredFormat {
     /// transactional messages, and the outcome of audited calls.
     pub const SAFEGUARDS: Self = Self(5);
 
-    /// The newest format that this release reads.
-    pub const NEWEST: Self = Self(5);
-
     /// The format of that number.
     #[must_use]
     pub const fn new(number: u32) -> Self {
@@ -121,8 +128,9 @@ impl StoredFormat {
 }
 
 impl Default for StoredFormat {
+    /// The codec omits a default value, and a journal is replayed from the default.
     fn default() -> Self {
-        Self::BASE
+        Self::UNVERSIONED
     }
 }
 
@@ -133,6 +141,6 @@ impl fmt::Display for StoredFormat {
 }
 
 const _: () = assert!(
-    StoredFormat::FIRST.0 < StoredFormat::BASE.0 && StoredFormat::BASE.0 <= StoredFormat::NEWEST.0,
-    "a release reads what it begins with"
+    StoredFormat::BASE.0 <= StoredFormat::NEWEST.0,
+    "a release reads the format that it migrates to"
 );

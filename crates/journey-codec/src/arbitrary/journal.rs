@@ -67,7 +67,7 @@ fn record() -> BoxedStrategy<Record> {
                     revision,
                     digest,
                     n_sweeps,
-                    stored_format: StoredFormat::BASE,
+                    stored_format: StoredFormat::UNVERSIONED,
                     retired,
                     waves, report_retention: None, has_backfilled: false })
             }

@@ -485,7 +485,7 @@ pub(crate) fn control() -> BoxedStrategy<Control> {
                     quarantined: sums.2,
                     n_parked: sums.3,
                     n_sweeps: sums.4,
-                    stored_format: StoredFormat::BASE,
+                    stored_format: StoredFormat::UNVERSIONED,
                     met,
                     waves,
                     backup_mark: BackupMark::new(sums.5),

@@ -233,7 +233,7 @@ fn a_position_beyond_the_events_of_a_turn_is_refused() {
 fn revisions_and_digests_are_kept() {
     let adopted = Record::CatalogAdopted(CatalogAdopted {
         n_sweeps: 0,
-        stored_format: StoredFormat::BASE,
+        stored_format: StoredFormat::UNVERSIONED,
         stamp: Timestamp::from_unix_ms(5),
         revision: CatalogRevision::new(3),
         digest: [9; 32],

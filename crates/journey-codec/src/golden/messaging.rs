@@ -312,7 +312,7 @@ fn contact() -> Contact {
 fn counts() -> JourneyCounts {
     let (mut counts, message) = (JourneyCounts::default(), tracked(MessageStatus::Bounced));
     let count = Count::StatusChanged(Some(MessageStatus::Sent), &message);
-    counts.record(count, &key(), at(9), StoredFormat::MESSAGING);
+    counts.record(count, &key(), at(9), StoredFormat::new(4));
     counts
 }
 
@@ -387,7 +387,7 @@ fn safety_brake_and_log_fields_are_read_through_the_generated_code() {
         Count::StatusChanged(None, &message),
         Count::Complained(&message),
     ] {
-        counts.record(count, &key(), at(9), StoredFormat::MESSAGING);
+        counts.record(count, &key(), at(9), StoredFormat::new(4));
     }
     assert_eq!(counts.cohorts[&at(8)].n_complained, 1);
     let row = through::<durable::JourneyCounts>(&encode_counts(&counts));

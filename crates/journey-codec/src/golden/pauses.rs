@@ -71,7 +71,7 @@ fn entries() -> Vec<(&'static str, JournalEntry)> {
         revision: CatalogRevision::new(3),
         digest: [0xab; 32],
         n_sweeps: 4,
-        stored_format: StoredFormat::BASE,
+        stored_format: StoredFormat::UNVERSIONED,
         retired: Vec::new(),
         waves: BTreeMap::new(),
         has_backfilled: false,
@@ -106,7 +106,7 @@ fn customer() -> CustomerState {
 fn control() -> Control {
     Control {
         n_sweeps: 4,
-        stored_format: StoredFormat::BASE,
+        stored_format: StoredFormat::UNVERSIONED,
         ..rows::control()
     }
 }

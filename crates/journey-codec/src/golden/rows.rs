@@ -261,7 +261,7 @@ pub(super) fn control() -> Control {
         },
         n_parked: 1,
         n_sweeps: 0,
-        stored_format: StoredFormat::BASE,
+        stored_format: StoredFormat::UNVERSIONED,
         met: BTreeMap::new(),
         waves: BTreeMap::new(),
         backup_mark: BackupMark::default(),

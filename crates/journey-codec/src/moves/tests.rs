@@ -101,7 +101,7 @@ fn a_checkpoint_keeps_the_moves() {
     };
     let control = Control {
         moves,
-        stored_format: StoredFormat::MESSAGING,
+        stored_format: StoredFormat::new(4),
         ..Control::default()
     };
     let bytes = through::<durable::Checkpoint>(&encode_checkpoint(&control, None));

@@ -134,7 +134,7 @@ macro_rules! texts_with_default {
 const DEFAULT: &str = "default";
 texts_with_default!(SourceName, WorkspaceId);
 
-/// Omitted if it is the default format.
+/// Omitted if it is the format of data that names none.
 impl Plain for StoredFormat {
     fn put(&self, number: u32, out: &mut Writer<'_>) {
         out.varint(number, u64::from(self.get()));
@@ -145,11 +145,11 @@ impl Plain for StoredFormat {
     }
 
     fn implied() -> Option<Self> {
-        Some(Self::BASE)
+        Some(Self::UNVERSIONED)
     }
 
     fn is_implied(&self) -> bool {
-        *self == Self::BASE
+        *self == Self::UNVERSIONED
     }
 }
 

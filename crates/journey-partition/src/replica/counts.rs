@@ -195,7 +195,7 @@ impl Counts {
 impl super::Replica {
     /// See [`JourneyCounts::remove_error_texts`].
     pub(super) fn remove_error_texts(&mut self, lsn: Lsn) {
-        if self.control.stored_format >= StoredFormat::SAFEGUARDS {
+        if self.control.stored_format >= StoredFormat::COUNTS_WITHOUT_ERROR_TEXTS {
             self.counts
                 .change_all(lsn, JourneyCounts::remove_error_texts);
         }

@@ -20,7 +20,7 @@ fn without_error_text(reason: &str) -> &str {
 
 impl JourneyCounts {
     pub(super) fn count_skipped(&mut self, reason: &str, format: StoredFormat) {
-        let key = if format >= StoredFormat::SAFEGUARDS {
+        let key = if format >= StoredFormat::COUNTS_WITHOUT_ERROR_TEXTS {
             without_error_text(reason)
         } else {
             reason
@@ -102,17 +102,17 @@ mod tests {
 
     #[test]
     fn counts_of_an_earlier_format_lose_their_error_texts_and_keep_their_totals() {
-        let mut earlier = counts_in(StoredFormat::CHANNELS);
+        let mut earlier = counts_in(StoredFormat::new(4));
         assert_eq!(earlier.refused.len(), 3);
         assert!(earlier.remove_error_texts());
-        assert_eq!(earlier, counts_in(StoredFormat::SAFEGUARDS));
+        assert_eq!(earlier, counts_in(StoredFormat::BASE));
         assert_eq!(earlier.refused["render_failed"], 2);
         assert_eq!(earlier.refused["cap_reached: daily"], 2);
     }
 
     #[test]
     fn only_the_erased_customer_disappears_from_the_skip_reasons() {
-        let mut counts = counts_in(StoredFormat::SAFEGUARDS);
+        let mut counts = counts_in(StoredFormat::BASE);
         assert!(counts.forget(|it| it.customer.as_str() == "ann"));
         assert!(counts.remove_error_texts());
         assert!(!counts.remove_error_texts());
