@@ -205,7 +205,7 @@ impl PartitionCore {
             canary_places: self
                 .reader
                 .canary_places(&catalog, self.options.n_partitions),
-            stored_format: control.stored_format,
+            stored_format: control.stored_format.max(StoredFormat::BASE),
             ..self.inputs.clone()
         };
         OperationPreview {

@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 
 use journey_codec::{Arrival, MoveRecord, MoveStep, Moves, Record, encode_move};
-use journey_types::{BatchNumber, CustomerKey, SlotRange, StoredFormat, Timestamp, slot_of};
+use journey_types::{BatchNumber, CustomerKey, SlotRange, Timestamp, slot_of};
 
 use super::PartitionCore;
 use super::active_customer::Origin;
@@ -80,9 +80,7 @@ impl PartitionCore {
         if !self.takes_lone_records() {
             return Some(self.refusal_of_lone_records());
         }
-        let reason = if self.inputs.stored_format < StoredFormat::SLOT_MOVES {
-            "it has not adopted the stored format that supports slot moves"
-        } else if record.step == MoveStep::Freeze && !self.moves.known.damaged.is_empty() {
+        let reason = if record.step == MoveStep::Freeze && !self.moves.known.damaged.is_empty() {
             "it has lost customers to disk damage, and needs `journeyd repair`"
         } else if let MoveStep::Activate(handover) = &record.step
             && self.catalog.revision < handover.catalog_revision

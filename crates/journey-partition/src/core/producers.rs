@@ -4,7 +4,7 @@
 use journey_codec::Record;
 use journey_customer::Reply;
 use journey_types::limits::{POSITIONS_TAKEN_MAX, PRODUCERS_MAX, SOURCE_PARTITIONS_MAX};
-use journey_types::{Advance, StoredFormat, Taken};
+use journey_types::{Advance, Taken};
 
 use super::PartitionCore;
 use super::active_customer::Origin;
@@ -18,9 +18,6 @@ impl PartitionCore {
     pub(super) fn advance_producer(&mut self, ticket: TicketId, advance: Advance) {
         let refusal = if !self.takes_lone_records() {
             self.refusal_of_lone_records()
-        } else if self.inputs.stored_format < StoredFormat::PRODUCERS {
-            let reason = "it has not adopted the stored format that supports producers".to_owned();
-            Refusal::NoSession { reason }
         } else if self.producers.has_room_for(&advance) {
             self.producers.advance(&advance);
             return self.propose_alone(ticket, Record::Advanced(advance));

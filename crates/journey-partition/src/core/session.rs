@@ -10,7 +10,9 @@ use std::sync::Arc;
 
 use journey_codec::{Batch, CatalogAdopted, JournalEntry, Record, SessionOpened, encode_entry};
 use journey_model::Catalog;
-use journey_types::{Backoff, BatchNumber, CatalogRevision, Lsn, SessionId, TimeSpan, Timestamp};
+use journey_types::{
+    Backoff, BatchNumber, CatalogRevision, Lsn, SessionId, StoredFormat, TimeSpan, Timestamp,
+};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use crate::core::PartitionCore;
@@ -157,6 +159,9 @@ impl PartitionCore {
                 }
                 if let Some(newer) = newer {
                     self.propose_catalog(newer, now);
+                } else if self.inputs.stored_format < StoredFormat::BASE {
+                    // No turn may be decided in an older format, even if no catalog was offered.
+                    self.propose_catalog(Arc::clone(&self.catalog), now);
                 } else if self.sweep.is_through() {
                     self.propose_catalog(Arc::clone(&self.catalog), now);
                 } else if self.in_flight.is_empty() && self.clock.lags(now) {
@@ -294,6 +299,7 @@ impl PartitionCore {
         session.next = number.next();
         let stamp = self.clock.stamp(now);
         let reached = self.sweep.reached();
+        let active_format = catalog.stored_format.max(StoredFormat::BASE);
         let adopted = CatalogAdopted {
             stamp,
             revision,
@@ -301,7 +307,7 @@ impl PartitionCore {
             n_sweeps: reached.n_sweeps,
             has_backfilled: reached.has_backfilled,
             report_retention: catalog.policies.report_retention,
-            stored_format: self.inputs.stored_format.max(catalog.stored_format),
+            stored_format: self.inputs.stored_format.max(active_format),
             retired: self.reader.retired_versions(&catalog),
             waves: self.waves_adopted(&catalog, reached.waves, stamp),
         };

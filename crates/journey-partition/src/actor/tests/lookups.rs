@@ -2,7 +2,7 @@
 
 use journey_codec::MoveRecord;
 use journey_customer::RelayLane::Lookups;
-use journey_types::{N_SLOTS, SlotRange, StoredFormat, Value};
+use journey_types::{N_SLOTS, SlotRange, Value};
 
 use super::*;
 use crate::limits::SENDERS_TAKEN_AT_ONCE;
@@ -44,11 +44,6 @@ async fn lose_all(handle: &PartitionHandle) {
 #[tokio::test]
 async fn lookups_are_recovered_after_a_leader_change_and_after_a_failed_delivery() {
     let (handle, _journal) = start(10).await;
-    let mut newer = Arc::into_inner(catalog()).unwrap();
-    newer.revision = CatalogRevision::new(2);
-    newer.stored_format = StoredFormat::MESSAGING;
-    handle.offer_catalog(Arc::new(newer));
-    handle.wait_catalog(CatalogRevision::new(2)).await.unwrap();
     assert_eq!(recover(&handle).await, 0);
 
     let commands = (0..N_SENDERS).map(|number| identify(&format!("c{number}")));

@@ -51,7 +51,7 @@ impl Committed {
                 quarantined: Held::default(),
                 n_parked: 0,
                 n_sweeps: 0,
-                stored_format: StoredFormat::default(),
+                stored_format: StoredFormat::BASE,
                 needs_backfill: false,
             },
             waves: BTreeMap::new(),

@@ -16,8 +16,7 @@ use journey_model::{Catalog, PublishedDocument, Source, check};
 use journey_storage::limits::{BLOCK_VALUE_SIZE_BYTES_MAX, STATE_VALUE_SIZE_BYTES_MAX};
 use journey_storage::{EncryptedEngine, Engine, MemoryEngine};
 use journey_types::{
-    CatalogRevision, CustomerKey, N_SLOTS, PartitionId, SlotRange, StoredFormat, TimeSpan,
-    Timestamp, slot_of,
+    CatalogRevision, CustomerKey, N_SLOTS, PartitionId, SlotRange, TimeSpan, Timestamp, slot_of,
 };
 use parking_lot::Mutex;
 
@@ -47,13 +46,6 @@ struct Partition {
     steps: BTreeMap<TicketId, Result<(), Refusal>>,
 }
 
-fn in_format_4(revision: u64) -> Input {
-    Input::CatalogOffered(Arc::new(Catalog {
-        stored_format: StoredFormat::SLOT_MOVES,
-        ..Catalog::clone(&catalog(revision))
-    }))
-}
-
 /// A catalog with one journey that every scheduled run enters and completes.
 fn scheduled(schedule: &str, published_at: Option<Timestamp>) -> Input {
     let yaml = format!(
@@ -63,7 +55,6 @@ reentry: {{ concurrent: 100 }}
 steps: {{ tell: {{ update: {{ traits.told: true }} }} }}"
     );
     let mut catalog = Catalog::clone(&catalog_of(&yaml, 2));
-    catalog.stored_format = StoredFormat::SLOT_MOVES;
     for versions in Arc::make_mut(&mut catalog.journeys).values_mut() {
         versions.scheduled_since = published_at;
     }
@@ -127,7 +118,7 @@ impl Partition {
             answers: BTreeMap::new(),
             steps: BTreeMap::new(),
         };
-        partition.input(in_format_4(1));
+        partition.input(Input::CatalogOffered(catalog(1)));
         partition.input(Input::LeadershipGained);
         partition
     }
@@ -457,14 +448,14 @@ fn an_export_after_the_activation_does_not_reach_the_log() {
 #[test]
 fn the_target_first_adopts_the_catalog_of_the_source() {
     let (mut source, mut target) = (Partition::filled(), Partition::new(1));
-    source.input(in_format_4(2));
+    source.input(Input::CatalogOffered(catalog(2)));
     let (mut records, _) = source.export();
     let activation = records.pop().unwrap();
     assert!(matches!(activation.step, MoveStep::Activate(_)));
     target.steps(&records);
 
     assert!(target.step(&activation).unwrap_err().is_retryable());
-    target.input(in_format_4(2));
+    target.input(Input::CatalogOffered(catalog(2)));
     target.steps(&[activation]);
     assert_eq!(target.n_scanned(), moving().len());
 }
@@ -532,10 +523,7 @@ fn a_partition_without_a_leader_over_two_publishes_catches_up_on_the_run() {
         let versions = [version_with(first, 1), version_with(daily, newest)];
         let built = Catalog::build_dated(CatalogRevision::new(2), &versions, &published_at);
         partition.now = lost_at.plus(TimeSpan::from_secs(360));
-        partition.input(Input::CatalogOffered(Arc::new(Catalog {
-            stored_format: StoredFormat::SLOT_MOVES,
-            ..built.unwrap()
-        })));
+        partition.input(Input::CatalogOffered(Arc::new(built.unwrap())));
         partition.input(Input::LeadershipGained);
         partition.pass_two_minutes();
         let expected = N_CUSTOMERS as u64 * n_runs;

@@ -3,8 +3,7 @@
 use journey_customer::Reply;
 use journey_types::limits::{PRODUCERS_MAX, REJECTED_RECORDS_MAX};
 use journey_types::{
-    Advance, Position, ProducerId, RejectedRecord, StoredFormat, Taken, TimeSpan, Timestamp,
-    Watermark,
+    Advance, Position, ProducerId, RejectedRecord, Taken, TimeSpan, Timestamp, Watermark,
 };
 
 use super::harness::{CoreHarness, ingest};
@@ -38,9 +37,7 @@ fn advance(harness: &mut CoreHarness, advance: Advance) {
 }
 
 fn begun() -> CoreHarness {
-    let harness = CoreHarness::following();
-    harness.committed.lock().control.stored_format = StoredFormat::PRODUCERS;
-    let mut harness = harness.lead();
+    let mut harness = CoreHarness::leading();
     advance(&mut harness, advance_to(position(1, 0)));
     harness
 }

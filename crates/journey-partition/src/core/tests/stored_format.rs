@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use journey_codec::{JournalEntry, Record};
 use journey_customer::{Command, CustomerState, DecideContext, Decision, Rejection, decide};
 use journey_model::Catalog;
 use journey_types::StoredFormat;
@@ -9,7 +10,7 @@ use journey_types::StoredFormat;
 use super::harness::{CoreHarness, catalog};
 use crate::core::Input;
 
-const LATER: StoredFormat = StoredFormat::new(3);
+const LATER: StoredFormat = StoredFormat::NEWEST;
 
 /// The law of a release that stores something new: its events are decided in the later format only.
 fn decide_in_later_format(
@@ -39,4 +40,34 @@ fn a_finalized_format_reaches_decide_and_outlives_leaders() {
     core.send("bob", "new", "3");
     core.commit_all();
     assert_eq!(core.n_accepted(), 3);
+}
+
+#[test]
+fn a_leader_migrates_an_old_partition_before_its_first_turn() {
+    for has_documents in [true, false] {
+        let mut core = CoreHarness::following();
+        if has_documents {
+            core = core.lead();
+            core.input(Input::LeadershipLost);
+        }
+        core.committed.lock().control.stored_format = StoredFormat::new(3);
+        core.input(Input::LeadershipGained);
+        core.send("ann", "seen", "1");
+        core.commit();
+
+        assert_eq!(
+            core.proposed.len(),
+            1,
+            "no turn follows until it is applied"
+        );
+        let JournalEntry::Batch(batch) = core.proposed[0].1.entry() else {
+            panic!("the session is open");
+        };
+        let [Record::CatalogAdopted(adopted)] = &batch.records[..] else {
+            panic!("{:?}", batch.records);
+        };
+        assert_eq!(adopted.stored_format, StoredFormat::BASE);
+        core.commit_all();
+        assert_eq!(core.n_accepted(), 1);
+    }
 }

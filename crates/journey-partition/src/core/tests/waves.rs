@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use journey_customer::{EntrySource, FactBody, InstanceFact, RelayBody, RelayMessage};
 use journey_model::{Catalog, Instruction, JourneyControl};
-use journey_types::{JourneyId, StoredFormat, TimeSpan};
+use journey_types::{JourneyId, TimeSpan};
 
 use super::harness::{CoreHarness, catalog_of, key};
 use crate::core::Input;
@@ -32,7 +32,6 @@ impl CoreHarness {
         let revision = self.committed.lock().control.catalog_revision.get() + 1;
         let controls = [(JourneyId::new("news").unwrap(), control.clone())];
         self.input(Input::CatalogOffered(Arc::new(Catalog {
-            stored_format: StoredFormat::NEWEST,
             controls: Arc::new(controls.into()),
             ..Arc::unwrap_or_clone(catalog_of(yaml, revision))
         })));

@@ -1,5 +1,6 @@
 //! Address records: shared suppressions, erasure, the limit on holders, and the backfill.
 
+mod backfill;
 mod shared;
 
 use std::sync::Arc;
@@ -8,11 +9,10 @@ use journey_customer::limits::ADDRESS_HOLDERS_MAX;
 use journey_customer::{
     Address, AddressChange, AddressRequest, CustomerState, IngestMode, RelayBody, RelayMessage,
 };
-use journey_model::Catalog;
-use journey_types::{ClusterKey, CustomerEvent, CustomerKey, MessageStatus, StoredFormat, Value};
+use journey_types::{ClusterKey, CustomerEvent, CustomerKey, MessageStatus, Value};
 
 use super::{catalog, key, options, purchase};
-use crate::core::{Answer, Input};
+use crate::core::Answer;
 use crate::solo::{AnsweredEffects, SoloOptions, SoloPartition};
 
 const NEWS: &str = "
@@ -36,13 +36,6 @@ struct Shop {
     n_events: usize,
 }
 
-fn news(stored_format: StoredFormat) -> Arc<Catalog> {
-    Arc::new(Catalog {
-        stored_format,
-        ..Catalog::clone(&catalog(NEWS))
-    })
-}
-
 fn record_key() -> CustomerKey {
     Address::new(HOME)
         .unwrap()
@@ -51,9 +44,9 @@ fn record_key() -> CustomerKey {
 }
 
 impl Shop {
-    fn new(format: StoredFormat, answers: AnsweredEffects) -> Self {
+    fn new(answers: AnsweredEffects) -> Self {
         let options = SoloOptions {
-            catalog: news(format),
+            catalog: catalog(NEWS),
             ..options(answers)
         };
         let solo = SoloPartition::in_memory(options).unwrap();
@@ -61,7 +54,7 @@ impl Shop {
     }
 
     fn with_family(ids: &[&str]) -> Self {
-        let mut shop = Self::new(StoredFormat::NEWEST, AnsweredEffects::Messages);
+        let mut shop = Self::new(AnsweredEffects::Messages);
         ids.iter().for_each(|id| shop.identify(id, HOME));
         shop
     }
@@ -220,41 +213,6 @@ fn customers_beyond_the_limit_of_holders_look_the_address_up_for_each_message() 
         [last, "c1", "c499"].map(|id| shop.is_mailed(id)),
         [false; 3]
     );
-}
-
-#[test]
-fn finalizing_format_4_backfills_addresses_suppressions_and_statuses() {
-    let mut shop = Shop::new(StoredFormat::new(3), AnsweredEffects::Nothing);
-    ["ann", "bob"]
-        .into_iter()
-        .for_each(|id| shop.identify(id, HOME));
-    shop.identify("cy", "cy@home.example");
-    shop.event(key("bob"), "news", &[]);
-    shop.event(key("cy"), "news", &[]);
-    shop.complain("ann");
-    assert!(shop.solo.customer(&record_key()).unwrap().is_none());
-    assert_eq!(shop.state(&key("ann")).contact.suppressed.len(), 1);
-
-    shop.solo
-        .input(Input::CatalogOffered(news(StoredFormat::MESSAGING)))
-        .unwrap();
-    assert!(!shop.solo.replica().lock().control().needs_backfill);
-    assert_eq!(shop.state(&record_key()).addresses.holders.len(), 2);
-    let status = |id| {
-        shop.state(&key(id))
-            .contact
-            .messages
-            .values()
-            .next()
-            .unwrap()
-            .status
-    };
-    assert_eq!(
-        ["bob", "cy"].map(status),
-        [MessageStatus::Suppressed, MessageStatus::Queued]
-    );
-    assert!(shop.state(&key("ann")).contact.suppressed.is_empty());
-    assert_eq!(shop.news_for(key("ann")), MessageStatus::Suppressed);
 }
 
 #[test]

@@ -16,8 +16,8 @@ use journey_model::Catalog;
 use journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX;
 use journey_storage::{CrashPoint, EncryptedEngine, Engine, MemoryEngine, Scan, Table};
 use journey_types::{
-    ClusterKey, CustomerEvent, CustomerKey, Lsn, PartitionId, StoredFormat, TimeSpan, Timestamp,
-    Value, WorkspaceId,
+    ClusterKey, CustomerEvent, CustomerKey, Lsn, PartitionId, TimeSpan, Timestamp, Value,
+    WorkspaceId,
 };
 use parking_lot::Mutex;
 
@@ -139,10 +139,7 @@ impl Simulation {
     fn new(seed: u64, is_encrypted: bool) -> Self {
         let disk = || MemoryEngine::new(2 * STATE_VALUE_SIZE_BYTES_MAX);
         let mut world = Self {
-            catalog: Arc::new(Catalog {
-                stored_format: StoredFormat::NEWEST,
-                ..Catalog::clone(&catalog(SHOP))
-            }),
+            catalog: catalog(SHOP),
             partitions: [(); 3].map(|()| Partition::open(disk(), Vec::new(), is_encrypted)),
             senders: BTreeSet::new(),
             stale: Vec::new(),

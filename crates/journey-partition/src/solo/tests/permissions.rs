@@ -16,8 +16,7 @@ use journey_customer::{
 };
 use journey_model::{Catalog, Instruction};
 use journey_types::{
-    CatalogRevision, CustomerEvent, EffectOrigin, Incarnation, JourneyId, StoredFormat, TimeSpan,
-    Value, draw,
+    CatalogRevision, CustomerEvent, EffectOrigin, Incarnation, JourneyId, TimeSpan, Value, draw,
 };
 use parking_lot::Mutex;
 
@@ -94,10 +93,7 @@ fn shop() -> Catalog {
         )
         .unwrap();
     }
-    Catalog {
-        stored_format: StoredFormat::NEWEST,
-        ..Catalog::clone(&catalog(&text))
-    }
+    Catalog::clone(&catalog(&text))
 }
 
 /// One run of a script.

@@ -3,11 +3,10 @@
 use std::sync::Arc;
 
 use journey_customer::{Fact, IngestMode, SeriesDay, SeriesUpdate};
-use journey_model::Catalog;
 use journey_types::report::{
     Dimension, Funnel, Interval, Metric, Report, ReportQuery, ReportRange,
 };
-use journey_types::{CustomerEvent, StoredFormat, TimeSpan, Value};
+use journey_types::{CustomerEvent, TimeSpan, Value};
 use parking_lot::Mutex;
 
 use super::{catalog, key, options, purchase, start};
@@ -40,13 +39,9 @@ struct Shop {
 }
 
 impl Shop {
-    fn new(stored_format: StoredFormat) -> Self {
-        let catalog = Arc::new(Catalog {
-            stored_format,
-            ..Catalog::clone(&catalog(SHOP))
-        });
+    fn new() -> Self {
         let options = SoloOptions {
-            catalog,
+            catalog: catalog(SHOP),
             ..options(AnsweredEffects::Messages)
         };
         let solo = SoloPartition::in_memory(options).unwrap();
@@ -131,7 +126,7 @@ impl Shop {
 /// Ann buys on the second day, Bob exits on the second day, and Cy completes on the fourth. Cy's
 /// timer fires 1 ms after it is due.
 fn busy_shop() -> Shop {
-    let mut shop = Shop::new(StoredFormat::NEWEST);
+    let mut shop = Shop::new();
     for customer in ["ann", "bob", "cy"] {
         shop.enter(customer);
     }
@@ -223,7 +218,7 @@ fn the_funnel_shows_how_instances_left_each_step() {
 
 #[test]
 fn a_goal_dated_in_the_future_counts_at_its_arrival() {
-    let mut shop = Shop::new(StoredFormat::NEWEST);
+    let mut shop = Shop::new();
     shop.enter("ann");
     shop.go_to_hour(23);
     let mut refund = shop.event("ann", "bought", &[("total", "-0.10")]);
@@ -236,34 +231,32 @@ fn a_goal_dated_in_the_future_counts_at_its_arrival() {
 }
 
 #[test]
-fn complaints_links_and_early_goals_count_only_from_format_5_on() {
-    let counted = [
+fn complaints_links_and_early_goals_are_counted() {
+    let expected = [
         "complained  [1, 0, 0, 0]",
         "link_clicked (other) [1, 0, 0, 0]",
         "revenue_before_message  [5000000, 0, 0, 0]",
     ];
-    for (format, expected) in [(4, &[][..]), (5, &counted)] {
-        let mut shop = Shop::new(StoredFormat::new(format));
-        shop.enter("ann");
-        shop.react("ann", "message_complained");
-        shop.react("ann", "message_clicked");
-        shop.send("ann", "bought", &[("total", "20")]);
-        // Bob has not consented, so his message is skipped.
-        shop.send("bob", "unsubscribed", &[]);
-        shop.enter("bob");
-        shop.send("bob", "bought", &[("total", "5")]);
-        let metrics = [
-            Metric::Complained,
-            Metric::LinkClicked,
-            Metric::RevenueBeforeMessage,
-        ];
-        assert_eq!(shop.lines(&metrics, &[Dimension::Link], ""), expected);
-    }
+    let mut shop = Shop::new();
+    shop.enter("ann");
+    shop.react("ann", "message_complained");
+    shop.react("ann", "message_clicked");
+    shop.send("ann", "bought", &[("total", "20")]);
+    // Bob has not consented, so his message is skipped.
+    shop.send("bob", "unsubscribed", &[]);
+    shop.enter("bob");
+    shop.send("bob", "bought", &[("total", "5")]);
+    let metrics = [
+        Metric::Complained,
+        Metric::LinkClicked,
+        Metric::RevenueBeforeMessage,
+    ];
+    assert_eq!(shop.lines(&metrics, &[Dimension::Link], ""), expected);
 }
 
 #[test]
 fn a_merge_is_neither_an_entry_nor_an_exit() {
-    let mut shop = Shop::new(StoredFormat::NEWEST);
+    let mut shop = Shop::new();
     shop.enter("ann");
     shop.enter("anonymous:1");
     shop.go_to_hour(30);
@@ -280,8 +273,8 @@ fn a_merge_is_neither_an_entry_nor_an_exit() {
     assert_eq!(shop.lines(&metrics, &[], ""), expected);
 }
 
-fn facts_in(stored_format: StoredFormat) -> Vec<Fact> {
-    let mut shop = Shop::new(stored_format);
+fn facts() -> Vec<Fact> {
+    let mut shop = Shop::new();
     let facts = Arc::new(Mutex::new(Vec::new()));
     let log = Arc::clone(&facts);
     shop.solo
@@ -294,18 +287,16 @@ fn facts_in(stored_format: StoredFormat) -> Vec<Fact> {
 }
 
 #[test]
-fn facts_have_the_fields_for_reports_only_from_format_4_on() {
-    for (format, has_them) in [(3, false), (4, true)] {
-        let printed = format!("{:?}", facts_in(StoredFormat::new(format)));
-        for field in ["arms: [ArmRef", "stayed: TimeSpan(259200001)"] {
-            assert_eq!(printed.contains(field), has_them, "{field} in {format}");
-        }
+fn facts_have_the_fields_for_reports() {
+    let printed = format!("{:?}", facts());
+    for field in ["arms: [ArmRef", "stayed: TimeSpan(259200001)"] {
+        assert!(printed.contains(field), "{field}");
     }
 }
 
 #[test]
 fn counting_in_an_existing_series_allocates_nothing() {
-    let facts = facts_in(StoredFormat::NEWEST);
+    let facts = facts();
     let mut day = SeriesDay::default();
     let mut count = || {
         for update in facts.iter().filter_map(SeriesUpdate::of) {

@@ -14,7 +14,7 @@ use journey_customer::{
 use journey_model::Catalog;
 use journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX;
 use journey_storage::{CrashPoint, MemoryEngine};
-use journey_types::{StoredFormat, TimeSpan, Timestamp, draw};
+use journey_types::{TimeSpan, Timestamp, draw};
 
 use super::{catalog, key, options, purchase, start};
 use crate::core::{Answer, Destinations, Dispatch, Input, Subscription, WorkerCredit, WorkerId};
@@ -45,10 +45,7 @@ steps: {{ say: {{ message: {{ content: note, channels: [push, sms] }} }} }}
 content: note
 variants: [ {{ channel: push, body: Hi }}, {{ channel: sms, body: Hi }} ]"
     );
-    Arc::new(Catalog {
-        stored_format: StoredFormat::NEWEST,
-        ..Catalog::clone(&catalog(&text))
-    })
+    catalog(&text)
 }
 
 fn contact_command(action: ContactAction) -> Command {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use journey_customer::{Command, RelayBody, RelayMessage, Reply};
 use journey_model::{Catalog, Instruction, JourneyControl};
 use journey_storage::{Scan, Table};
-use journey_types::{CustomerKey, JourneyId, StoredFormat, TimeSpan, slot_of};
+use journey_types::{CustomerKey, JourneyId, TimeSpan, slot_of};
 
 use super::{N_CUSTOMERS, Partition, customers, moving};
 use crate::core::tests::harness::{CLUSTER_KEY, catalog_of, key};
@@ -23,10 +23,7 @@ const CHANGE_DAYS: [(u32, bool); 2] = [(1, false), (28, true)];
 const RELAY_ROUNDS: usize = 10;
 
 fn renewal(revision: u64) -> Catalog {
-    Catalog {
-        stored_format: StoredFormat::SLOT_MOVES,
-        ..Catalog::clone(&catalog_of(RENEWAL, revision))
-    }
+    Catalog::clone(&catalog_of(RENEWAL, revision))
 }
 
 impl Partition {

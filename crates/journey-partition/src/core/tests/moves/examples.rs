@@ -1,10 +1,5 @@
 //! The examples of skip reasons across a slot move.
 
-use std::sync::Arc;
-
-use journey_model::Catalog;
-use journey_types::StoredFormat;
-
 use super::{Partition, moving};
 use crate::Input;
 use crate::core::tests::harness::catalog_of;
@@ -18,10 +13,7 @@ steps: { wait: { delay: { until: timestamp(customer.traits.missing) } } }
 #[test]
 fn a_moved_example_is_removed_but_not_reported_as_erased() {
     let mut source = Partition::new(0);
-    source.input(Input::CatalogOffered(Arc::new(Catalog {
-        stored_format: StoredFormat::SLOT_MOVES,
-        ..Catalog::clone(&catalog_of(PARKING, 2))
-    })));
+    source.input(Input::CatalogOffered(catalog_of(PARKING, 2)));
     for customer in &moving()[..2] {
         source.send(customer, "paid", "1").unwrap();
     }

@@ -1,10 +1,7 @@
 //! Channel rates and workspace usage across a slot move.
 
-use std::sync::Arc;
-
 use journey_codec::MoveRecord;
-use journey_model::Catalog;
-use journey_types::{StoredFormat, TimeSpan, WorkspaceId};
+use journey_types::{TimeSpan, WorkspaceId};
 
 use super::{N_CUSTOMERS, Partition, UPPER_HALF, customers};
 use crate::core::tests::harness::catalog_of;
@@ -25,10 +22,7 @@ channels: { push: { rate: 1/s } }
 #[test]
 fn moved_customers_do_not_use_the_channel_rate_of_the_source() {
     let mut source = Partition::new(0);
-    source.input(Input::CatalogOffered(Arc::new(Catalog {
-        stored_format: StoredFormat::SLOT_MOVES,
-        ..Catalog::clone(&catalog_of(PACED, 2))
-    })));
+    source.input(Input::CatalogOffered(catalog_of(PACED, 2)));
     let credit = WorkerCredit::new();
     credit.add(100);
     source.input(Input::Subscribe(Subscription {

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use journey_model::{Catalog, Directive, Instruction, OperationDraft, Source, read_change_set};
-use journey_types::{StoredFormat, Timestamp, Verb, slot_of};
+use journey_types::{Timestamp, Verb, slot_of};
 
 use super::{N_CUSTOMERS, Partition, UPPER_HALF, customers, moving, scheduled};
 use crate::Input;
@@ -11,10 +11,7 @@ use crate::core::tests::harness::{CLUSTER_KEY, catalog, key};
 
 /// A catalog with an operation that extends every wait by an hour.
 fn rescheduled(now: Timestamp) -> Input {
-    let before = Catalog {
-        stored_format: StoredFormat::SLOT_MOVES,
-        ..Catalog::clone(&catalog(2))
-    };
+    let before = Catalog::clone(&catalog(2));
     let yaml = "change_set: later\nchanges: [ { reschedule: waiting, to: +1h } ]";
     let mut changes = read_change_set(&Source::new("test", yaml)).unwrap();
     let mut draft = OperationDraft::new(&before, Instruction::new(now, "ops"));

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use journey_model::{Catalog, PublishedDocument};
-use journey_types::{CatalogRevision, StoredFormat, Timestamp};
+use journey_types::{CatalogRevision, Timestamp};
 
 use super::{N_CUSTOMERS, Partition, customers, version_with};
 use crate::Input;
@@ -21,10 +21,6 @@ fn today(time: &str) -> Timestamp {
 impl Partition {
     /// Offers these versions at the time when the last one is published.
     fn publish(&mut self, revision: u64, versions: &[Version<'_>]) {
-        self.publish_in(StoredFormat::SLOT_MOVES, revision, versions);
-    }
-
-    fn publish_in(&mut self, format: StoredFormat, revision: u64, versions: &[Version<'_>]) {
         let documents = versions.iter().map(|(version, at, schedule)| {
             self.now = today(at);
             version_with(&format!("schedule: '{schedule}'"), *version)
@@ -40,10 +36,7 @@ impl Partition {
             )
         };
         let built = Catalog::build_dated(CatalogRevision::new(revision), &documents, &published_at);
-        self.input(Input::CatalogOffered(Arc::new(Catalog {
-            stored_format: format,
-            ..built.unwrap()
-        })));
+        self.input(Input::CatalogOffered(Arc::new(built.unwrap())));
     }
 }
 
@@ -127,9 +120,9 @@ fn an_edit_during_an_outage_neither_loses_nor_adds_a_run() {
     ];
     for (versions, n_runs) in cases {
         let mut partition = Partition::with_idle(customers());
-        partition.publish_in(StoredFormat::SAFEGUARDS, 2, &[AT_NOON]);
+        partition.publish(2, &[AT_NOON]);
         partition.input(Input::LeadershipLost);
-        partition.publish_in(StoredFormat::SAFEGUARDS, 3, versions);
+        partition.publish(3, versions);
         partition.now = today("13:00");
         partition.input(Input::LeadershipGained);
         partition.pass_two_minutes();
@@ -150,7 +143,6 @@ fn a_dated_draft_runs_no_time_that_has_passed() {
     };
     let mut draft =
         Catalog::build_dated(CatalogRevision::new(3), &versions, &published_at).unwrap();
-    draft.stored_format = StoredFormat::SLOT_MOVES;
     draft.date_drafts(partition.now);
     partition.input(Input::CatalogOffered(Arc::new(draft)));
     partition.pass_two_minutes();

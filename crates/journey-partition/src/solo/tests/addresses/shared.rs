@@ -1,10 +1,7 @@
 //! Customers who share an address: one copy of a broadcast, separate consent, and its status.
 
-use std::sync::Arc;
-
 use journey_customer::{ConsentReader, ConsentSource, RelayBody};
-use journey_model::Catalog;
-use journey_types::{MessageStatus, StoredFormat, TimeSpan};
+use journey_types::{MessageStatus, TimeSpan};
 
 use super::{HOME, KEY, NEWS, Shop};
 use crate::solo::tests::{catalog, key, options};
@@ -18,13 +15,9 @@ steps: { send: { message: { content: news, channels: [email], await: sent } } }
 ";
 
 /// Ann and Bob have the same address in different spellings.
-fn shop_with(journey: &str, stored_format: StoredFormat) -> Shop {
-    let catalog = Arc::new(Catalog {
-        stored_format,
-        ..Catalog::clone(&catalog(&format!("{NEWS}---{journey}")))
-    });
+fn shop_with(journey: &str) -> Shop {
     let options = SoloOptions {
-        catalog,
+        catalog: catalog(&format!("{NEWS}---{journey}")),
         ..options(AnsweredEffects::Messages)
     };
     let solo = SoloPartition::in_memory(options).unwrap();
@@ -63,7 +56,7 @@ impl Shop {
 
     /// The status of `marketing`, which must predict the next message.
     fn consent(&mut self, id: &str) -> (bool, ConsentSource) {
-        let (catalog, state) = (super::news(StoredFormat::NEWEST), self.state(&key(id)));
+        let (catalog, state) = (catalog(NEWS), self.state(&key(id)));
         let statuses = ConsentReader::new(&catalog, &KEY, &state.key.workspace).statuses(&state);
         let status = statuses
             .iter()
@@ -76,7 +69,7 @@ impl Shop {
 
 #[test]
 fn a_broadcast_reaches_an_address_once_and_other_journeys_reach_each_customer() {
-    let mut shop = shop_with(BROADCAST, StoredFormat::NEWEST);
+    let mut shop = shop_with(BROADCAST);
     assert_eq!(shop.broadcast("bob"), "");
     assert_eq!(shop.broadcast("ann"), "duplicate_address");
     assert_eq!(shop.n_delivered(), 1);
@@ -93,7 +86,7 @@ fn a_broadcast_reaches_an_address_once_and_other_journeys_reach_each_customer() 
 
 #[test]
 fn a_customer_without_consent_leaves_the_copy_to_another() {
-    let mut shop = shop_with(BROADCAST, StoredFormat::NEWEST);
+    let mut shop = shop_with(BROADCAST);
     shop.event(key("ann"), "unsubscribed", &[]);
     shop.wait(TimeSpan::from_secs(1));
     shop.event(
@@ -106,14 +99,6 @@ fn a_customer_without_consent_leaves_the_copy_to_another() {
         ["no_consent", ""]
     );
     assert_eq!(shop.n_delivered(), 1);
-}
-
-#[test]
-fn format_4_stores_no_claim_and_no_replacement() {
-    let mut shop = shop_with(BROADCAST, StoredFormat::MESSAGING);
-    assert_eq!(["ann", "bob"].map(|id| shop.broadcast(id)), ["", ""]);
-    shop.identify("ann", "ann@work.example");
-    assert_eq!(shop.state(&key("ann")).addresses.book.replacements, []);
 }
 
 #[test]
@@ -130,7 +115,7 @@ entry: [ {{ schedule: '0 12 * * *', zone: {zone} }} ]
 policy: {{ purpose: {purpose} }}
 steps: {{ send: {{ message: {{ content: news, channels: [email] }} }} }}"
         );
-        let mut shop = shop_with(&journey, StoredFormat::NEWEST);
+        let mut shop = shop_with(&journey);
         shop.event(key("bob"), "identify", &[("timezone", "Asia/Tokyo")]);
         shop.wait(TimeSpan::from_days(2));
         assert_eq!(shop.n_delivered(), expected, "{zone} {purpose}");

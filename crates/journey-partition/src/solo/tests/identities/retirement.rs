@@ -5,7 +5,7 @@ use std::sync::Arc;
 use journey_customer::RelayBody;
 use journey_model::{Catalog, DocumentKind, PublishedDocument};
 use journey_storage::CrashPoint;
-use journey_types::{CatalogRevision, DefinitionVersion, StoredFormat, TimeSpan};
+use journey_types::{CatalogRevision, DefinitionVersion, TimeSpan};
 
 use super::{Partition, Simulation, key, partition_of};
 use crate::{Checkpointer, Input, Replica};
@@ -42,10 +42,7 @@ impl Simulation {
             })
             .collect();
         let revision = CatalogRevision::new(self.catalog.revision.get() + 1);
-        self.catalog = Arc::new(Catalog {
-            stored_format: StoredFormat::NEWEST,
-            ..Catalog::build(revision, &documents).unwrap()
-        });
+        self.catalog = Arc::new(Catalog::build(revision, &documents).unwrap());
         for at in 0..self.partitions.len() {
             let offered = Input::CatalogOffered(Arc::clone(&self.catalog));
             self.run(at, [offered].into());
