@@ -26,7 +26,7 @@ impl Turn<'_> {
     /// Ends each instance, effect and incident with its own fact, so that counts stay correct.
     pub(crate) fn erase(&mut self) {
         // A restore repeats the erasure of a customer whom it knows only by pseudonym.
-        if self.state.key.customer.is_pseudonym() && self.stores_safeguards() {
+        if self.state.key.customer.is_pseudonym() {
             self.record(IdentityFact::ErasureSet(Erasure {
                 is_tombstone: true,
                 erased_at: Some(self.stamp),
@@ -189,7 +189,7 @@ impl Turn<'_> {
     pub(crate) fn pseudonymize_if_done(&mut self) {
         let identity = &self.state.identity;
         if identity.erasure.is_tombstone
-            && !(self.state.key.customer.is_pseudonym() && self.stores_safeguards())
+            && !self.state.key.customer.is_pseudonym()
             && identity.outgoing.is_empty()
             && *self.state.incidents == Incidents::default()
         {

@@ -17,7 +17,7 @@ const EVENT_LATENESS_MAX: TimeSpan = TimeSpan::from_days(1);
 impl Turn<'_> {
     fn tracks_due_times(&self) -> bool {
         let restore = self.context.restore;
-        (restore.is_held || restore.skips_before.is_some()) && self.stores_messaging()
+        restore.is_held || restore.skips_before.is_some()
     }
 
     /// Starts to accept [`Self::mark_overdue`].

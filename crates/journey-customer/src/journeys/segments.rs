@@ -23,7 +23,7 @@ pub struct Conditions {
     /// The next evaluation time of each condition that time alone may change.
     pub rechecks: BTreeMap<ConditionId, Timestamp>,
     /// The newest bulk operation when the customer last changed. Sweeps skip it and earlier ones.
-    /// Before stored format 4, it is recorded only during the operation's sweep.
+    /// Before stored format 4, it was recorded only during the operation's sweep.
     pub operation: u32,
 }
 

@@ -63,7 +63,10 @@ fn act<'a>(
         StepKind::Message(message) => turn.run_message_step(position, message),
         StepKind::Parallel(parallel) => turn.fork(position, parallel),
         StepKind::StartJourney(start) => start_journey::run(turn, position, start),
-        StepKind::Decide(decide) => decide::run(turn, position, decide),
+        StepKind::Decide(decide) => {
+            decide::run(turn, position, decide);
+            Ok(())
+        }
         StepKind::Call(call) => turn.run_call_step(position, call),
         StepKind::Task(task) => turn.run_task_step(position, task),
         StepKind::Delay(delay) => return delay::run(turn, position, delay),

@@ -51,7 +51,8 @@ pub struct DecideContext<'a> {
     pub learned: &'a Learned,
     /// The schedule waves in progress.
     pub waves: &'a [Wave],
-    /// The active stored format. Facts that need a later format are not emitted yet.
+    /// The stored format that the partition has adopted, at least [`StoredFormat::BASE`]. A turn
+    /// must not record facts of a later format.
     pub stored_format: StoredFormat,
     /// The state of the last restore or recovery.
     pub restore: RestoreState,

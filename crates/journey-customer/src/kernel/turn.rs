@@ -23,7 +23,7 @@ mod working_copy;
 use std::sync::Arc;
 
 use journey_model::{Plan, Step};
-use journey_types::{InstanceNumber, Sequence, StoredFormat, Timestamp};
+use journey_types::{InstanceNumber, Sequence, Timestamp};
 use smallvec::SmallVec;
 
 use self::budget::Budget;
@@ -164,16 +164,6 @@ impl<'a> Turn<'a> {
         self.state.has_recorded()
     }
 
-    /// Whether the cluster stores address records, message statuses and the items of digests.
-    pub(crate) fn stores_messaging(&self) -> bool {
-        self.context.stored_format >= StoredFormat::MESSAGING
-    }
-
-    /// Whether every node reads the facts of stored format 5.
-    pub(crate) fn stores_safeguards(&self) -> bool {
-        self.context.stored_format >= StoredFormat::SAFEGUARDS
-    }
-
     /// Records a fact and applies it at once. The first fact of a customer is that it was created.
     pub(crate) fn record(&mut self, body: impl Into<FactBody>) -> Sequence {
         let body = body.into();
@@ -251,14 +241,6 @@ impl<'a> Turn<'a> {
         self.queues.ready.insert(at.into(), self.queues.depth);
     }
 
-    pub(crate) fn must_be_finalized(&self) -> Result<(), String> {
-        if self.context.stored_format >= StoredFormat::DECISIONS {
-            Ok(())
-        } else {
-            Err("it needs a newer stored format: see `journeyctl upgrade status`".to_owned())
-        }
-    }
-
     /// Journals the turn's contribution to experiment results so far.
     pub(crate) fn record_results(&mut self) {
         for fact in std::mem::take(&mut self.tally).into_facts() {
@@ -282,19 +264,9 @@ impl<'a> Turn<'a> {
         }
     }
 
-    /// Whether every node can read identity facts.
-    pub(crate) fn stores_identities(&self) -> bool {
-        self.context.stored_format >= StoredFormat::IDENTITIES
-    }
-
-    /// Whether every node reads recent events and assignments.
-    pub(crate) fn stores_merge_records(&self) -> bool {
-        self.context.stored_format >= StoredFormat::MESSAGING
-    }
-
     /// Whether recent events and assignments are recorded. They use space, so they require an
     /// identity document.
     pub(crate) fn prepares_for_merges(&self) -> bool {
-        !self.context.catalog.identity.is_empty() && self.stores_merge_records()
+        !self.context.catalog.identity.is_empty()
     }
 }

@@ -24,8 +24,7 @@ impl Turn<'_> {
             .policies
             .learning
             .placements
-            .get(&question.placement)
-            .filter(|_| self.must_be_finalized().is_ok());
+            .get(&question.placement);
         let inbound = inbound.ok_or(Rejection::not_now(
             "its partition has not yet adopted the published documents",
         ))?;

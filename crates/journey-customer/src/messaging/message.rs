@@ -43,7 +43,6 @@ pub(crate) fn request_message<'a>(
     let instance = &position.instance;
     let mut vars = instance.vars.clone();
     if let Some(ask) = &message.ask {
-        turn.must_be_finalized()?;
         let (name, question) = (
             position.step.id.as_str(),
             Value::text(turn.state().next_question(ask).unwrap_or_default()),

@@ -105,7 +105,7 @@ impl Turn<'_> {
     }
 
     fn store_run_decision(&mut self, intent: &Intent<'_>, record: Option<RunRecord>) {
-        let Some(record) = record.filter(|_| self.stores_safeguards()) else {
+        let Some(record) = record else {
             return;
         };
         let mut earlier = self.state.contact.run_records.iter().rev();
@@ -125,10 +125,7 @@ impl Turn<'_> {
     /// Stores a row of a send log for each journey that replaces its campaign. A row stops a
     /// message, so a browser cannot report one.
     pub(super) fn record_external_send(&mut self, event: &CustomerEvent) {
-        if event.name.as_str() != EXTERNAL_MESSAGE_SENT
-            || event.source.is_browser()
-            || !self.stores_safeguards()
-        {
+        if event.name.as_str() != EXTERNAL_MESSAGE_SENT || event.source.is_browser() {
             return;
         }
         let (catalog, campaign) = (self.context.catalog, name_in(event, "campaign"));

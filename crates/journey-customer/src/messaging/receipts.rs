@@ -69,8 +69,7 @@ impl Turn<'_> {
                 if let Some(effect) = effect {
                     let reason = text(event, "reason").unwrap_or("bounced");
                     // An imported bounce starts no fallback and raises no event.
-                    let falls_back = mode == IngestMode::Live
-                        && (is_permanent || (self.stores_messaging() && is_final(event)));
+                    let falls_back = mode == IngestMode::Live && (is_permanent || is_final(event));
                     message::bounce(self, effect, status_of_bounce(event), reason, falls_back);
                 }
                 return is_suppressed;
@@ -115,8 +114,7 @@ impl Turn<'_> {
         cause: SuppressionCause,
     ) -> bool {
         // The provider knows of a STOP. An opt-out does not depend on the policy.
-        let is_opt_out = self.stores_messaging() && is_caused_by_stop(event);
-        is_opt_out
+        is_caused_by_stop(event)
             || self
                 .context
                 .catalog
@@ -134,13 +132,13 @@ impl Turn<'_> {
         tracked: Option<&TrackedMessage>,
     ) -> bool {
         let rule = self.context.catalog.policies.channels.get(&channel);
-        let is_opt_out = self.stores_messaging() && is_caused_by_stop(event);
+        let is_opt_out = is_caused_by_stop(event);
         // A dead token removes its device. The customer's next device must receive messages.
         if cause == SuppressionCause::Bounced && rule.is_some_and(|rule| rule.has_devices) {
             return false;
         }
         let reported = self.reported_address(event, &channel, tracked);
-        if let Some((id, address)) = reported.as_ref().filter(|_| self.stores_messaging()) {
+        if let Some((id, address)) = &reported {
             let suppression = AddressSuppression {
                 channel: Some(self.context.catalog.policies.resolve(&channel).main()),
                 reason: match cause {
@@ -153,13 +151,12 @@ impl Turn<'_> {
             self.suppress_address(*id, address.as_ref(), suppression);
             return true;
         }
-        let address = reported.and_then(|(_, it)| Some(it?.as_str().to_owned()));
         let known = self.state.contact.suppressed.get(&channel);
-        if known.is_none_or(|known| known.address != address) {
+        if known.is_none_or(|known| known.address.is_some()) {
             let cause = cause.word().to_owned();
             self.record(ContactFact::AddressSuppressed {
                 channel,
-                address,
+                address: None,
                 cause,
             });
         }
@@ -209,7 +206,7 @@ impl Turn<'_> {
         let address = named.or_else(|| normalized_address_on(self, &channel));
         let address =
             address.or_else(|| Address::new(self.lookup_on(&channel)?.address.as_deref()?));
-        if let Some(address) = address.filter(|_| self.stores_messaging()) {
+        if let Some(address) = address {
             self.lift_address(&address, &channel);
             let main = self.context.catalog.policies.resolve(&channel).main();
             if main != channel {

@@ -30,7 +30,7 @@ impl Turn<'_> {
                 && !kinds.any(|it| matches!(it, StepKind::Call(_) | StepKind::Task(_)))
         };
         let published = self.context.catalog.journeys.get(journey);
-        self.stores_identities() && published.is_some_and(|it| it.versions.values().all(only_sends))
+        published.is_some_and(|it| it.versions.values().all(only_sends))
     }
 
     fn suspends(&self, journey: &JourneyId) -> bool {

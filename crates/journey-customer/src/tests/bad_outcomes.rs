@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use journey_model::{Catalog, Source, check};
-use journey_types::{StoredFormat, draw};
+use journey_types::draw;
 
 use super::care::times;
 use super::script::World;
@@ -205,7 +205,7 @@ fn merged_customers_have_one_case() {
 }
 
 #[test]
-fn mistakes_are_reported_and_the_new_names_need_format_4() {
+fn mistakes_are_reported() {
     let checked = |yaml: &str| check(&[Source::new("test.yaml", yaml)], &Catalog::default());
     let yaml = format!("{ABANDONED}{HELP}");
     for (right, wrong, message) in [
@@ -231,20 +231,5 @@ fn mistakes_are_reported_and_the_new_names_need_format_4() {
     ] {
         let printed = checked(&yaml.replace(right, wrong)).render();
         assert!(printed.contains(message), "{wrong}: {printed}");
-    }
-    let detector = HELP.replace(
-        "struggle.risk.lost > 0.6",
-        "\"'failed_payment' in struggle.reasons\"",
-    );
-    for yaml in [
-        yaml,
-        format!("policy: p\ndetectors: {{ error_then_exit: false }}{detector}"),
-    ] {
-        let documents = checked(&yaml).documents;
-        let formats: Vec<_> = documents
-            .iter()
-            .map(|it| it.required_format.map(|(_, format)| format))
-            .collect();
-        assert_eq!(formats, [Some(StoredFormat::INSIGHTS); 2], "{yaml}");
     }
 }

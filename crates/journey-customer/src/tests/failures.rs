@@ -1,7 +1,5 @@
 //! The detectors of failed payments, and of errors that support contacts or exits follow.
 
-use journey_types::StoredFormat;
-
 use super::care::{met, times};
 use super::script::{World, run};
 
@@ -168,12 +166,4 @@ fn an_exit_wakes_a_waiting_journey() {
         "event go; event error_page; advance 1d",
     );
     assert_eq!(met("", condition, script), "01-05 09:30");
-}
-
-#[test]
-fn nothing_new_is_stored_before_format_4() {
-    let mut world = World::new(DEFAULTS);
-    world.stored_format = StoredFormat::new(3);
-    world.script("event checkout_bug\nevent support_chat\nevent exception\nadvance 2h");
-    assert_eq!(*world.state.care, crate::Care::default());
 }

@@ -3,7 +3,7 @@
 mod fallbacks;
 mod soft_bounces;
 
-use journey_types::{EffectKey, MessageStatus, StoredFormat, Value};
+use journey_types::{EffectKey, MessageStatus, Value};
 
 use super::script::World;
 use crate::{AddressSuppression, EffectStatus, MessageBody, SuppressionReason};
@@ -531,50 +531,4 @@ fn the_customers_pause_holds_only_non_service_messages() {
     assert_eq!(next(&mut world).as_deref(), Some("email: cancelled"));
     world.script("advance 25h");
     assert_eq!(next(&mut world).as_deref(), Some("email: published"));
-}
-
-#[test]
-fn before_format_4_the_gate_records_no_new_kind_of_fact() {
-    let mut world = World::new(SHOP);
-    world.stored_format = StoredFormat::new(3);
-    play(
-        &mut world,
-        "event identify email=ann@home.example; event unsubscribed channel=fax purpose=ads",
-    );
-    play(
-        &mut world,
-        "advance 1s; event consent purpose=news granted=1; event consent purpose=offers granted=1",
-    );
-    play(
-        &mut world,
-        &DIGEST.replace("advance 25h", "event bought; pause letter; advance 25h"),
-    );
-    play(
-        &mut world,
-        "event paid; event identify email=ann@work.example; claim",
-    );
-    play(
-        &mut world,
-        "event message_bounced channel=email address=Ann@Work.example; fail",
-    );
-    assert_eq!(next(&mut world).as_deref(), Some("sms: paid"));
-    play(&mut world, "resume letter; advance 2m");
-    assert_eq!(
-        next(&mut world).as_deref(),
-        Some("sms: published,published,")
-    );
-    let printed = format!("{:?}", world.facts);
-    let of_format_4 = [
-        "Address(",
-        "StatusChanged",
-        "Readdressed",
-        "ItemsWithdrawn",
-        "Widened",
-    ];
-    for name in of_format_4
-        .into_iter()
-        .chain(["address_id: Some", "scope: Some", "digest: Some"])
-    {
-        assert!(!printed.contains(name), "{name}");
-    }
 }

@@ -3,8 +3,6 @@
 
 use std::collections::BTreeMap;
 
-use journey_types::StoredFormat;
-
 use super::script::{World, run};
 use crate::{Command, JourneyCounts, Question, Reply};
 
@@ -237,12 +235,9 @@ steps:
 }
 
 #[test]
-fn nothing_is_stored_without_a_policy_or_before_the_upgrade_is_finalized() {
-    let mut earlier = after(HELD_OUT, "");
-    earlier.stored_format = StoredFormat::new(3);
-    for mut world in [World::new(SHOP), earlier] {
-        play(&mut world, "event looked; event order total=1");
-        assert!(world.state.learning.global_holdout.is_empty());
-        assert_eq!(world.state.outbox.len(), 1);
-    }
+fn nothing_is_stored_without_a_policy() {
+    let mut world = World::new(SHOP);
+    play(&mut world, "event looked; event order total=1");
+    assert!(world.state.learning.global_holdout.is_empty());
+    assert_eq!(world.state.outbox.len(), 1);
 }

@@ -1,7 +1,7 @@
 //! The value of a goal: what is recorded for a conversion, and who reads it.
 
 use journey_model::{Catalog, Source, check};
-use journey_types::{StoredFormat, Timestamp, Value};
+use journey_types::{Timestamp, Value};
 
 use super::script::{World, run};
 use crate::{Command, Conversion, FactBody, IngestMode, InstanceFact};
@@ -93,23 +93,7 @@ steps:
 }
 
 #[test]
-fn nothing_new_is_stored_before_format_4() {
-    let required = |yaml: &str| {
-        let report = check(&[Source::new("a.yaml", yaml)], &Catalog::default());
-        assert!(!report.render().contains("would"));
-        report.documents[0].required_format.map(|it| it.1)
-    };
-    let constant = SHOP
-        .replace("event.properties.total", "3")
-        .replace("-double(event.properties.amount)", "-1");
-    assert_eq!(required(SHOP), Some(StoredFormat::CONVERSIONS));
-    assert_eq!(required(&constant), None);
-
-    let mut world = World::new(&constant);
-    world.stored_format = StoredFormat::new(3);
-    world.script("event visited\nevent bought");
-    assert_eq!(conversions(&world), [None]);
-    let counts = world.counts().into_values().next().unwrap();
-    assert!(counts.goal_value_micros.is_empty());
-    assert_eq!(counts.arms.values().next().unwrap().value_micros, 3_000_000);
+fn the_value_of_a_goal_passes_the_check() {
+    let report = check(&[Source::new("a.yaml", SHOP)], &Catalog::default());
+    assert!(report.is_publishable() && !report.render().contains("would"));
 }

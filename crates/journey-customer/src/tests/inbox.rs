@@ -1,7 +1,7 @@
 //! The in-app inbox: which messages are stored, their read state, their limits and their expiry.
 
 use journey_types::report::Metric;
-use journey_types::{EffectKey, MessageStatus, StoredFormat, TimeSpan};
+use journey_types::{EffectKey, MessageStatus, TimeSpan};
 
 use super::script::World;
 use crate::kernel::stored_constants::FINISHED_MESSAGES_MAX;
@@ -74,13 +74,8 @@ fn only_a_message_that_passes_the_gate_is_stored_and_only_once() {
 #[test]
 fn without_the_policy_only_the_built_in_connector_stores_a_message() {
     let policy = "policy: house\npurposes: { news: { default: granted } }\n---\n";
-    for (worker, format, n_stored) in [
-        ("own", StoredFormat::NEWEST, 0),
-        (WORKER, StoredFormat::NEWEST, 1),
-        (WORKER, StoredFormat::DECISIONS, 0),
-    ] {
+    for (worker, n_stored) in [("own", 0), (WORKER, 1)] {
         let mut world = World::new(&format!("{policy}{JOURNEYS}"));
-        world.stored_format = format;
         world.script("event published n=1");
         let effect = *world.state.outbox.keys().next().unwrap();
         world.command(&Command::Claim {
@@ -95,7 +90,7 @@ fn without_the_policy_only_the_built_in_connector_stores_a_message() {
             outcome: Outcome::Delivered,
         });
         assert!(world.state.outbox.is_empty());
-        assert_eq!(titles(&world).len(), n_stored, "{worker} {format:?}");
+        assert_eq!(titles(&world).len(), n_stored, "{worker}");
     }
 }
 

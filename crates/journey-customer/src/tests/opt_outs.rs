@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use journey_types::{StoredFormat, Value};
+use journey_types::Value;
 
 use super::script::World;
 use crate::{Command, IngestMode};
@@ -88,14 +88,11 @@ fn the_newest_explicit_answer_counts_in_every_order() {
 
 #[test]
 fn a_cookie_banner_never_overrides_an_explicit_no() {
-    for format in [StoredFormat::new(3), StoredFormat::NEWEST] {
-        for no in ["unsubscribed", "unsubscribed purpose=marketing"] {
-            let mut world = World::new(NEWS);
-            world.stored_format = format;
-            world.script(&format!("event {no}"));
-            view_page(&mut world, true);
-            assert!(!is_mailed(&mut world), "{no}");
-        }
+    for no in ["unsubscribed", "unsubscribed purpose=marketing"] {
+        let mut world = World::new(NEWS);
+        world.script(&format!("event {no}"));
+        view_page(&mut world, true);
+        assert!(!is_mailed(&mut world), "{no}");
     }
     let mut world = World::new(NEWS);
     view_page(&mut world, false);

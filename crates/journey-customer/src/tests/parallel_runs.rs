@@ -1,7 +1,6 @@
 //! A parallel run sends nothing, explains its differences, and goes live without doubling a message.
 
-use journey_model::{Catalog, Source, check};
-use journey_types::{ClusterKey, Sequence, StoredFormat, Timestamp};
+use journey_types::{ClusterKey, Timestamp};
 
 use super::script::{World, run};
 use crate::parallel_run::{Comparison, TOLERANCE_DEFAULT};
@@ -283,19 +282,4 @@ fn a_customer_who_has_lost_records_is_not_compared() {
     let world = after("", &format!("{HELLO}\nadvance 2s\n").repeat(201));
     assert_eq!(world.state.contact.run_records.len(), 200);
     assert_eq!(findings(&world), ["truncated hello - 09:06"]);
-}
-
-#[test]
-fn a_run_needs_the_new_stored_format() {
-    let source = Source::new("a.yaml", format!("{WELCOME}{REST}"));
-    let documents = check(&[source], &Catalog::default()).documents;
-    let welcome = documents.iter().find(|it| it.id == "welcome").unwrap();
-    let required = Some(("parallel_run", StoredFormat::SAFEGUARDS));
-    assert_eq!(welcome.required_format, required);
-    // A partition that has not adopted the format yet stores no record, and still sends nothing.
-    let mut world = after("", "");
-    world.stored_format = StoredFormat::MESSAGING;
-    world.script(&format!("event signed_up\n{HELLO}"));
-    assert!(world.state.last_sequence > Sequence::default());
-    assert!(world.state.contact.run_records.is_empty() && world.state.outbox.is_empty());
 }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use journey_types::{StoredFormat, TimeSpan};
+use journey_types::TimeSpan;
 
 use super::care::times;
 use super::script::World;
@@ -129,8 +129,6 @@ fn each_rule_of_journey_messages_denies_a_contact() {
     let script = "reserve 2 letter service => restore_hold
         confirm 1 => confirmed";
     expect(&mut world, script);
-    world.stored_format = StoredFormat::new(3);
-    assert!(world.decide(&command("anna", "reserve 3")).is_err());
 }
 
 #[test]

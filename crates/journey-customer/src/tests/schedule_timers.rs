@@ -1,8 +1,6 @@
 //! Anniversaries, and schedules in the customer's time zone. Scripts start on 2026-01-05 at 09:00 UTC.
 
-use std::sync::Arc;
-
-use journey_types::{StoredFormat, TimeSpan};
+use journey_types::TimeSpan;
 
 use super::script::World;
 use crate::{EntrySource, Fact, FactBody, InstanceFact};
@@ -189,17 +187,11 @@ fn editing_the_date_gives_no_second_entry_in_a_year_and_no_late_one() {
 
 #[test]
 fn an_overdue_run_enrolls_only_if_the_journey_was_not_stopped_then() {
-    for (format, n_days_after_resume, n_entries) in [
-        (StoredFormat::SCHEDULES, 0, 0),
-        (StoredFormat::SCHEDULES, 1, 1),
-        // An earlier release cannot read the time of the stop, so it is not stored.
-        (StoredFormat::FIRST, 0, 1),
-    ] {
+    for (n_days_after_resume, n_entries) in [(0, 0), (1, 1)] {
         let mut world = World::new(&journey(DAILY));
         world.script("10:00 event identify zone=UTC\n ask { stop: mail }");
         // No timer fires in this time.
         world.now = world.now.plus(TimeSpan::from_days(1));
-        Arc::make_mut(&mut world.catalog).stored_format = format;
         world.script("ask { resume: mail }");
         world.now = world.now.plus(TimeSpan::from_days(n_days_after_resume));
         world.script("advance 1m");

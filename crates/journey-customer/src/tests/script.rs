@@ -84,7 +84,6 @@ pub(super) struct World {
     /// The last sweep that reached the customer.
     pub(super) n_sweeps: u64,
     records: Records,
-    pub(super) stored_format: StoredFormat,
     pub(super) restore: crate::RestoreState,
     pub(super) former_incarnations: Vec<journey_types::FormerIncarnation>,
 }
@@ -131,7 +130,6 @@ impl World {
             may_be_behind: false,
             n_sweeps: 0,
             records: Records::default(),
-            stored_format: StoredFormat::NEWEST,
             restore: crate::RestoreState::default(),
             former_incarnations: Vec::new(),
         }
@@ -493,7 +491,7 @@ impl World {
             canary_places: &crate::CanaryPlaces::default(),
             dwell_norms: &crate::DwellTimes::default(),
             learned: &self.learned,
-            stored_format: self.stored_format,
+            stored_format: StoredFormat::NEWEST,
             restore: self.restore,
             former_incarnations: &self.former_incarnations,
         };

@@ -1,7 +1,5 @@
 //! `reschedule` shifts the later dates of an instance.
 
-use journey_types::StoredFormat;
-
 use super::operations::ends;
 use super::script::{World, run};
 
@@ -73,16 +71,10 @@ fn a_revert_at_a_later_step_moves_only_its_date_back() {
 }
 
 #[test]
-fn accelerating_and_earlier_stored_formats_shift_nothing() {
+fn accelerating_shifts_nothing() {
     let mut world = booked(VISIT);
     let now = "ask { accelerate: visit, to: 0s }\n visit\n advance 1h";
     assert_eq!(days_after(&mut world, now), ["02-04", "02-10"]);
-
-    let mut world = World::new(VISIT);
-    world.stored_format = StoredFormat::OPERATIONS;
-    let moved = format!("{BOOKED}\n ask {{ reschedule: visit, to: +1d }}\n visit");
-    assert_eq!(days_after(&mut world, &moved), ["02-09"]);
-    assert!(!world.journal().contains("dates shift"));
 }
 
 #[test]

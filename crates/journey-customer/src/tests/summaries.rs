@@ -1,6 +1,6 @@
 //! Event summaries answer conditions that are published after the events.
 
-use journey_types::{EVENT_SUMMARIES, StoredFormat, read_json};
+use journey_types::{EVENT_SUMMARIES, read_json};
 
 use super::script::World;
 use crate::{Command, IngestMode};
@@ -82,12 +82,4 @@ fn a_name_beyond_the_limit_is_unknown_and_not_absent() {
     assert!(holds(&mut world, "count('e99') == 1") && holds(&mut world, "absent('other')"));
     assert!(!holds(&mut world, "absent('e100')") && !holds(&mut world, "absent('e100', '1d')"));
     assert_eq!(run(&mut world, "advance 1d"), (1, 0));
-}
-
-#[test]
-fn stored_format_4_has_no_summaries() {
-    let mut world = after("");
-    world.stored_format = StoredFormat::new(4);
-    world.script("event buy");
-    assert!(!import(&mut world, IngestMode::History) && world.state.summaries.by_name.is_empty());
 }

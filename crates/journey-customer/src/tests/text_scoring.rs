@@ -1,7 +1,7 @@
 //! Texts go to the scorer, its results become signals, and texts without a score stay unknown.
 
 use journey_model::{Catalog, Source, check};
-use journey_types::{StoredFormat, TimeSpan, read_json};
+use journey_types::{TimeSpan, read_json};
 
 use super::care::times;
 use super::script::{World, run};
@@ -210,19 +210,6 @@ steps:
     let journal = run(yaml, "event go\n10:00 event chat text=x\nadvance 4d");
     assert_eq!(times(&journal, "known -> unknown"), "01-05 10:00");
     assert_eq!(times(&journal, "unknown -> end"), "01-08 10:00");
-}
-
-#[test]
-fn nothing_new_is_stored_or_published_before_format_4() {
-    let mut world = World::new("policy: care\ndetectors: {}");
-    world.stored_format = StoredFormat::CARE;
-    world.script("event chat text=x");
-    assert_eq!(status(&world), "calm 0 0");
-    for yaml in [SCORER, "segment: unread\nwhen: emotion.unknown"] {
-        let report = check(&[Source::new("test.yaml", yaml)], &Catalog::default());
-        let required = report.documents[0].required_format.map(|it| it.1);
-        assert_eq!(required, Some(StoredFormat::INSIGHTS), "{yaml}");
-    }
 }
 
 #[test]

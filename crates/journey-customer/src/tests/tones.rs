@@ -1,7 +1,7 @@
 //! Tone learning: what counts, what overrides it, and whether it finds each customer's tone.
 
 use journey_model::{Catalog, Source, check};
-use journey_types::{StoredFormat, draw};
+use journey_types::draw;
 
 use super::script::World;
 
@@ -172,14 +172,8 @@ fn a_merge_adds_the_totals_and_they_halve_in_a_year() {
 }
 
 #[test]
-fn learn_tones_is_checked_and_needs_the_new_stored_format() {
+fn learn_tones_is_checked() {
     let checked = |yaml: &str| check(&[Source::new("test.yaml", yaml)], &Catalog::default());
-    let report = checked(SHOP);
-    let note = report.documents.iter().find(|it| it.id == "note").unwrap();
-    assert_eq!(
-        note.required_format,
-        Some(("learn_tones", StoredFormat::INSIGHTS))
-    );
     let more = ["a", "b", "c"].map(|it| format!("  - {{ channel: push, tone: {it}, body: x }}\n"));
     for (tones, error) in [
         ("[warn]", "did you mean `warm`?"),

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use journey_model::{Source, check};
-use journey_types::{Fingerprint, MessageStatus, StoredFormat, TimeSpan, Timestamp, Value};
+use journey_types::{Fingerprint, MessageStatus, TimeSpan, Timestamp, Value};
 
 use super::script::World;
 use crate::kernel::stored_constants::SENDS_KEPT_MAX;
@@ -187,10 +187,6 @@ fn an_invalid_request_is_rejected_and_does_not_use_up_its_key() {
     let data = refusal(|it| it.data.clear()).to_string();
     assert!(data.contains("`email`") && data.contains("link"), "{data}");
 
-    world.stored_format = StoredFormat::BASE;
-    let early = world.send(reset("anna", 1));
-    assert!(matches!(early, Err(Rejection::NotNow { .. })), "{early:?}");
-    world.stored_format = StoredFormat::NEWEST;
     assert_eq!(world.send(reset("anna", 1)), Ok(Reply::Accepted));
     let other = SendRequest {
         request_hash: id(1),

@@ -11,7 +11,7 @@ mod requesters;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_types::{JourneyId, StoredFormat, Timestamp, Verb, stored};
+use journey_types::{JourneyId, Timestamp, Verb, stored};
 use serde::{Deserialize, Serialize};
 
 pub use self::change_set::{ChangeSet, read_change_set};
@@ -93,15 +93,8 @@ impl Operation {
 
     /// The controls to store when this operation is cancelled: one for each journey that it launches.
     #[must_use]
-    pub fn controls_after_cancel(
-        &self,
-        catalog: &Catalog,
-        format: StoredFormat,
-    ) -> BTreeMap<JourneyId, JourneyControl> {
+    pub fn controls_after_cancel(&self, catalog: &Catalog) -> BTreeMap<JourneyId, JourneyControl> {
         let mut controls = BTreeMap::new();
-        if format < StoredFormat::MESSAGING {
-            return controls;
-        }
         for Directive { journey, verb, .. } in &self.directives {
             if matches!(verb, Verb::Launch { .. }) && catalog.journeys.contains_key(journey) {
                 let mut control = catalog.controls.get(journey).cloned().unwrap_or_default();

@@ -124,7 +124,7 @@ pub(super) async fn cancel(
             cancelled,
             ..operation.clone()
         })];
-        for (journey, control) in operation.controls_after_cancel(catalog, catalog.stored_format) {
+        for (journey, control) in operation.controls_after_cancel(catalog) {
             documents.push(control_document(&journey, &control));
         }
         Ok(documents)

@@ -3,7 +3,7 @@
 //! An expiry uses the facts of an erasure. Its tombstone differs in two ways: it keeps the
 //! customer's opt-outs, and it accepts new events.
 
-use journey_types::{Sequence, StoredFormat};
+use journey_types::Sequence;
 
 use super::expiry::Expiry;
 use crate::identity::fact::IdentityFact;
@@ -16,9 +16,6 @@ use crate::messaging::{AddressChange, Contact};
 impl Turn<'_> {
     /// Expires the customer if a rule matches in this turn, and no work is unfinished.
     pub(crate) fn expire_if_inactive(&mut self) -> Option<Expiry> {
-        if self.context.stored_format < StoredFormat::RETENTION {
-            return None;
-        }
         let (catalog, now) = (self.context.catalog, self.stamp);
         let (rule, _) = (self.state.due_retention_rules(catalog, now))
             .find(|(_, rule)| self.passes(rule.condition.as_ref(), EvaluationSubject::default()))?;

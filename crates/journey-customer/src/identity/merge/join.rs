@@ -34,9 +34,7 @@ impl Turn<'_> {
             .catalog
             .identity
             .normalized(&self.state.key.customer);
-        let Some(normalized) =
-            normalized.filter(|it| self.stores_identities() && !self.is_known_as(it))
-        else {
+        let Some(normalized) = normalized.filter(|it| !self.is_known_as(it)) else {
             return Ok(false);
         };
         self.ensure_capacity()?;
@@ -61,7 +59,7 @@ impl Turn<'_> {
     /// The relay queue is full.
     pub(crate) fn join_named(&mut self, event: &CustomerEvent) -> Result<(), Rejection> {
         let rules = &self.context.catalog.identity;
-        if rules.is_empty() || !self.stores_identities() {
+        if rules.is_empty() {
             return Ok(());
         }
         let own = &event.customer.customer;

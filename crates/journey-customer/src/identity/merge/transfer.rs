@@ -160,18 +160,14 @@ impl Turn<'_> {
         let unseen_by_own = brought.merges.unseen_by(&holdings.merges, self.stamp);
         let unseen_by_brought = holdings.merges.unseen_by(&brought.merges, self.stamp);
         let repeated = self.repeated_entries(&holdings, &brought);
-        if self.stores_merge_records() {
-            holdings.backfill_assignments();
-            brought.backfill_assignments();
-        }
+        holdings.backfill_assignments();
+        brought.backfill_assignments();
         holdings.absorb(brought, member, self.stamp);
         holdings.replace_newest(&repeated);
-        if self.stores_messaging() {
-            holdings
-                .merges
-                .shares()
-                .for_each(|it| it.keeps_ended = true);
-        }
+        holdings
+            .merges
+            .shares()
+            .for_each(|share| share.keeps_ended = true);
         let memberships = self.state.learning.global_holdout.clone();
         self.set_holdings(holdings, next_instance);
         self.recount_global_holdout(memberships.clone());
@@ -299,11 +295,9 @@ impl Turn<'_> {
         let mut left = self.holdings_with_dead_letters();
         left.merges.record_split(self.stamp);
         let mut gone = left.split_off(member);
-        if self.stores_messaging() {
-            let key = self.context.cluster_key;
-            self.state
-                .record_other_members(key, member, &mut gone.merges);
-        }
+        let key = self.context.cluster_key;
+        self.state
+            .record_other_members(key, member, &mut gone.merges);
         let transfer = self.transfer_out(gone, left);
         self.send(member, RelayBody::Return(transfer));
         self.reevaluate_person();
@@ -324,9 +318,6 @@ impl Turn<'_> {
     pub(crate) fn import(&mut self, origin: &str, share: &Share) -> Result<(), Rejection> {
         self.reject_erased(self.stamp)?;
         let mut holdings = Holdings::of_share(share.clone());
-        if !self.stores_messaging() {
-            holdings.contact.drop_implicit_marks();
-        }
         // No id holds a control character, so no sender has this name.
         let (sender, last) = self.last_received(&format!("\0{origin}"));
         if last > Sequence::default() {

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use journey_model::BadOutcome;
-use journey_types::{CustomerEvent, EventName, StoredFormat, draw};
+use journey_types::{CustomerEvent, EventName, draw};
 
 use super::case::{OutcomeCase, event_signal};
 use super::report::OutcomeModel;
@@ -29,9 +29,6 @@ impl<'a> Turn<'a> {
         event: &EventName,
         is_activity: bool,
     ) {
-        if self.context.stored_format < StoredFormat::INSIGHTS {
-            return;
-        }
         cases.retain(|it| self.rule_of_case(it).is_some());
         for (name, rule) in &self.context.catalog.policies.care.bad_outcomes {
             let decides = *event == rule.event;

@@ -5,9 +5,7 @@ mod failures;
 use std::collections::{BTreeMap, BTreeSet};
 
 use journey_model::{Detector, DetectorRule, STRUGGLE_EVENTS, is_named_after};
-use journey_types::{
-    CustomerEvent, EventName, JourneyId, SourceName, StoredFormat, Timestamp, Value,
-};
+use journey_types::{CustomerEvent, EventName, JourneyId, SourceName, Timestamp, Value};
 
 use super::detectors::Finding;
 use super::fact::CareFact;
@@ -56,17 +54,9 @@ struct Origin<'o> {
 }
 
 impl<'a> Turn<'a> {
-    /// The rule of a detector that is on and that the stored format allows.
+    /// The rule of a detector that is on.
     fn detector_rule(&self, detector: Detector) -> Option<&'a DetectorRule> {
-        let is_stored =
-            !detector.is_newer() || self.context.stored_format >= StoredFormat::INSIGHTS;
-        let catalog = self.context.catalog;
-        catalog
-            .policies
-            .care
-            .detectors
-            .get(&detector)
-            .filter(|_| is_stored)
+        self.context.catalog.policies.care.detectors.get(&detector)
     }
 
     pub(super) fn collect_evidence(&mut self, event: &CustomerEvent) {

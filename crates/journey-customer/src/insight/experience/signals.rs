@@ -3,9 +3,7 @@
 use std::collections::BTreeMap;
 
 use journey_model::{Expression, SENTIMENT, TEXT_SCORED, customer_text};
-use journey_types::{
-    CustomerEvent, IDENTIFY, JourneyId, SourceName, StoredFormat, TimeSpan, Timestamp, Value,
-};
+use journey_types::{CustomerEvent, IDENTIFY, JourneyId, SourceName, TimeSpan, Timestamp, Value};
 
 use super::fact::CareFact;
 use super::{
@@ -38,7 +36,6 @@ pub(super) struct Signal<'s> {
 impl Turn<'_> {
     pub(crate) fn uses_care(&self) -> bool {
         self.context.catalog.policies.care.is_used
-            && self.context.stored_format >= StoredFormat::CARE
     }
 
     pub(crate) fn update_care(&mut self, incoming: &Incoming) {

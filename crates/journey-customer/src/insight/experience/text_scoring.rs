@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use journey_model::{SENTIMENT, TEXT_SCORED, customer_text};
 use journey_types::{
-    CustomerEvent, Destination, EventName, SourceName, StoredFormat, TimeSpan, Timestamp, Value,
+    CustomerEvent, Destination, EventName, SourceName, TimeSpan, Timestamp, Value,
 };
 
 use super::fact::CareFact;
@@ -118,8 +118,7 @@ impl Turn<'_> {
     /// Queues the text of an event that has no valid `sentiment`, or counts it as unscored.
     pub(super) fn submit_text(&mut self, event: &CustomerEvent, mode: IngestMode) {
         let scorer = self.context.catalog.policies.care.scorer.as_ref();
-        let is_covered = self.context.stored_format >= StoredFormat::INSIGHTS
-            && scorer.is_none_or(|it| it.covers(&event.name));
+        let is_covered = scorer.is_none_or(|it| it.covers(&event.name));
         let Some(text) = customer_text(event).filter(|_| is_covered && sentiment(event).is_none())
         else {
             return;

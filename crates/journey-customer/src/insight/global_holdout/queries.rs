@@ -1,7 +1,7 @@
 //! Reads a customer's group in the global holdout.
 
 use journey_model::{Catalog, GlobalHoldout};
-use journey_types::{InstanceNumber, StoredFormat};
+use journey_types::InstanceNumber;
 
 use super::{HoldoutMembership, HoldoutPeriod};
 use crate::kernel::{CustomerState, Turn};
@@ -37,8 +37,7 @@ pub(crate) fn is_held_out(turn: &Turn<'_>, purpose: &str) -> bool {
 impl<'a> Turn<'a> {
     /// The global holdout of the customer's workspace.
     pub(crate) fn global_holdout(&self) -> Option<&'a GlobalHoldout> {
-        let settings = self.context.catalog.policies.global_holdout.as_deref();
-        settings.filter(|_| self.context.stored_format >= StoredFormat::CHANNELS)
+        self.context.catalog.policies.global_holdout.as_deref()
     }
 
     /// Whether the global holdout suppresses the messages of an instance. Such an instance would

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use journey_model::{Plan, PredictionRule, shape_of};
-use journey_types::{StepId, StoredFormat, Value};
+use journey_types::{StepId, Value};
 
 use super::{ModelKey, OUTCOMES, StepPrediction, Trial};
 use crate::kernel::limits::OPEN_TRIALS_MAX;
@@ -22,9 +22,9 @@ impl<'a> Turn<'a> {
             shape: shape_of(&rule.features, rule.within),
             name: step.to_string(),
         };
-        let is_calibrated = self.context.stored_format >= StoredFormat::INSIGHTS;
-        let learned = self.context.learned;
-        learned.predict_at(&plan.journey, step, features, is_calibrated)
+        self.context
+            .learned
+            .predict_at(&plan.journey, step, features)
     }
 
     /// The fields of `prediction`, by name.
@@ -65,12 +65,7 @@ impl<'a> Turn<'a> {
         // Goals count once, so a customer who has reached them all would appear to give up.
         let root = instance.and_then(|it| self.state.instances.get(&it));
         let is_done = !plan.goals.is_empty() && root.is_some_and(|it| it.open_goals.is_empty());
-        if is_open
-            || is_done
-            || !is_asked
-            || open.len() >= OPEN_TRIALS_MAX
-            || self.must_be_finalized().is_err()
-        {
+        if is_open || is_done || !is_asked || open.len() >= OPEN_TRIALS_MAX {
             return;
         }
         let subject = EvaluationSubject::of(&at.instance, plan);

@@ -47,16 +47,15 @@ impl Learned {
         journey: &JourneyId,
         step: ModelKey,
         features: &[f64],
-        is_calibrated: bool,
     ) -> StepPrediction {
         let models = OUTCOMES.map(|fate| {
             let name = format!("{fate} at {}", step.name);
             self.model(&step.workspace, journey, step.shape, &name)
         });
-        let misfit = if is_calibrated { MISFIT } else { 0.0 };
-        let mut chances = models.map(|it| it.chance(features, misfit));
-        let scores =
-            (is_calibrated && models[0].has_enough_cases()).then(|| chances.map(|it| it[0]));
+        let mut chances = models.map(|model| model.chance(features, MISFIT));
+        let scores = models[0]
+            .has_enough_cases()
+            .then(|| chances.map(|it| it[0]));
         let calibration = self.calibrations.get(&(journey.clone(), step));
         for (fate, score) in scores.into_iter().flatten().enumerate() {
             let calibrated = calibration.and_then(|it| it.calibrate(fate, score));

@@ -16,7 +16,7 @@ pub(crate) const CLICK_WEIGHT: f64 = 1.0;
 
 impl Turn<'_> {
     pub(crate) fn keeps_habits(&self) -> bool {
-        self.context.catalog.policies.learning.uses_habits && self.must_be_finalized().is_ok()
+        self.context.catalog.policies.learning.uses_habits
     }
 
     pub(super) fn record_response(&mut self, event: &CustomerEvent) {

@@ -219,7 +219,7 @@ impl<'a> Turn<'a> {
             };
             // A stop can be permanent, so it must not block the entries outside its filter.
             let is_all_held = queue.into_iter().flatten().all(|it| refusal(it).is_some());
-            if is_all_held || (index > 0 && !self.stores_messaging()) {
+            if is_all_held {
                 return;
             }
             let entry = entry.clone();

@@ -10,7 +10,7 @@
 use std::sync::Arc;
 
 use journey_model::{Directive, ExitTrigger, Plan, Verb};
-use journey_types::{CustomerEvent, InstanceNumber, JourneyId, StoredFormat, Timestamp, Value};
+use journey_types::{CustomerEvent, InstanceNumber, JourneyId, Timestamp, Value};
 
 use super::admission::{Candidate, PAUSED, kept_key};
 use super::{EntrySource, PendingEntry};
@@ -39,14 +39,9 @@ impl PendingEntry {
 }
 
 impl Turn<'_> {
-    pub(super) fn stores_pending_entries(&self) -> bool {
-        self.context.stored_format >= StoredFormat::PENDING_ENTRIES
-    }
-
     /// Whether entries can wait for this journey. A stop rejects them also during a pause.
     pub(super) fn keeps_pending_entries(&self, journey: &JourneyId) -> bool {
-        self.stores_pending_entries()
-            && self.control(journey).is_some_and(|it| it.stopped.is_none())
+        self.control(journey).is_some_and(|it| it.stopped.is_none())
     }
 
     /// Whether the pause that holds a candidate keeps its entry.

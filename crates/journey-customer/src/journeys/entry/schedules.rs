@@ -236,7 +236,7 @@ impl Turn<'_> {
 
     fn report_failure_once(&mut self, plan: &Plan, entry: &EntrySource, failure: SkipReason) {
         let reported = self.state.journeys.reported_failures.get(&plan.journey);
-        if reported == Some(&plan.version) || !self.stores_pending_entries() {
+        if reported == Some(&plan.version) {
             return;
         }
         self.record(ConditionFact::Pending(PendingFact::FailureReported {

@@ -4,7 +4,7 @@
 //! and are counted and compared as such.
 
 use journey_model::{Canary, Experiment, ExperimentArm, Plan, Step};
-use journey_types::{InstanceNumber, JourneyId, StoredFormat, Timestamp};
+use journey_types::{InstanceNumber, JourneyId, Timestamp};
 
 use super::ArmRef;
 use super::fact::ExperimentFact;
@@ -85,17 +85,10 @@ impl<'a> Turn<'a> {
             .then(|| self.stamp.plus(spans.max().unwrap_or(ATTRIBUTION_WINDOW)))
     }
 
-    /// Whether the cluster stores the fields of facts that reports need.
-    pub(in crate::journeys) fn stores_series(&self) -> bool {
-        self.context.stored_format >= StoredFormat::SERIES
-    }
-
     /// The arms for which an instance or one of its branches counts in reports.
     pub(crate) fn arms_of(&self, journey: &JourneyId, instance: InstanceNumber) -> Vec<ArmRef> {
         let memory = self.state.journeys.memories.get(journey);
-        let Some(memory) =
-            memory.filter(|it| !it.participations.is_empty() && self.stores_series())
-        else {
+        let Some(memory) = memory.filter(|it| !it.participations.is_empty()) else {
             return Vec::new();
         };
         let parents =

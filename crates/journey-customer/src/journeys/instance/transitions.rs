@@ -1,7 +1,7 @@
 //! Moves an instance on from its step, parks it or ends it.
 
 use journey_model::{Plan, StepIdx, StepKind, Target};
-use journey_types::{StepId, TimeSpan};
+use journey_types::StepId;
 
 use super::fact::InstanceFact;
 use super::{Departure, Ending, Instance};
@@ -38,11 +38,7 @@ impl<'a> Turn<'a> {
             from: position.step.id.clone(),
             how,
             to,
-            stayed: if self.stores_series() {
-                self.stamp.since(position.instance.step_entered_at)
-            } else {
-                TimeSpan::ZERO
-            },
+            stayed: self.stamp.since(position.instance.step_entered_at),
         });
         match (is_end, position.instance.parent) {
             (true, Some(parent)) => self.join_parent(&position.instance, parent),

@@ -7,7 +7,7 @@
 use std::ops::Range;
 
 use journey_model::{Catalog, Directive, Operation, Verb};
-use journey_types::{InstanceNumber, JourneyId, StepId, StoredFormat, Timestamp};
+use journey_types::{InstanceNumber, JourneyId, StepId, Timestamp};
 
 use super::InstanceChange;
 use super::controls::STOPPED;
@@ -74,15 +74,11 @@ impl<'a> Turn<'a> {
     /// `pending` lists the newest operation first.
     fn apply_pending_operations(&mut self, pending: Vec<&'a Operation>, is_new: bool) {
         self.forget_deleted_journeys();
-        // A slot move can repeat a completed sweep, so its operations are recorded too.
-        let may_repeat =
-            !pending.is_empty() || self.context.stored_format >= StoredFormat::SLOT_MOVES;
         if !is_new {
             self.apply_selected(pending.into_iter().rev());
         }
-        if may_repeat {
-            self.skip_earlier_operations();
-        }
+        // A slot move can repeat a completed sweep, so its operations are recorded too.
+        self.skip_earlier_operations();
     }
 
     /// Keeps all operations so far from applying to the state that this turn produces.

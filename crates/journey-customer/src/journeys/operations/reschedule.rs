@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 
 use journey_model::{Directive, Operation, Verb};
 use journey_types::limits::DELAY_MAX;
-use journey_types::{InstanceNumber, StoredFormat, TimeSpan, Timestamp};
+use journey_types::{InstanceNumber, TimeSpan, Timestamp};
 
 use super::InstanceChange;
 use super::fact::OverrideFact;
@@ -34,9 +34,6 @@ impl<'a> Turn<'a> {
                 Some((at.instance.number, by))
             });
             let moved: Vec<_> = moved.collect();
-            if self.context.stored_format < StoredFormat::DATES {
-                continue;
-            }
             let by = match (moved.first(), &directive.verb) {
                 (Some((_, by)), _) => *by,
                 (None, Verb::WaitLonger(by)) if has_only_later_dates(&meant) => {

@@ -4,17 +4,11 @@
 use journey_model::DecideStep;
 use journey_types::Value;
 
-use super::StepFailure;
 use crate::insight::ChoiceInputs;
 use crate::journeys::instance::Departure;
 use crate::kernel::{Position, Turn};
 
-pub(super) fn run<'a>(
-    turn: &mut Turn<'a>,
-    position: &Position<'a>,
-    decide: &DecideStep,
-) -> Result<(), StepFailure> {
-    turn.must_be_finalized()?;
+pub(super) fn run<'a>(turn: &mut Turn<'a>, position: &Position<'a>, decide: &DecideStep) {
     let (point, number) = (&decide.point, position.instance.number);
     let (choice, features) = turn.choose(point, position.subject());
     let chosen = choice
@@ -47,5 +41,4 @@ pub(super) fn run<'a>(
             decide.otherwise,
         ),
     }
-    Ok(())
 }

@@ -18,7 +18,6 @@ impl<'a> Turn<'a> {
         at: &Position<'a>,
         parallel: &ParallelStep,
     ) -> Result<(), StepFailure> {
-        self.must_be_finalized()?;
         let parent = at.instance.number;
         self.end_branches_of(parent);
         if self.state.instances.len() + parallel.branches.len() > INSTANCES_PER_CUSTOMER_MAX {

@@ -9,9 +9,7 @@ use std::sync::Arc;
 use journey_model::{
     EventMatch, ExitTrigger, Expression, Goal, MatchKey, Plan, StepKind, WaitBranch, WaitTrigger,
 };
-use journey_types::{
-    Amount, CustomerEvent, InstanceNumber, MessageStatus, StoredFormat, Timestamp, Value,
-};
+use journey_types::{Amount, CustomerEvent, InstanceNumber, MessageStatus, Timestamp, Value};
 
 use crate::journeys::entry::WatchedGoal;
 use crate::journeys::instance::fact::InstanceFact;
@@ -433,12 +431,12 @@ impl<'a> Turn<'a> {
         });
         let computed = computed_micros.map(|it| Amount::from_micros(it.into()).to_f64());
         self.reward_goal(instance.number, computed.or_else(|| goal.constant_value()));
-        let is_stored = self.context.stored_format >= StoredFormat::CONVERSIONS;
-        let conversion = is_stored.then(|| Conversion {
+        let conversion = Some(Conversion {
             occurred_at: event.occurred_at,
             value_micros: computed_micros.unwrap_or_else(|| goal.constant_value_micros()),
-            is_before_message: self.stores_safeguards()
-                && (subject.plan).is_some_and(|it| self.precedes_messages(event, it, entered_at)),
+            is_before_message: subject
+                .plan
+                .is_some_and(|it| self.precedes_messages(event, it, entered_at)),
         });
         let journey = instance.journey.clone();
         self.record(InstanceFact::GoalReached {

@@ -1,7 +1,7 @@
 //! `BackfillAggregates`: new aggregates and extended windows count what the customer did before they
 //! were published.
 
-use journey_types::{Sequence, StoredFormat};
+use journey_types::Sequence;
 
 use crate::kernel::command::Reply;
 use crate::kernel::rejection::Rejection;
@@ -13,7 +13,7 @@ use crate::profile::{EarlierEvents, Feed, WindowRanks};
 pub(super) fn decide(turn: &mut Turn<'_>, earlier: &EarlierEvents) -> Result<Reply, Rejection> {
     let state = turn.state();
     let (last, erasure) = (state.last_sequence, state.identity.erasure);
-    if turn.context.stored_format < StoredFormat::BACKFILLED_AGGREGATES || erasure.is_tombstone {
+    if erasure.is_tombstone {
         return Ok(Reply::Continued);
     }
     let forgotten = erasure.forgotten.map(|(through, _)| through);

@@ -133,16 +133,14 @@ pub(super) fn check_id_limit(turn: &Turn<'_>) -> Result<(), Rejection> {
 
 /// Only history can import summaries, so they trigger nothing and no tracking call can forge them.
 fn validate_import(turn: &Turn<'_>, event: &CustomerEvent, mode: IngestMode) -> Result<(), String> {
-    let fix = if event.name.as_str() != EVENT_SUMMARIES {
+    if event.name.as_str() != EVENT_SUMMARIES {
         return Ok(());
-    } else if mode == IngestMode::Live {
-        "are history; send them with `journeyctl ingest --history`"
-    } else if turn.stores_safeguards() {
-        return read_summaries(event, turn.stamp).map(drop);
-    } else {
-        "need stored format 5; run `journeyctl upgrade finalize`"
-    };
-    Err(format!("bad_summary: event summaries {fix}"))
+    }
+    if mode == IngestMode::Live {
+        let fix = "send them with `journeyctl ingest --history`";
+        return Err(format!("bad_summary: event summaries are history; {fix}"));
+    }
+    read_summaries(event, turn.stamp).map(drop)
 }
 
 fn validate_event(turn: &Turn<'_>, event: &CustomerEvent) -> Result<(), Rejection> {

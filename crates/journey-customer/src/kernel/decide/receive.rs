@@ -30,11 +30,7 @@ pub(super) fn decide(turn: &mut Turn<'_>, message: &RelayMessage) -> Result<Repl
             return Err(Rejection::IdentityRejected { reason });
         }
     };
-    let can_store = to_address.is_none_or(|it| {
-        turn.stores_messaging() && (turn.stores_safeguards() || !it.change.needs_safeguards())
-    });
-    let is_known = turn.stores_identities() && can_store;
-    if !is_known || turn.context.catalog.revision < message.revision {
+    if turn.context.catalog.revision < message.revision {
         return Err(Rejection::not_now(
             "its partition has not yet adopted the published documents",
         ));

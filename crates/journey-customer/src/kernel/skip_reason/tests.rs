@@ -57,5 +57,4 @@ fn the_cause_of_parking_is_described_without_the_word_parked() {
         cause(SkipReason::StepFailed("x".to_owned())),
         "the step failed: x"
     );
-    assert_eq!(describe_cause("parked", "", "parked: x"), "parked: x");
 }

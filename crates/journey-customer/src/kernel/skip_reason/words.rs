@@ -145,10 +145,10 @@ pub fn describe_reason(reason: &str) -> String {
 }
 
 /// Describes a counted skip reason for a reader who already knows whether instances are parked.
-/// `text` is the full description, and `detail` is empty if the node runs version 0.2.0.
+/// `text` is the full description.
 #[must_use]
 pub fn describe_cause(code: &str, detail: &str, text: &str) -> String {
-    if code == SkipReason::Parked(String::new()).code() && !detail.is_empty() {
+    if code == SkipReason::Parked(String::new()).code() {
         describe_reason(detail)
     } else {
         text.to_owned()

@@ -58,7 +58,7 @@ impl Turn<'_> {
             raised_by: incoming.raised_by.clone(),
             mode: incoming.mode,
             feeds,
-            is_summarized: self.stores_safeguards() && !is_import,
+            is_summarized: !is_import,
         });
         if let Some(raised_by) = &incoming.raised_by {
             self.charge(raised_by.number, size_before);
@@ -81,10 +81,7 @@ impl Turn<'_> {
         match incoming.mode {
             // Imported events trigger nothing, so their changes are discarded from the review.
             IngestMode::History => {
-                if is_import
-                    && self.stores_safeguards()
-                    && let Ok(summaries) = read_summaries(&incoming.event, self.stamp)
-                {
+                if is_import && let Ok(summaries) = read_summaries(&incoming.event, self.stamp) {
                     self.record(HistoryFact::SummariesImported { summaries });
                 }
                 self.store_all_conditions();

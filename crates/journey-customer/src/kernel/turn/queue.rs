@@ -108,7 +108,6 @@ impl Turn<'_> {
         if *to == own.customer {
             return self.raise(raising);
         }
-        self.must_be_finalized()?;
         let RaisedEvent { event, depth, .. } = self.event_of(raising)?;
         let (sender, _) = self.last_received(own.customer.as_str());
         let id = EventId::new(format!(

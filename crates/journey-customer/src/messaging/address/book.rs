@@ -81,7 +81,7 @@ impl Turn<'_> {
 
     /// Starts the lookup that a message on the channel needs, unless its answer is cached.
     pub(in crate::messaging) fn look_up_address(&mut self, channel: &Channel) -> Option<AddressId> {
-        let address = normalized_address_on(self, channel).filter(|_| self.stores_messaging())?;
+        let address = normalized_address_on(self, channel)?;
         let ids = self.address_ids(&address, Some(channel));
         let current = &self.state.addresses.book.current;
         if !ids.iter().all(|id| current.contains_key(id)) {
@@ -107,9 +107,6 @@ impl Turn<'_> {
     pub(crate) fn sync_addresses(&mut self) {
         self.prune_devices();
         self.messaging.addresses_may_differ = false;
-        if !self.stores_messaging() {
-            return;
-        }
         let addresses = if self.state.is_person() {
             addresses_of(self)
         } else {
@@ -134,8 +131,7 @@ impl Turn<'_> {
                 self.send_to_record(id, None, AddressChange::Release);
             }
             book.replacements.retain(|id| wanted.contains_key(id));
-            let is_change =
-                self.stores_safeguards() && book.former.iter().any(|id| !wanted.contains_key(id));
+            let is_change = book.former.iter().any(|id| !wanted.contains_key(id));
             for (id, address) in &wanted {
                 book.former.retain(|former| former != id);
                 book.unwatched.retain(|it| it != id);
@@ -254,7 +250,7 @@ impl Turn<'_> {
     ) {
         let scopes: Vec<ConsentScope> =
             scopes.iter().filter(|it| !it.is_pause()).cloned().collect();
-        if scopes.is_empty() || !self.stores_messaging() {
+        if scopes.is_empty() {
             return;
         }
         self.sync_addresses();
@@ -277,8 +273,7 @@ impl Turn<'_> {
             self.addresses_in(&scopes)
         };
         for id in proven.union(&own) {
-            let may_be_foreign = self.state.addresses.book.replacements.contains(id)
-                || (is_page && self.stores_safeguards());
+            let may_be_foreign = self.state.addresses.book.replacements.contains(id) || is_page;
             let change = AddressChange::OptOut {
                 scopes: scopes.clone(),
                 at,

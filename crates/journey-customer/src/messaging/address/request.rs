@@ -74,22 +74,6 @@ pub enum AddressChange {
     },
 }
 
-impl AddressChange {
-    /// Whether the change needs stored format 5.
-    pub(crate) const fn needs_safeguards(&self) -> bool {
-        matches!(
-            self,
-            Self::Claim(_)
-                | Self::Watch
-                | Self::Store(_)
-                | Self::OptOut {
-                    unless_shared: true,
-                    ..
-                }
-        )
-    }
-}
-
 /// The state of an address record, sent to one customer.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct AddressStatus {

@@ -40,8 +40,9 @@ pub(crate) fn claimed_address(
     purpose: &str,
     channels: &[Channel],
 ) -> Option<AddressId> {
-    let mut channels = channels.iter().filter(|_| turn.stores_safeguards());
-    let channel = channels.find(|it| reach_on(turn, purpose, it) >= Reach::Unverified)?;
+    let channel = channels
+        .iter()
+        .find(|it| reach_on(turn, purpose, it) >= Reach::Unverified)?;
     turn.claimed_id(channel)
 }
 
@@ -81,7 +82,6 @@ fn reach_on(turn: &Turn<'_>, purpose: &str, channel: &Channel) -> Reach {
     if state.contact.has_paused_purpose(purpose) {
         return Reach::Paused;
     }
-    let address = address.filter(|_| turn.stores_messaging());
     let is_verified = address.is_none_or(|address| {
         let lookup = state.addresses.book.current.get(&turn.address_id(&address));
         lookup.is_some_and(|it| !it.is_untracked && it.version > Sequence::default())

@@ -165,20 +165,6 @@ impl Contact {
         answers.map(|(_, it)| *it).max_by_key(ConsentAnswer::rank)
     }
 
-    /// Converts the answers for a stored format that cannot mark one as implicit.
-    pub(crate) fn drop_implicit_marks(&mut self) {
-        let plain = self.effective_answers().map(|(scope, answer)| {
-            (
-                ConsentScope {
-                    is_implicit: false,
-                    ..scope.clone()
-                },
-                *answer,
-            )
-        });
-        self.consents = plain.collect();
-    }
-
     /// Stores an answer. At the limit the oldest opt-in is evicted first, so that opt-outs last.
     pub(crate) fn remember(&mut self, scope: &ConsentScope, answer: ConsentAnswer) {
         self.consents.insert(scope.clone(), answer);

@@ -87,7 +87,7 @@ impl<'a> Turn<'a> {
 
     fn record_statement(&mut self, event: &CustomerEvent, statement: ConsentStatement) -> bool {
         let answer = self.answer_of(event, statement.is_granted);
-        if !answer.is_granted && self.stores_messaging() {
+        if !answer.is_granted {
             for warning in &statement.warnings {
                 let warning = warning.to_string();
                 self.record(ContactFact::OptOutWidened { warning });
@@ -119,16 +119,12 @@ impl<'a> Turn<'a> {
         let scope = ConsentScope {
             purpose: Some(purpose.to_owned()),
             channel: None,
-            is_implicit: self.stores_messaging(),
+            is_implicit: true,
         };
-        // A repeated yes is no new answer. Earlier stored formats cannot mark an answer as
-        // implicit, so there a yes counts only while the customer has given no other.
+        // A repeated yes is no new answer.
         let has_yes = |it: &Contact| it.consents.get(&scope).is_some_and(|it| it.is_granted);
-        let is_redundant = if scope.is_implicit {
-            has_yes(&self.state.contact) && self.source_contact().is_none_or(has_yes)
-        } else {
-            self.state.contact.answer(purpose, None).is_some()
-        };
+        let is_redundant =
+            has_yes(&self.state.contact) && self.source_contact().is_none_or(has_yes);
         !(answer.is_granted && is_redundant) && self.record_answer(scope, answer)
     }
 
@@ -148,7 +144,7 @@ impl<'a> Turn<'a> {
         let is_new = is_new_to(&self.state.contact);
         if is_new {
             self.record(ContactFact::ConsentAnswered { scope, answer });
-        } else if self.source_contact().is_some_and(is_new_to) && self.stores_messaging() {
+        } else if self.source_contact().is_some_and(is_new_to) {
             self.record(ContactFact::AnswerKeptForSplit { scope, answer });
         }
         is_new
@@ -211,7 +207,7 @@ impl<'a> Turn<'a> {
     /// Stops counting a dead letter toward the frequency caps if all its attempts have failed.
     pub(in crate::messaging) fn uncount_dead_letter(&mut self, row: &OutboxRow) {
         let is_counted = self.state.contact.counted.contains_key(&row.effect);
-        if is_counted && !row.may_have_been_sent() && self.stores_messaging() {
+        if is_counted && !row.may_have_been_sent() {
             self.count_for_caps_until(row, self.stamp);
         }
     }

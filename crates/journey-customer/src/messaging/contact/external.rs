@@ -3,7 +3,7 @@
 //! The command never creates a customer. It fails closed: while consent, caps or suppressions may be
 //! incomplete, the reply is a denial or a request to wait.
 
-use journey_types::{Channel, Sequence, StoredFormat, TimeSpan, Timestamp};
+use journey_types::{Channel, Sequence, TimeSpan, Timestamp};
 
 use super::call::{ContactAction, ContactCall, ContactReply, Denial, DenialReason, PlannedContact};
 use super::fact::ContactFact;
@@ -25,11 +25,6 @@ const ENDED_RESERVATIONS_KEPT_FOR: TimeSpan = TimeSpan::from_days(7);
 const ENDED_RESERVATIONS_MAX: usize = 100;
 
 pub(crate) fn decide(turn: &mut Turn<'_>, call: &ContactCall) -> Result<ContactReply, Rejection> {
-    if turn.context.stored_format < StoredFormat::CHANNELS {
-        return Err(Rejection::not_now(
-            "its partition has not yet adopted the finalized upgrade",
-        ));
-    }
     if let Some(reply) = answer_without_customer(turn, call) {
         return Ok(reply);
     }

@@ -80,7 +80,7 @@ pub enum ContactFact {
         /// The cap.
         cap: CapId,
     },
-    /// An instance ended early, so its digest items are withdrawn.
+    /// An instance ended early, so its digest items are withdrawn. Only before stored format 4.
     BatchedWithdrawn {
         /// The instance.
         instance: InstanceNumber,

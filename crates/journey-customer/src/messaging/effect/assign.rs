@@ -1,8 +1,6 @@
 //! `AssignTask`: an agent claims, takes over or releases a task. The assignee is part of the task's
 //! outbox row, so it follows the task through escalations and merges, and ends with the task.
 
-use journey_types::StoredFormat;
-
 use super::fact::EffectFact;
 use super::{Assignee, WorkKind};
 use crate::kernel::{Rejection, Reply, TaskAssignment, Turn};
@@ -10,9 +8,6 @@ use crate::kernel::{Rejection, Reply, TaskAssignment, Turn};
 /// Changes the assignee unless an unexpected agent has the task. A repeated command changes nothing.
 pub(crate) fn decide(turn: &mut Turn<'_>, assignment: &TaskAssignment) -> Result<Reply, Rejection> {
     let reject = |reason| Err(Rejection::NotClaimable { reason });
-    if turn.context.stored_format < StoredFormat::TASK_ASSIGNEES {
-        return reject("the upgrade to stored format 4 is not finalized");
-    }
     let effect = assignment.effect;
     let row = turn.state().outbox.get(&effect);
     let task = row.and_then(|row| Some((row, row.work()?)));

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use journey_types::{EffectKey, MessageStatus, Timestamp};
 
 use super::fact::EffectFact;
-use super::{EffectBody, EffectStatus, NO_ANSWER, OutboxRow, Recipient, work};
+use super::{EffectBody, EffectStatus, NO_ANSWER, OutboxRow, work};
 use crate::insight::{Origin, UnscoredReason};
 use crate::kernel::limits::WORKER_NAME_SIZE_BYTES_MAX;
 use crate::kernel::{Rejection, Reply, Turn};
@@ -71,12 +71,10 @@ pub(crate) fn decide(
     }
     let passage = match row.message().zip(row.destination.channel()) {
         Some((body, channel)) => message::pass_gate(turn, &row, body, channel),
-        None => GateResult::Cleared(None),
+        None => GateResult::Cleared,
     };
     match passage {
-        GateResult::Cleared(recipient) => {
-            Ok(grant(turn, effect, recipient.as_ref(), until, worker))
-        }
+        GateResult::Cleared => Ok(grant(turn, effect, until, worker)),
         GateResult::Waiting(until) => Ok(Reply::Held { until }),
         GateResult::Stopped(reason) => {
             turn.advance();
@@ -87,13 +85,7 @@ pub(crate) fn decide(
 }
 
 /// Records the claim of an effect that has passed the gate.
-fn grant(
-    turn: &mut Turn<'_>,
-    effect: EffectKey,
-    recipient: Option<&Recipient>,
-    until: Timestamp,
-    worker: &str,
-) -> Reply {
+fn grant(turn: &mut Turn<'_>, effect: EffectKey, until: Timestamp, worker: &str) -> Reply {
     let row = Arc::clone(&turn.state().outbox[&effect]);
     let is_unanswered = matches!(row.status, EffectStatus::Claimed { .. });
     if is_unanswered && dead_letters::dead_letter_if_exhausted(turn, &row, NO_ANSWER) {
@@ -112,8 +104,6 @@ fn grant(
     turn.count_for_caps(&row);
     turn.track(&row, MessageStatus::Dispatched, "");
     let mut row = Box::new(OutboxRow::clone(&turn.state().outbox[&effect]));
-    // Stored formats before 4 cannot record the new address, but the worker gets it all the same.
-    recipient.into_iter().for_each(|it| row.readdress(it));
     arbiter::screen_copies(turn, &mut row);
     row.send_by = turn.state().send_deadline(&row);
     let may_track = turn.may_track(&row);

@@ -71,7 +71,7 @@ impl<'a> Turn<'a> {
         };
         self.record_tone_response(event, metric);
         self.track_reaction(event, metric);
-        if metric == Metric::Clicked && self.stores_safeguards() {
+        if metric == Metric::Clicked {
             self.track_link(event);
         }
     }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use journey_model::{InboxRule, PUBLIC_REASON};
-use journey_types::{CustomerEvent, EffectKey, MessageStatus, StoredFormat};
+use journey_types::{CustomerEvent, EffectKey, MessageStatus};
 
 use super::{InboxMark, InboxMessage};
 use crate::kernel::Turn;
@@ -86,7 +86,6 @@ impl Turn<'_> {
         published
             .and_then(|it| it.inbox)
             .or_else(|| is_claimed().then_some(InboxRule::DEFAULT))
-            .filter(|_| self.context.stored_format >= StoredFormat::CHANNELS)
     }
 
     fn set_inbox_message(&mut self, effect: EffectKey, message: Option<InboxMessage>) {

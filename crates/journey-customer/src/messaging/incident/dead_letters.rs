@@ -92,7 +92,7 @@ pub(in crate::messaging) fn settle_late(
         how: Closing::Settled,
         size_bytes: letter.size_bytes,
     });
-    if !letter.row.may_have_been_sent() && turn.stores_messaging() {
+    if !letter.row.may_have_been_sent() {
         // The message stopped counting when it was dead-lettered.
         turn.count_for_caps(&letter.row);
     }

@@ -10,7 +10,6 @@ use journey_types::{CapId, Channel, Timestamp, Value};
 
 use super::rulings::SkipCause;
 use crate::journeys::Departure;
-use crate::kernel::limits::HOLD_RECHECK_MIN;
 use crate::kernel::{EvaluationSubject, Turn};
 use crate::messaging::arbiter::{self, Clearance, Dispatch, Reason};
 use crate::messaging::contact::Digest;
@@ -39,14 +38,13 @@ impl<'a> Turn<'a> {
         due_at: Timestamp,
         reason: &Reason,
     ) {
-        let now = self.stores_messaging().then_some(self.stamp);
         let messages = match &intent.gathered {
             Some(gathered) => gathered.messages.clone(),
             None => vec![Arc::new(BatchedMessage {
                 instance: self.root_ref(intent.instance.clone()),
                 step: intent.step.id.clone(),
                 scope: Arc::new(FallbackScope {
-                    requested_at: now,
+                    requested_at: Some(self.stamp),
                     ..FallbackScope::clone(&intent.scope)
                 }),
                 depth: intent.depth,
@@ -115,12 +113,7 @@ impl<'a> Turn<'a> {
             match arbiter::permitted_channels(self, &intent) {
                 Err(reason) => self.record_skipped(&intent, &SkipCause::Rule(reason)),
                 Ok(_) if self.pauses_item(item) => {
-                    let due_at = if self.stores_messaging() {
-                        Digest::PAUSED
-                    } else {
-                        self.stamp.plus(HOLD_RECHECK_MIN)
-                    };
-                    self.add_to_digest(&intent, cap, due_at, &Reason::Paused);
+                    self.add_to_digest(&intent, cap, Digest::PAUSED, &Reason::Paused);
                 }
                 Ok(_) => wanted.push(intent),
             }

@@ -25,8 +25,8 @@ use crate::messaging::transactional::envelope::Envelope;
 
 /// The result of an attempt to dispatch a message.
 pub(crate) enum GateResult {
-    /// The message leaves. If its address has changed since the grant, this is the new one.
-    Cleared(Option<Recipient>),
+    /// The message leaves.
+    Cleared,
     /// The message stays in the outbox and is offered again from that instant at the earliest.
     Waiting(Timestamp),
     /// The row has left the outbox.
@@ -40,11 +40,11 @@ pub(in crate::messaging) fn pass_gate(
     body: &MessageBody,
     channel: &Channel,
 ) -> GateResult {
-    let (mut address, mut changed) = (body.address_id, None);
+    let mut address = body.address_id;
     if row.envelope().is_none_or(|it| !it.to.contains_key(channel)) {
         let recipient = recipient(turn, channel);
         address = recipient.address_id;
-        changed = readdress(turn, row, body, recipient);
+        readdress(turn, row, body, recipient);
     }
     let named = row.envelope().into_iter().flat_map(Envelope::address_ids);
     let mut addresses = address.into_iter().chain(named);
@@ -66,7 +66,7 @@ pub(in crate::messaging) fn pass_gate(
             gate(turn, &dispatch) == Clearance::Go
         };
         if !digest.is_stale && digest.messages.iter().map(|it| it.request()).all(passes) {
-            return GateResult::Cleared(changed);
+            return GateResult::Cleared;
         }
         rebuild_digest(turn, row);
         return GateResult::Stopped(Reason::DigestChanged);
@@ -79,7 +79,7 @@ pub(in crate::messaging) fn pass_gate(
     };
     match gate(turn, &dispatch) {
         Clearance::Go => match claim_address(turn, row, channel) {
-            Verdict::Send => GateResult::Cleared(changed),
+            Verdict::Send => GateResult::Cleared,
             Verdict::Pending => GateResult::Waiting(turn.stamp),
             Verdict::Duplicate => {
                 skip_granted(turn, row, &Reason::DuplicateAddress);
@@ -169,13 +169,8 @@ pub(in crate::messaging) fn recipient(turn: &mut Turn<'_>, channel: &Channel) ->
     }
 }
 
-/// Returns the recipient if the row has another one. Otherwise a retry stays the same, byte for byte.
-fn readdress(
-    turn: &mut Turn<'_>,
-    row: &OutboxRow,
-    body: &MessageBody,
-    recipient: Recipient,
-) -> Option<Recipient> {
+/// Records the recipient if the row has another one. Otherwise a retry stays the same, byte for byte.
+fn readdress(turn: &mut Turn<'_>, row: &OutboxRow, body: &MessageBody, recipient: Recipient) {
     let differs = |name: &&str| body.traits.get(*name) != recipient.traits.get(*name);
     let has_changed = match (body.address_id, recipient.address_id) {
         (Some(before), Some(now)) => before != now,
@@ -183,14 +178,13 @@ fn readdress(
             body.address != recipient.address || ADDRESS_TRAITS.iter().any(differs)
         }
     };
-    if (has_changed || body.address_id != recipient.address_id) && turn.stores_messaging() {
+    if has_changed || body.address_id != recipient.address_id {
         turn.record(EffectFact::Readdressed {
             effect: row.effect,
-            recipient: recipient.clone(),
+            recipient,
             has_changed,
         });
     }
-    has_changed.then_some(recipient)
 }
 
 /// Whether a message may go to its address.
@@ -229,7 +223,7 @@ fn claim_address(turn: &mut Turn<'_>, row: &OutboxRow, channel: &Channel) -> Ver
 fn send_of(turn: &Turn<'_>, row: &OutboxRow) -> Option<u64> {
     let journey = row.journey.as_str();
     let is_broadcast = journey.starts_with(JourneyId::BROADCAST_PREFIX);
-    if !turn.stores_safeguards() || (row.purpose == SERVICE_PURPOSE && !is_broadcast) {
+    if row.purpose == SERVICE_PURPOSE && !is_broadcast {
         return None;
     }
     let request = row.request();

@@ -56,7 +56,7 @@ pub(in crate::messaging) fn fall_back(
             step,
             message,
             scope: Arc::new(FallbackScope {
-                requested_at: turn.stores_messaging().then(|| row.requested_at()),
+                requested_at: Some(row.requested_at()),
                 ..FallbackScope::clone(scope)
             }),
             failed_channels: failed_channels(row, body),

@@ -4,8 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use journey_model::{
-    Content, CopyProblem, FOOTER_LANGUAGE, LocaleFit, MessageAwait, PUBLIC_REASON, Rendered,
-    SKIP_REASON,
+    Content, CopyProblem, LocaleFit, MessageAwait, PUBLIC_REASON, Rendered, SKIP_REASON,
 };
 use journey_types::limits::EMIT_DEPTH_MAX;
 use journey_types::{
@@ -307,22 +306,21 @@ impl<'a> Turn<'a> {
         granted: Granted,
         recipient: Recipient,
     ) -> MessageGranted {
-        let is_digest = intent.digest().is_some();
-        let digest = intent.digest().filter(|_| self.stores_messaging());
+        let digest = intent.digest();
+        let is_digest = digest.is_some();
         // A digest falls back with the scopes of its items.
         let has_fallback = granted.has_fallback && !is_digest;
         let may_exit = !intent.plan.exits.is_empty() || intent.plan.goals.iter().any(|it| it.exit);
         // A revert needs the time of the request behind a fallback or a digest item.
         let has_request_time = intent.scope.requested_at.is_some();
         // The copies of a scheduled message are recognized by the time of their run.
-        let has_run =
-            self.stores_safeguards() && matches!(intent.scope.entry, EntrySource::Scheduled(_));
+        let has_run = matches!(intent.scope.entry, EntrySource::Scheduled(_));
         let reads_scope = may_exit
             || has_request_time
             || has_run
             || intent.scope.envelope.is_some()
             || self.context.restore.is_held;
-        let needs_scope = reads_scope && !has_fallback && !is_digest && self.stores_messaging();
+        let needs_scope = reads_scope && !has_fallback && !is_digest;
         MessageGranted {
             position: self.root_of(intent.instance.number).into(),
             journey: intent.instance.journey.clone(),
@@ -485,10 +483,6 @@ impl<'a> Turn<'a> {
         let (toned, _) = self.read(subject, |it| self.render_in_tone(content, channel, it));
         let toned = toned.map_err(|error| error.reason)?;
         let mut rendered = toned.rendered;
-        if !self.stores_messaging() {
-            // A node of an earlier release would pass the field on to workers.
-            rendered.remove(FOOTER_LANGUAGE);
-        }
         let (plan, step) = (intent.plan, &intent.step.id);
         if let Some(reason) = plan.authored_reason(step, self.reason_locale()) {
             rendered.insert(PUBLIC_REASON.to_owned(), reason.to_owned());

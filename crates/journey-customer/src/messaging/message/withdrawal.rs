@@ -66,15 +66,11 @@ pub(in crate::messaging) fn withdraw_items(
     let Some(created_since) = times.into_iter().min() else {
         return;
     };
-    turn.record(if turn.stores_messaging() {
-        ContactFact::ItemsWithdrawn {
-            instance,
-            steps,
-            created_since,
-            reason,
-        }
-    } else {
-        ContactFact::BatchedWithdrawn { instance }
+    turn.record(ContactFact::ItemsWithdrawn {
+        instance,
+        steps,
+        created_since,
+        reason,
     });
 }
 

@@ -26,7 +26,7 @@ pub(crate) fn forward(
     event: &CustomerEvent,
     mode: IngestMode,
 ) -> Result<(), Rejection> {
-    let Some(outcome) = outcome_of_report(event).filter(|_| turn.stores_messaging()) else {
+    let Some(outcome) = outcome_of_report(event) else {
         return Ok(());
     };
     let Some(effect) = effect_id_in(turn, event) else {
@@ -71,7 +71,7 @@ fn split_holder(state: &CustomerState, id: &EffectId) -> Option<CustomerId> {
 
 /// Settles the dispatched message that the event reports on, if there is one.
 pub(crate) fn settle_message(turn: &mut Turn<'_>, event: &CustomerEvent) {
-    let Some(outcome) = outcome_of_report(event).filter(|_| turn.stores_messaging()) else {
+    let Some(outcome) = outcome_of_report(event) else {
         return;
     };
     let Some(effect) = message::effect_named_by(turn, event) else {

@@ -9,9 +9,7 @@
 use std::sync::Arc;
 
 use journey_types::report::Metric;
-use journey_types::{
-    ContentId, DefinitionVersion, EffectKey, JourneyId, MessageStatus, StoredFormat, Timestamp,
-};
+use journey_types::{ContentId, DefinitionVersion, EffectKey, JourneyId, MessageStatus, Timestamp};
 
 use super::feedback::Feedback;
 use crate::kernel::limits::{BROWSER_COPY_KEPT_FOR, STATUS_REASON_SIZE_BYTES_MAX};
@@ -43,7 +41,7 @@ impl Turn<'_> {
                 channel: channel.clone(),
             });
         }
-        let Some(body) = row.message().filter(|_| self.stores_messaging()) else {
+        let Some(body) = row.message() else {
             return;
         };
         self.store_in_inbox(row, status);
@@ -157,9 +155,7 @@ impl Turn<'_> {
         };
         let mut message = TrackedMessage::clone(known);
         message.has_complaint |= message.cohort.is_some();
-        if self.stores_safeguards() {
-            message.metrics |= Metric::Complained.bit();
-        }
+        message.metrics |= Metric::Complained.bit();
         if message != **known {
             self.set_status(effect, message);
         }
@@ -177,37 +173,35 @@ impl Turn<'_> {
             status,
             reason,
         } = refusal;
-        if self.stores_messaging() {
-            let plan = self
-                .context
-                .catalog
-                .plan(&instance.journey, instance.version);
-            let message = TrackedMessage {
-                status,
-                since: self.stamp,
-                reason: shortened(reason),
-                instance: instance.number,
-                journey: instance.journey.clone(),
-                version: instance.version,
-                content: content.clone(),
-                channel: None,
-                address: None,
-                fallback: None,
-                cohort: None,
-                has_complaint: false,
-                n_soft_bounces: 0,
-                depth: self.queues.depth,
-                created_at: self.stamp,
-                step: self.message_step_of(instance.number, content),
-                arms: Vec::new(),
-                metrics: 0,
-                clicked_links: Vec::new(),
-                send: None,
-                tone: None,
-                log: plan.and_then(|it| self.new_log_entry(&it.policy.purpose, &instance.journey)),
-            };
-            self.set_status(effect, message);
-        }
+        let plan = self
+            .context
+            .catalog
+            .plan(&instance.journey, instance.version);
+        let message = TrackedMessage {
+            status,
+            since: self.stamp,
+            reason: shortened(reason),
+            instance: instance.number,
+            journey: instance.journey.clone(),
+            version: instance.version,
+            content: content.clone(),
+            channel: None,
+            address: None,
+            fallback: None,
+            cohort: None,
+            has_complaint: false,
+            n_soft_bounces: 0,
+            depth: self.queues.depth,
+            created_at: self.stamp,
+            step: self.message_step_of(instance.number, content),
+            arms: Vec::new(),
+            metrics: 0,
+            clicked_links: Vec::new(),
+            send: None,
+            tone: None,
+            log: plan.and_then(|it| self.new_log_entry(&it.policy.purpose, &instance.journey)),
+        };
+        self.set_status(effect, message);
     }
 
     /// Records a receipt for a dispatched message, and returns whether it was new. Receipts repeat
@@ -326,7 +320,7 @@ impl Turn<'_> {
             return false;
         };
         let limit = self.context.catalog.policies.soft_bounce_limit(channel);
-        if limit == 0 || self.context.stored_format < StoredFormat::SAFEGUARDS {
+        if limit == 0 {
             return false;
         }
         let earlier = messages.iter().filter(|(key, it)| {

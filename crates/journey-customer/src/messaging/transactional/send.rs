@@ -4,9 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use journey_model::{DocumentKind, Plan, SERVICE_PURPOSE, StepKind};
-use journey_types::{
-    Channel, ChannelKind, CustomerEvent, EnrollmentId, StoredFormat, TimeSpan, Value,
-};
+use journey_types::{Channel, ChannelKind, CustomerEvent, EnrollmentId, TimeSpan, Value};
 
 use super::SendRequest;
 use super::envelope::{Envelope, NamedRecipient};
@@ -30,13 +28,6 @@ use crate::profile::IngestMode;
 
 /// Returns `Duplicate` for a known request, even if its content has been deleted since.
 pub(crate) fn decide(turn: &mut Turn<'_>, request: &SendRequest) -> Result<Reply, Rejection> {
-    let has_envelope = request.to.is_some() || request.envelope.needs_email();
-    if turn.context.stored_format < StoredFormat::CHANNELS
-        || (has_envelope && !turn.stores_safeguards())
-    {
-        let reason = "its partition has not yet adopted the stored format";
-        return Err(Rejection::not_now(reason));
-    }
     turn.reject_erased(turn.stamp)?;
     let state = turn.state();
     // While the statuses are in transit, neither customer could recognize a repeated request.
@@ -217,10 +208,7 @@ fn suitable_channels(
 
 /// Pins the message to `to`, or else to the addresses that the request's traits set.
 fn envelope_of(turn: &Turn<'_>, request: &SendRequest, channels: &[Channel]) -> Envelope {
-    let identify = request
-        .identify
-        .as_ref()
-        .filter(|_| turn.stores_safeguards());
+    let identify = request.identify.as_ref();
     let named = |channel: &Channel| {
         let of_traits = || address_named_by(turn, channel, &identify?.properties);
         let text = request.to.clone().or_else(of_traits)?;

@@ -24,7 +24,7 @@ pub enum HistoryFact {
         mode: IngestMode,
         /// The aggregates it feeds, found by `decide` in the adopted catalog.
         feeds: Vec<Feed>,
-        /// Whether the summary of its name counts it. Needs stored format 5.
+        /// Whether the summary of its name counts it. Since stored format 5.
         is_summarized: bool,
     },
     /// An enroll call took effect: the entry it led to comes next.
@@ -47,7 +47,7 @@ pub enum HistoryFact {
         /// The aggregate updates.
         feeds: Vec<Feed>,
     },
-    /// Another tool's event summaries were imported. Needs stored format 5.
+    /// Another tool's event summaries were imported. Since stored format 5.
     SummariesImported {
         /// The summaries, by event name.
         summaries: PackedMap<EventName, EventSummary>,

@@ -12,7 +12,7 @@ use crate::kernel::stored_constants::{
 };
 use crate::kernel::{Empty, Measure, MeasureInMemory, PackedMap};
 
-/// The summaries of a customer's events. Needs stored format 5.
+/// The summaries of a customer's events. Since stored format 5.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct EventSummaries {
     /// At most [`SUMMARIZED_NAMES_MAX`] summaries.

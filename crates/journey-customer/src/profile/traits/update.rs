@@ -4,8 +4,7 @@ use std::sync::Arc;
 
 use journey_model::{AggregateSpec, ZONE_TRAITS};
 use journey_types::{
-    ANONYMOUS_ID, CustomerEvent, DEFAULT_TRAITS, IDENTIFY, PLACEHOLDER_ID, StoredFormat, Timestamp,
-    Value,
+    ANONYMOUS_ID, CustomerEvent, DEFAULT_TRAITS, IDENTIFY, PLACEHOLDER_ID, Timestamp, Value,
 };
 
 use super::fact::ProfileFact;
@@ -39,8 +38,7 @@ impl Turn<'_> {
         let is_fed = |spec: &&AggregateSpec| self.passes(spec.filter.as_ref(), subject);
         let feed = |spec: &AggregateSpec| {
             let property = spec.property.as_deref();
-            let begins = self.context.stored_format >= StoredFormat::BACKFILLED_AGGREGATES
-                && !self.state.history.contains_key(&spec.id);
+            let begins = !self.state.history.contains_key(&spec.id);
             Feed {
                 aggregate: spec.id,
                 window_max: spec.window_max,
@@ -102,7 +100,7 @@ impl Turn<'_> {
             self.write_traits(traits, event.occurred_at.min(self.stamp));
             self.record_source(event);
         }
-        if let Some(other) = self.merge_candidate(event) {
+        if let Some(other) = self.context.catalog.identity.merge_candidate(event) {
             self.record_candidate(&other);
         }
     }
@@ -112,7 +110,7 @@ impl Turn<'_> {
     fn record_source(&mut self, event: &CustomerEvent) {
         let is_asked =
             !self.context.catalog.identity.is_empty() || event.source.as_str() == OWN_SOURCE;
-        if !is_asked || !self.stores_identities() {
+        if !is_asked {
             return;
         }
         let profile = &self.state.profile;
@@ -133,14 +131,6 @@ impl Turn<'_> {
         }
     }
 
-    fn merge_candidate(&self, event: &CustomerEvent) -> Option<String> {
-        if self.stores_identities() {
-            self.context.catalog.identity.merge_candidate(event)
-        } else {
-            event.other_identifier().map(String::from)
-        }
-    }
-
     /// Remembers an identifier that may be this person's.
     pub(crate) fn record_candidate(&mut self, identifier: &str) {
         let (mut known, other) = (self.state.profile.also_known_as(), Value::text(identifier));
@@ -152,7 +142,8 @@ impl Turn<'_> {
 
     /// Whether the event adds a candidate identifier beyond the limit.
     pub(crate) fn has_too_many_identifiers(&self, event: &CustomerEvent) -> bool {
-        self.merge_candidate(event).is_some_and(|other| {
+        let candidate = self.context.catalog.identity.merge_candidate(event);
+        candidate.is_some_and(|other| {
             let known = self.state.profile.also_known_as();
             known.len() >= IDENTIFIERS_MAX && !known.contains(&Value::Text(other))
         })

@@ -35,8 +35,8 @@ pub struct TimelineItem {
 pub fn is_effect_withdrawal(kind: &str, fields: &BTreeMap<String, String>, text: &str) -> bool {
     match kind {
         "withdrawn" => fields.contains_key("effect"),
-        // Stored format 1 has only the text, which no longer changes. Its nodes send no kind.
-        "note" | "" => text.starts_with("effect ") && text.contains(" withdrawn"),
+        // Stored format 1 has only the text, which no longer changes.
+        "note" => text.starts_with("effect ") && text.contains(" withdrawn"),
         _ => false,
     }
 }

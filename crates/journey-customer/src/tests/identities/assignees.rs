@@ -2,8 +2,6 @@
 
 use std::sync::Arc;
 
-use journey_types::StoredFormat;
-
 use super::people::People;
 use crate::{Command, OutboxRow, Rejection, Reply, TaskAssignment};
 
@@ -96,12 +94,4 @@ fn a_task_that_a_worker_holds_cannot_be_claimed() {
     assert!(act(&mut people, "ann claims").is_err());
     people.script("a after 2m");
     act(&mut people, "ann claims").unwrap();
-}
-
-#[test]
-fn stored_format_3_records_no_claim() {
-    let mut people = People::after(CARE, "a complaint");
-    people.stored_format = StoredFormat::new(3);
-    assert!(act(&mut people, "ann claims").is_err());
-    assert_eq!(assignee(&people), None);
 }

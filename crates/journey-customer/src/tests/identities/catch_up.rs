@@ -2,8 +2,6 @@
 
 use std::sync::Arc;
 
-use journey_types::StoredFormat;
-
 use super::erasures::expect_nowhere;
 use super::people::People;
 use super::{SHOP, all};
@@ -151,22 +149,10 @@ fn recent_events_are_bounded_and_frequent_ones_are_evicted_first() {
 }
 
 #[test]
-fn events_are_kept_only_with_a_listener_an_identity_document_and_the_format() {
+fn events_are_kept_only_with_a_listener_and_an_identity_document() {
     let is_unused = |people: &People| *people.states["a"].identity == crate::Identity::default();
     assert!(is_unused(&after("a cart; a seen")));
     assert!(is_unused(&People::after(CART, "a paid")));
-
-    let mut people = after("anonymous:1 cart");
-    people.stored_format = StoredFormat::IDENTITIES;
-    people.script("a paid");
-    assert!(is_unused(&people));
-    people.line("a login anonymous_id=1").unwrap();
-    people.script("a paid");
-    assert_eq!(
-        people.steps("a"),
-        ["ship"],
-        "events after the login count in every format"
-    );
 }
 
 #[test]

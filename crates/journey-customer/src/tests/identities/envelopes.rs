@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use journey_types::{
-    AddressId, EffectOrigin, Fingerprint, Incarnation, StoredFormat, TimeSpan, Value, WorkspaceId,
+    AddressId, EffectOrigin, Fingerprint, Incarnation, TimeSpan, Value, WorkspaceId,
 };
 
 use super::people::{KEY, People};
@@ -156,28 +156,22 @@ impl People {
 
 #[test]
 fn a_message_goes_to_the_address_of_its_traits_while_a_journey_follows_the_profile() {
-    for (format, expected) in [
-        (StoredFormat::SAFEGUARDS, "old@home.example"),
-        (StoredFormat::CHANNELS, "new@home.example"),
-    ] {
-        let mut people = People::with_addresses();
-        people.stored_format = format;
-        people.now = people.now.plus(TimeSpan::from_secs(1));
-        let identify = people.event(&["a", "identify", "email=old@home.example"]);
-        let request = SendRequest {
-            identify: Some(Arc::new(identify)),
-            ..reset("a", 1)
-        };
-        people.send(request).unwrap();
-        people.script("a published; a identify email=new@home.example");
-        let notice = people.deliver_oldest("a", Outcome::Sent);
-        assert_eq!(
-            (recipient(&notice), notice.is_for_other()),
-            (expected, false)
-        );
-        let letter = people.deliver_oldest("a", Outcome::Sent);
-        assert_eq!(recipient(&letter), "new@home.example");
-    }
+    let mut people = People::with_addresses();
+    people.now = people.now.plus(TimeSpan::from_secs(1));
+    let identify = people.event(&["a", "identify", "email=old@home.example"]);
+    let request = SendRequest {
+        identify: Some(Arc::new(identify)),
+        ..reset("a", 1)
+    };
+    people.send(request).unwrap();
+    people.script("a published; a identify email=new@home.example");
+    let notice = people.deliver_oldest("a", Outcome::Sent);
+    assert_eq!(
+        (recipient(&notice), notice.is_for_other()),
+        ("old@home.example", false)
+    );
+    let letter = people.deliver_oldest("a", Outcome::Sent);
+    assert_eq!(recipient(&letter), "new@home.example");
 }
 
 #[test]
@@ -203,9 +197,6 @@ fn a_named_recipient_is_not_the_customers_address_and_has_no_fallback_to_the_pro
     let mut copied = to("+4915199999999", 3);
     copied.envelope.cc.push(named("b@far.example"));
     assert_eq!(people.send(copied), Err(SendRejection::NeedsEmail.into()));
-    people.stored_format = StoredFormat::CHANNELS;
-    let early = people.send(to("guest@far.example", 4));
-    assert!(matches!(early, Err(Rejection::NotNow { .. })), "{early:?}");
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use journey_model::WorkspaceDeletion;
-use journey_types::{StoredFormat, TimeSpan, WorkspaceId};
+use journey_types::{TimeSpan, WorkspaceId};
 
 use super::people::People;
 use super::{SHOP, all};
@@ -58,13 +58,6 @@ fn a_rule_is_evaluated_in_the_turn_that_expires() {
         people.summary(),
         "ann erased, anonymous:1 erased, anonymous:2 seen 2, bob seen 1"
     );
-}
-
-#[test]
-fn no_customer_expires_before_the_format_is_finalized() {
-    let mut people = people("anonymous:1 seen; anonymous:1 after 31d");
-    people.stored_format = StoredFormat::new(3);
-    assert_eq!(expire(&mut people, "anonymous:1"), None);
 }
 
 #[test]
@@ -157,9 +150,8 @@ retention: { idle: { customers: all, inactive_for: 14d } }
 ";
 
 /// A customer whose last event was 25 days ago, and whose last message was 11 days ago.
-fn reader(stored_format: StoredFormat) -> World {
+fn reader() -> World {
     let mut world = World::new(NEWSLETTER);
-    world.stored_format = stored_format;
     world.script("event subscribed");
     for _ in 0..25 {
         world.script("advance 86401s");
@@ -178,14 +170,16 @@ fn is_inactive(world: &World, after_days: i64) -> bool {
 
 #[test]
 fn suppressed_messages_do_not_hide_the_last_sent_message() {
-    let world = reader(StoredFormat::NEWEST);
+    let world = reader();
     assert!(!is_inactive(&world, 0), "{}", world.journal());
     assert!(is_inactive(&world, 4));
 }
 
 #[test]
 fn a_customer_who_received_messages_before_the_upgrade_is_active() {
-    let world = reader(StoredFormat::new(3));
+    let mut world = reader();
+    // Data from before stored format 4 has no message statuses.
+    world.state.contact.messages.clear();
     assert!(!is_inactive(&world, 0));
     assert!(is_inactive(&world, 15));
 }

@@ -24,7 +24,6 @@ pub(super) struct People {
     /// As if each customer had a partition of its own.
     counts: BTreeMap<String, JourneyCounts>,
     pub(super) now: Timestamp,
-    pub(super) stored_format: StoredFormat,
     n_events: usize,
     pub(super) records: Records,
 }
@@ -47,7 +46,6 @@ impl People {
             states: BTreeMap::new(),
             counts: BTreeMap::new(),
             now: world.now,
-            stored_format: StoredFormat::NEWEST,
             n_events: 0,
             records: Records::default(),
         };
@@ -133,7 +131,7 @@ impl People {
             canary_places: &CanaryPlaces::default(),
             dwell_norms: &crate::DwellTimes::default(),
             learned: &crate::Learned::default(),
-            stored_format: self.stored_format,
+            stored_format: StoredFormat::NEWEST,
             restore: Default::default(),
             former_incarnations: &[],
         };

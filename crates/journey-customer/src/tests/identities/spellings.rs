@@ -2,8 +2,6 @@
 
 use std::sync::Arc;
 
-use journey_types::StoredFormat;
-
 use super::erasures::expect_nowhere;
 use super::people::People;
 use super::{SHOP, all};
@@ -140,7 +138,6 @@ fn a_customer_with_data_under_another_spelling_handles_the_event_and_then_joins(
         "email:Ann@x.org cart k=1; email:Ann@x.org cart k=2",
     );
     people.catalog = People::after(SHOP, "x seen").catalog;
-    people.stored_format = StoredFormat::IDENTITIES;
     people.script("ann login email=ann@x.org; email:Ann@x.org order k=1");
     assert_eq!(people.summary(), "ann +email:Ann@x.org +email:ann@x.org #2");
 }

@@ -1,7 +1,6 @@
 //! Segments and `qualify` triggers that compare a date with `now`. Scripts start on 2026-01-05.
 
 use journey_model::{Catalog, Source, check};
-use journey_types::StoredFormat;
 
 use super::{after, by_condition, outcomes, resting};
 use crate::tests::script::World;
@@ -104,14 +103,5 @@ fn a_form_without_a_computable_instant_is_rejected() {
             "{yaml}{}",
             report.render()
         );
-    }
-}
-
-#[test]
-fn now_needs_stored_format_4() {
-    for yaml in by_condition(ENDS_SOON) {
-        let report = check(&[Source::new("j.yaml", &yaml)], &Catalog::default());
-        let required = report.documents.iter().find_map(|it| it.required_format);
-        assert_eq!(required, Some(("now", StoredFormat::PENDING_ENTRIES)));
     }
 }

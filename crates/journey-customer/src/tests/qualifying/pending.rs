@@ -1,7 +1,5 @@
 //! Triggers that fire while their journey is paused.
 
-use journey_types::StoredFormat;
-
 use super::{after, by_condition, outcomes, resting};
 use crate::kernel::limits::{BUFFERED_EVENTS_MAX, PENDING_ENTRIES_MAX};
 use crate::tests::script::World;
@@ -134,16 +132,6 @@ fn a_pending_entry_takes_the_version_of_the_resume() {
         let journal = then(world, RESUME).journal();
         assert!(journal.contains(expected), "{journal}");
     }
-}
-
-#[test]
-fn nothing_is_pending_before_stored_format_4() {
-    let mut world = World::new(&by_condition(GOLD)[0]);
-    world.stored_format = StoredFormat::new(3);
-    assert_eq!(
-        outcomes(&then(world, &format!("{QUALIFY_IN_PAUSE}; {RESUME}"))),
-        ["paused"]
-    );
 }
 
 #[test]

@@ -23,7 +23,7 @@ impl World {
                 let mut operation =
                     Operation::clone(&self.catalog.operations[&words.parse().unwrap()]);
                 operation.cancelled = Some(Instruction::new(self.now, "ops"));
-                let controls = operation.controls_after_cancel(&self.catalog, self.stored_format);
+                let controls = operation.controls_after_cancel(&self.catalog);
                 for (journey, control) in controls {
                     let (source, hash) = control.to_document();
                     self.store(DocumentKind::Control, journey.as_str(), source, hash);

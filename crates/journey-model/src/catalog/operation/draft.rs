@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use journey_types::{DefinitionVersion, JourneyId, StoredFormat, Verb};
+use journey_types::{DefinitionVersion, JourneyId, Verb};
 
 use super::{Directive, Operation};
 use crate::catalog::Catalog;
@@ -277,9 +277,8 @@ impl<'c> OperationDraft<'c> {
 
     fn end_stop(&mut self, journey: &JourneyId) {
         let until = self.operation.said.at;
-        let is_stored = self.catalog.stored_format >= StoredFormat::SCHEDULES;
         let control = self.control(journey);
-        if let Some(stop) = control.stopped.take().filter(|_| is_stored) {
+        if let Some(stop) = control.stopped.take() {
             control.last_stop = Some(StopPeriod {
                 from: stop.at,
                 until,
