@@ -15,12 +15,10 @@ use crate::foreign_syntax::equivalent_path;
 use crate::growth::check_growth;
 use crate::limits::{PROBLEMS_MAX, TAG_SIZE_BYTES_MAX, TEMPLATE_SIZE_BYTES_MAX};
 use crate::links::{BROWSER_URL, LINK_VARIABLES};
-use crate::locale_filters::SHIFTED;
 use crate::marks::RECIPIENT_VARIABLES;
 use crate::partials::{Expanded, Partials};
 use crate::requirements::{needs_entry, needs_input};
 use crate::tags::{Tag, scan, tags};
-use crate::text_filters::TEXT_FILTERS;
 use crate::values::Reads;
 use crate::variables::{assigned_names, check_scopes};
 
@@ -127,11 +125,6 @@ pub(crate) fn check(
     reads.needs.input |= reads_root("input") && needs_input(&tags);
     for tag in &tags {
         reads.joins |= tag.tokens.iter().any(|it| it.text == "~");
-        for pair in tag.tokens.windows(2).filter(|pair| pair[0].text == "|") {
-            let mut newer = TEXT_FILTERS.into_iter().chain([SHIFTED]);
-            let filter = newer.find(|it| *it == pair[1].text);
-            reads.newer_name = reads.newer_name.or(filter);
-        }
     }
     // Earlier releases did not check the value of a slice, and their documents must still load.
     let is_checked = budget.is_limited() || without_slices(source, &tags).is_none();
@@ -294,7 +287,6 @@ fn check_path(
     }
     if path == PUBLIC_REASON {
         reads.public_reason = true;
-        reads.newer_name.get_or_insert(PUBLIC_REASON);
         return None;
     }
     let mut parts = path.split('.');
@@ -307,11 +299,7 @@ fn check_path(
     match root {
         "entry" => reads.entry = true,
         "input" => reads.input = true,
-        "instance" => {
-            reads.instance = true;
-            let shift = (field == Some("shift")).then_some("instance.shift");
-            reads.newer_name = reads.newer_name.or(shift);
-        }
+        "instance" => reads.instance = true,
         "messages" => reads.messages = true,
         "vars" => {
             reads.vars = true;

@@ -9,7 +9,7 @@ use minijinja::Environment;
 
 use crate::bare_reads::{Purpose, bare_reads};
 use crate::check::{self, ContentProblem, ContentSite};
-use crate::dialect::{for_rendering, safeguards_syntax};
+use crate::dialect::for_rendering;
 use crate::escaping::{BODY, has_html_body};
 use crate::field_names::{HTML, LAYOUT, MARKDOWN, MJML};
 use crate::filters::environment;
@@ -130,7 +130,6 @@ impl Templates {
             partials: BTreeSet::new(),
             mjml: MjmlCache::default(),
             failure: None,
-            safeguards_syntax: None,
         }
     }
 
@@ -221,7 +220,6 @@ impl Templates {
         if !findings.is_empty() {
             return findings;
         }
-        self.safeguards_syntax = self.safeguards_syntax.or_else(|| safeguards_syntax(source));
         for mut read in bare_reads(source) {
             if !read.path.starts_with("customer.") && read.purpose != Purpose::Ask {
                 reads.needs.names.push(read.clone());

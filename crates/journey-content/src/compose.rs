@@ -26,7 +26,7 @@ use crate::request::fill_request;
 
 /// The stored field with the customer's language, if the footer has a translation for it. The space
 /// keeps the name apart from the fields that authors write.
-pub const FOOTER_LANGUAGE: &str = "footer language";
+pub(crate) const FOOTER_LANGUAGE: &str = "footer language";
 
 /// A stored message with the values that are known only at dispatch.
 #[derive(Debug, Clone, Copy)]

@@ -3,13 +3,8 @@
 
 use crate::edits::Edits;
 use crate::filters::SKIP;
-use crate::links::BROWSER_URL;
-use crate::liquid::{LIQUID_FILTERS, LIQUID_TESTS};
 use crate::tags::{Scan, Tag, scan};
 use crate::variables::{ASSIGNED, CAPTURED, CHARGE, is_set_block};
-
-/// The size limit of a template in stored format 4.
-const EARLIER_TEMPLATE_SIZE_BYTES_MAX: usize = 64 * 1024;
 
 /// The source for the syntax check, in which every byte keeps its position.
 pub(crate) fn for_parsing(source: &str, scan: &Scan<'_>) -> String {
@@ -112,38 +107,4 @@ fn into_expression(tag: &Tag<'_>, edits: &mut Edits) {
     let (start, end) = (tag.range.start, tag.range.end);
     edits.replace(start + 1..start + 2, "{");
     edits.replace(end - 2..end - 1, "}");
-}
-
-/// Syntax in a template that earlier releases cannot read, and that requires stored format 5.
-pub fn safeguards_syntax(source: &str) -> Option<&'static str> {
-    if source.len() > EARLIER_TEMPLATE_SIZE_BYTES_MAX {
-        return Some("a template over 64 KiB");
-    }
-    let scan = scan(source);
-    let in_tag = |tag: &Tag<'_>| {
-        let statement = tag.statement().map(|it| it.text);
-        let statement = ["set", "raw", SKIP]
-            .into_iter()
-            .find(|it| statement == Some(it));
-        let texts: Vec<&str> = tag.tokens.iter().map(|it| it.text).collect();
-        statement.or_else(|| {
-            (0..texts.len()).find_map(|at| match &texts[at..] {
-                ["|", name, ..] if LIQUID_FILTERS.contains(name) => {
-                    LIQUID_FILTERS.into_iter().find(|it| it == name)
-                }
-                ["is", "not", name, ..] | ["is", name, ..] => {
-                    LIQUID_TESTS.into_iter().find(|it| it == name)
-                }
-                ["|", "map", ..] => Some("map"),
-                ["|", "sum", ..] => Some("sum"),
-                ["|", "date" | "time", "(", argument, ..] if *argument != ")" => {
-                    Some("a date format")
-                }
-                [BROWSER_URL, ..] if at == 0 || texts[at - 1] != "." => Some(BROWSER_URL),
-                _ => None,
-            })
-        })
-    };
-    let css = (!scan.css_blocks.is_empty()).then_some("`{#` in CSS");
-    scan.tags.iter().find_map(in_tag).or(css)
 }

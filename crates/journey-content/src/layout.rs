@@ -11,7 +11,7 @@ use minijinja::value::Value;
 
 use crate::brand::Brand;
 use crate::check::{TEMPLATE_OVERHEAD_BYTES, check_syntax, misplaced_skip, place_of};
-use crate::dialect::{for_rendering, safeguards_syntax};
+use crate::dialect::for_rendering;
 use crate::field_names::{HTML, MJML, TEXT};
 use crate::filters::{HTML_SUFFIX, environment};
 use crate::finding::{Finding, finding};
@@ -62,8 +62,6 @@ pub struct Layout {
     pub sources: BTreeMap<&'static str, String>,
     /// The partials that the templates include.
     pub partials: BTreeSet<TemplateId>,
-    /// Template syntax that requires stored format 5.
-    pub safeguards_syntax: Option<&'static str>,
     environment: Environment<'static>,
 }
 
@@ -112,7 +110,6 @@ impl Layout {
         Self {
             sources,
             partials: BTreeSet::new(),
-            safeguards_syntax: None,
             environment: environment(),
         }
     }
@@ -139,7 +136,6 @@ impl Layout {
         if !findings.is_empty() {
             return findings;
         }
-        self.safeguards_syntax = self.safeguards_syntax.or_else(|| safeguards_syntax(source));
         let name = template_name(field);
         if let Err(error) = self
             .environment

@@ -70,10 +70,11 @@ use std::fmt;
 use std::sync::{Arc, OnceLock};
 
 use journey_expression::{EvaluationError, Scope};
-use journey_types::{Channel, ChannelKind, ContentId, ContentVersion, TemplateId, Value};
+use journey_types::{Channel, ContentId, ContentVersion, TemplateId, Value};
 use minijinja::Environment;
 
 use self::bounded::Bounded;
+use self::compose::FOOTER_LANGUAGE;
 use self::escaping::{BODY, is_html, protect_text_body, unescape};
 use self::filters::{HTML_SUFFIX, Skipped};
 use self::footer::Labels;
@@ -89,8 +90,7 @@ pub use anchors::{rewrite_anchors, urls_in};
 pub use bare_reads::BareRead;
 pub use brand::Brand;
 pub use check::{ContentProblem, ContentSite, check_partial};
-pub use compose::{Composition, FOOTER_LANGUAGE, TemplateLibrary, readable};
-pub use dialect::safeguards_syntax;
+pub use compose::{Composition, TemplateLibrary, readable};
 pub use escaping::{DIGEST_BODY_HTML, escape};
 pub use field_names::{HTML, LAYOUT, MARKDOWN, MJML, PUBLIC_REASON, TEXT};
 pub use finding::Finding;
@@ -162,8 +162,6 @@ struct Templates {
     mjml: MjmlCache,
     /// Why the templates did not compile with the published partials.
     failure: Option<String>,
-    /// Syntax that requires stored format 5.
-    safeguards_syntax: Option<&'static str>,
 }
 
 /// Why a template has no text.
@@ -212,23 +210,6 @@ impl Content {
         self.templates.reads.values().all(Reads::is_reproducible)
     }
 
-    /// Template syntax that requires stored format 5.
-    pub fn safeguards_syntax(&self) -> Option<&'static str> {
-        self.templates.safeguards_syntax
-    }
-
-    /// An email format that stored format 4 has only on the main email channel.
-    pub fn format_on_second_channel(&self) -> Option<&'static str> {
-        let main = ChannelKind::Email.word();
-        let others = self.variants.iter().filter(|(it, _)| it.as_str() != main);
-        others
-            .flat_map(|(_, variants)| variants)
-            .find_map(|variant| {
-                let mut formats = [MARKDOWN, MJML, LAYOUT].into_iter();
-                formats.find(|it| variant.fields.contains_key(*it))
-            })
-    }
-
     /// Whether a variant for the channel is an HTTP request that reads no link variable.
     #[must_use]
     pub fn has_request_without_link(&self, channel: &Channel) -> bool {
@@ -241,25 +222,6 @@ impl Content {
     /// Whether a template includes the partial, directly or through another one.
     pub fn includes(&self, partial: &TemplateId) -> bool {
         self.templates.partials.contains(partial)
-    }
-
-    /// A field, statement, variable or filter that stored format 3 does not have.
-    pub fn newer_feature(&self) -> Option<&'static str> {
-        let variants = || self.variants.values().flatten();
-        let mut fields = [
-            MARKDOWN,
-            MJML,
-            LAYOUT,
-            "reply_to",
-            journey_types::sms::TEMPLATE_ID,
-        ]
-        .into_iter();
-        let field = fields.find(|name| variants().any(|it| it.fields.contains_key(*name)));
-        let include = (!self.templates.partials.is_empty()).then_some("include");
-        let filter = self.templates.reads.values().find_map(|it| it.newer_name);
-        let request = variants().any(|it| it.request.is_some());
-        let field = field.or(request.then_some("request"));
-        field.or(include).or(filter).or(self.link_variable())
     }
 
     /// The data that the variants of each channel require.

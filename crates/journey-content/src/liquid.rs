@@ -13,7 +13,7 @@ use crate::filters::{text_of, too_large};
 use crate::limits::{FILTER_ITEMS_MAX, RANGE_ITEMS_MAX, VALUE_SIZE_BYTES_MAX};
 use crate::lists::{List, fault, too_many_items};
 
-/// The names of the filters, which need stored format 5.
+/// The names of the filters.
 pub(crate) const LIQUID_FILTERS: [&str; 18] = [
     "text",
     "parts",
@@ -34,7 +34,7 @@ pub(crate) const LIQUID_FILTERS: [&str; 18] = [
     "modulo",
     "rounded",
 ];
-/// The names of the tests, which need stored format 5.
+/// The names of the tests.
 pub(crate) const LIQUID_TESTS: [&str; 10] = [
     "truthy",
     "blank",

@@ -97,11 +97,6 @@ impl CallRequest {
         reads.flat_map(|reads| reads.variables.iter().map(String::as_str))
     }
 
-    /// Template syntax that requires stored format 5.
-    pub fn safeguards_syntax(&self) -> Option<&'static str> {
-        self.templates.safeguards_syntax
-    }
-
     /// The sources of its templates.
     pub fn sources(&self) -> impl Iterator<Item = &str> {
         self.variant.fields.values().map(String::as_str)

@@ -12,17 +12,6 @@ use crate::limits::{FILTER_ITEMS_MAX, VALUE_SIZE_BYTES_MAX};
 use crate::lists::{List, fault, too_many_items};
 use crate::marks::{ADDRESS, ENCODED_ADDRESS, ENCODED_LINKS, LINKS, MESSAGE_TOKEN};
 
-/// The names of the filters that need stored format 4.
-pub(crate) const TEXT_FILTERS: [&str; 7] = [
-    "urlencode",
-    "truncate",
-    "striptags",
-    "split",
-    "slugify",
-    "nl2br",
-    "pluralize",
-];
-
 pub(crate) fn add_text_filters(environment: &mut Environment<'_>) {
     environment.add_filter("urlencode", urlencode);
     environment.add_filter("truncate", truncate);

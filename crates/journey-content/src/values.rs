@@ -29,8 +29,6 @@ pub(crate) struct Reads {
     pub(crate) link: Option<&'static str>,
     /// The first variable of a request that is filled in at dispatch, such as `address`.
     pub(crate) recipient: Option<&'static str>,
-    /// The first filter or variable that needs stored format 4.
-    pub(crate) newer_name: Option<&'static str>,
     /// Whether a template reads `browser_url`.
     pub(crate) browser_url: bool,
     pub(crate) public_reason: bool,
@@ -61,10 +59,7 @@ impl Reads {
 
     /// Records a field of `customer` if it is a prediction.
     pub(crate) fn record_prediction(&mut self, field: Option<&str>) {
-        if let Some(found) = LearnedField::of("customer").find(|it| Some(it.name()) == field) {
-            self.predictions = true;
-            self.newer_name.get_or_insert(found.path());
-        }
+        self.predictions |= LearnedField::of("customer").any(|known| Some(known.name()) == field);
     }
 }
 

@@ -14,8 +14,6 @@ pub const STRUGGLE_REASONS: [&str; 11] = [
     "error_then_support",
     "error_then_exit",
 ];
-/// Number of leading [`STRUGGLE_REASONS`] that releases before stored format 4 know.
-pub const N_OLDER_STRUGGLE_REASONS: usize = 8;
 
 /// A care field in a condition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use journey_types::{AggregateId, JourneyId, Value};
 
 use crate::calendar::ZONE_TRAITS;
-use crate::care_field::{CareField, N_OLDER_STRUGGLE_REASONS, STRUGGLE_REASONS};
 use crate::node::{Node, Place, SelectMode};
 
 /// The inputs that can change the value of an expression.
@@ -21,8 +20,6 @@ pub struct Dependencies {
     pub instance: bool,
     /// Reads `instance.shift`.
     pub shift: bool,
-    /// Passes `timestamp` a literal that is not RFC 3339, such as a date.
-    pub date_literal: bool,
     /// Reads `vars`.
     pub vars: bool,
     /// The paths read below `vars`: `visit.properties.total`. A path that ends in `?` is only
@@ -47,10 +44,6 @@ pub struct Dependencies {
     pub care: bool,
     /// `hesitation`.
     pub hesitation: bool,
-    /// `emotion.unknown`.
-    pub unknown_emotion: bool,
-    /// `struggle.risk`, or a detector that needs stored format 4.
-    pub newer_struggle_name: Option<&'static str>,
     /// `prediction`.
     pub prediction: bool,
     /// `habits`.
@@ -123,23 +116,8 @@ impl Dependencies {
         }
     }
 
-    /// Older releases reject `'failed_payment' in struggle.reasons`, because they lack that detector.
-    fn record_newer_detector(&mut self, node: &Node) {
-        if let Node::In(operands) = node
-            && let [
-                Node::Literal(Value::Text(name)),
-                Node::Place(Place::Care(CareField::Reasons)),
-            ] = &**operands
-        {
-            let mut newer = STRUGGLE_REASONS.into_iter().skip(N_OLDER_STRUGGLE_REASONS);
-            let found = newer.find(|it| *it == name.as_str());
-            self.newer_struggle_name = found.or(self.newer_struggle_name);
-        }
-    }
-
     fn read(&mut self, node: &Node) {
         self.record_literals(node);
-        self.record_newer_detector(node);
         if let Some(path) = variable(node) {
             self.vars = true;
             let is_asked = matches!(node, Node::Select { mode, .. } if *mode == SelectMode::Test);
@@ -179,7 +157,6 @@ impl Dependencies {
                 function: crate::node::Function::Timestamp,
                 arguments,
             } if matches!(arguments[..], [Node::Literal(Value::Text(_))]) => {
-                self.date_literal = true;
                 self.zone();
             }
             Node::List(items)
@@ -253,10 +230,6 @@ impl Dependencies {
             Place::Context => self.context("*"),
             Place::Care(field) => {
                 (self.care, self.ages) = (true, true);
-                self.unknown_emotion |= field == CareField::Unknown;
-                if field == CareField::Risk {
-                    self.newer_struggle_name = Some(field.path());
-                }
                 self.hesitation |= field.path().starts_with("hesitation");
             }
             Place::Learned(field) if field.is_habit() => self.habits = true,

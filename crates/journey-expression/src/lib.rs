@@ -53,7 +53,7 @@ pub use calendar::{
     find_zone, instant_of, is_zone, local_hour_and_weekday, nearest_zone, resolve_zone,
     unknown_zone_of_traits, until_local, zone_of_traits,
 };
-pub use care_field::{CareField, N_OLDER_STRUGGLE_REASONS, STRUGGLE_REASONS};
+pub use care_field::{CareField, STRUGGLE_REASONS};
 pub use dependencies::Dependencies;
 pub use evaluate::zoned;
 pub use learned_field::LearnedField;
@@ -78,7 +78,6 @@ struct Compiled {
     dependencies: Dependencies,
     aggregates: Vec<AggregateNeed>,
     history_calls: Vec<HistoryCall>,
-    has_is_true: bool,
 }
 
 /// Why an evaluation gave no value: a missing field, a type that does not fit, a division by zero.
@@ -108,7 +107,6 @@ impl Expression {
             dependencies: Dependencies::of(&lowered.root),
             aggregates: lowered.aggregates,
             history_calls: lowered.history_calls,
-            has_is_true: lowered.has_is_true,
             root: lowered.root,
         })))
     }
@@ -158,22 +156,6 @@ impl Expression {
         offset: TimeSpan,
     ) -> Result<Timestamp, EvaluationError> {
         evaluate::instant(&self.0.root, *scope, offset.ms()).map(Timestamp::from_unix_ms)
-    }
-
-    /// Syntax in the expression that releases before stored format 4 cannot compile.
-    #[must_use]
-    pub fn newer_syntax(&self) -> Option<&'static str> {
-        let reads = self.dependencies();
-        let own = reads.shift.then_some("instance.shift");
-        let own = own.or(reads.newer_struggle_name);
-        let own = own.or(reads
-            .date_literal
-            .then_some("timestamp(<text without a zone>)"));
-        let own = own.or(reads.unknown_emotion.then_some("emotion.unknown"));
-        let own = own.or(self.0.has_is_true.then_some("isTrue(…)"));
-        let own = own.or(reads.purchases);
-        let mut filters = self.aggregates().iter().filter_map(|it| it.filter.as_ref());
-        own.or_else(|| filters.find_map(Self::newer_syntax))
     }
 
     /// Evaluates a condition.

@@ -31,7 +31,6 @@ pub(crate) struct Lowering<'p> {
     problems: Vec<ExpressionProblem>,
     aggregates: Vec<AggregateNeed>,
     history_calls: Vec<HistoryCall>,
-    has_is_true: bool,
     /// The variables of the enclosing comprehensions, outermost first.
     variables: Vec<Variable>,
     n_nodes: usize,
@@ -51,8 +50,6 @@ pub(crate) struct Lowered {
     pub(crate) root: Node,
     pub(crate) aggregates: Vec<AggregateNeed>,
     pub(crate) history_calls: Vec<HistoryCall>,
-    /// Whether it calls `isTrue`, which needs stored format 4.
-    pub(crate) has_is_true: bool,
 }
 
 pub(crate) fn lower(
@@ -65,7 +62,6 @@ pub(crate) fn lower(
         problems: Vec::new(),
         aggregates: Vec::new(),
         history_calls: Vec::new(),
-        has_is_true: false,
         variables: Vec::new(),
         n_nodes: 0,
         depth: 0,
@@ -77,7 +73,6 @@ pub(crate) fn lower(
             root,
             aggregates: lowering.aggregates,
             history_calls: lowering.history_calls,
-            has_is_true: lowering.has_is_true,
         }),
         _ => {
             let mut problems = lowering.problems;

@@ -29,7 +29,7 @@ use std::sync::Arc;
 use journey_content::Content;
 use journey_expression::{AggregateNeed, Budget, Expression, HistoryCall, with_parser_stack};
 use journey_types::{
-    AggregateId, Channel, ChannelKind, ConnectorId, ContentId, JourneyId, StoredFormat, WorkspaceId,
+    AggregateId, Channel, ChannelKind, ConnectorId, ContentId, JourneyId, WorkspaceId,
 };
 
 use self::names::names_by_workspace;
@@ -101,8 +101,6 @@ pub struct CheckedDocument {
     pub source: String,
     /// The step graph, if the document is a journey.
     pub graph: Option<JourneyGraph>,
-    /// A key that earlier releases cannot read, with the stored format that a publish requires.
-    pub required_format: Option<(&'static str, StoredFormat)>,
 }
 
 impl CheckedDocument {
@@ -272,8 +270,6 @@ struct Part {
     root: Node,
     range: Range<usize>,
     document: Option<Document>,
-    /// Syntax in the document that needs stored format 4.
-    newer_syntax: Option<&'static str>,
 }
 
 impl File<'_> {
@@ -283,7 +279,6 @@ impl File<'_> {
             let known = &known[&part.workspace];
             let mut reader = Reader::new(&mut self.problems, known);
             part.document = read_document(&mut reader, kind, &part.root);
-            part.newer_syntax = reader.newer_syntax;
             if part.document.is_some() {
                 reader.report_lints();
             }
@@ -537,10 +532,6 @@ fn report(files: Vec<File<'_>>, published: &Catalog) -> CheckReport {
                 source_name: file.source.name.clone(),
                 source: file.source.text[part.range.clone()].to_owned(),
                 graph: graph_of(&document),
-                required_format: document
-                    .required_format(part.range.len())
-                    .or(part.newer_syntax.map(|it| (it, StoredFormat::DATES)))
-                    .or_else(|| schedules::required_format(&document)),
             });
         }
         report.diagnostics.extend(file.problems.into_diagnostics());

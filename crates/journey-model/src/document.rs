@@ -28,7 +28,7 @@ pub(crate) mod touchpoint_map;
 
 use journey_content::Content;
 use journey_expression::{nearest, one_of};
-use journey_types::{StoredFormat, Value, WorkspaceId};
+use journey_types::{Value, WorkspaceId};
 
 use self::canonical::{canonical_json, hash_of};
 use self::content::read_content;
@@ -187,113 +187,6 @@ impl Document {
             Self::TouchpointMap(map) => map.id.as_str(),
             Self::Form(form) => form.id.as_str(),
         }
-    }
-
-    /// A key of the document that requires stored format 5.
-    fn safeguards_key(&self) -> Option<&'static str> {
-        if let Self::Policy(policy) = self {
-            let has_kind = policy.rules.channels.values().any(|it| it.kind.is_some());
-            let kind = has_kind.then_some("kind");
-            let warms_up = policy
-                .rules
-                .channels
-                .values()
-                .any(|it| it.warm_up.is_some());
-            kind.or(warms_up.then_some("warm_up"))
-                .or_else(|| policy.rules.safe_defaults_key())
-        } else if let Self::Content(content) = self {
-            content
-                .format_on_second_channel()
-                .or(content.safeguards_syntax())
-        } else if let Self::Template(document) = self {
-            document.safeguards_syntax()
-        } else if let Self::Segment(segment) = self {
-            segment.title.as_ref().map(|_| "title")
-        } else if let Self::Journey(plan) = self {
-            let omits_inputs = plan.tests.iter().any(|it| it.given.is_empty());
-            let syntax = || plan.requests().find_map(|it| it.safeguards_syntax());
-            let skips = plan.messages().any(|(_, it)| !it.skip_if.is_empty());
-            let key = omits_inputs.then_some("given: []");
-            let key = plan.parallel_run.as_ref().map(|_| "parallel_run").or(key);
-            key.or(skips.then_some("skip_if")).or_else(syntax)
-        } else {
-            None
-        }
-    }
-
-    /// A key of the document that earlier releases cannot read, with the stored format it requires.
-    pub(crate) fn required_format(
-        &self,
-        size_bytes: usize,
-    ) -> Option<(&'static str, StoredFormat)> {
-        let size = (size_bytes > 256 * 1024).then_some("more than 256 KiB");
-        if let Some(key) = self.safeguards_key().or(size) {
-            return Some((key, StoredFormat::SAFEGUARDS));
-        }
-        let key = match self {
-            Self::Segment(segment) if segment.condition.dependencies().time => {
-                return Some(("now", StoredFormat::PENDING_ENTRIES));
-            }
-            Self::Journey(plan)
-                if plan
-                    .qualification()
-                    .is_some_and(|it| it.dependencies().time) =>
-            {
-                return Some(("now", StoredFormat::PENDING_ENTRIES));
-            }
-            Self::Journey(plan) if plan.customer_view_key().is_some() => {
-                return Some((plan.customer_view_key()?, StoredFormat::INSIGHTS));
-            }
-            Self::Policy(policy) if policy.rules.learning.has_public_reasons() => {
-                return Some((crate::PUBLIC_REASON, StoredFormat::INSIGHTS));
-            }
-            Self::Form(_) => return Some(("form", StoredFormat::SAFEGUARDS)),
-            Self::TouchpointMap(_) => return Some(("touchpoint_map", StoredFormat::INSIGHTS)),
-            Self::Journey(plan) if plan.has_computed_goal_value() => {
-                return Some(("value: <expression>", StoredFormat::CONVERSIONS));
-            }
-            Self::Journey(plan) => {
-                let mut titles = plan.steps.iter().map(|step| &step.public_title);
-                let has_title = plan.public_title.is_some() || titles.any(Option::is_some);
-                let confirms = plan.policy.confirms.as_ref().map(|_| "confirms");
-                has_title.then_some("public_title").or(confirms)
-            }
-            Self::Segment(segment) => segment.public_title.as_ref().map(|_| "public_title"),
-            Self::Policy(policy) if policy.rules.channels.values().any(|it| it.has_devices) => {
-                return Some(("devices", StoredFormat::CHANNELS));
-            }
-            Self::Policy(policy) if policy.rules.global_holdout.is_some() => {
-                return Some(("global_holdout", StoredFormat::CHANNELS));
-            }
-            Self::Policy(policy) if policy.rules.default_purpose.is_some() => {
-                Some("default_purpose")
-            }
-            Self::Policy(policy) if !policy.rules.retention.is_empty() => Some("retention"),
-            Self::Policy(policy) if policy.rules.report_retention.is_some() => {
-                return Some(("report_retention", StoredFormat::SERIES));
-            }
-            Self::Policy(policy) if policy.rules.channels.values().any(|it| it.inbox.is_some()) => {
-                return Some(("inbox", StoredFormat::CHANNELS));
-            }
-            Self::Policy(policy) if policy.rules.tracking.is_some() => Some("tracking"),
-            Self::Policy(policy) if policy.rules.safety_brake.is_some() => Some("safety_brake"),
-            Self::Policy(policy) if policy.rules.message_log.is_some() => Some("message_log"),
-            Self::Policy(policy) => {
-                let mut caps = policy.rules.caps.values();
-                caps.find_map(|cap| Some(cap.period?.word()))
-            }
-            Self::InboundWebhook(_) => {
-                let key = DocumentKind::InboundWebhook.word();
-                return Some((key, StoredFormat::INBOUND_WEBHOOKS));
-            }
-            Self::Content(content) if !content.learned_tones.is_empty() => {
-                return Some(("learn_tones", StoredFormat::INSIGHTS));
-            }
-            Self::Content(content) => content.newer_feature(),
-            Self::Template(document) => Some(document.kind().word()),
-            Self::Schema(_) | Self::Map(_) | Self::Context(_) | Self::Identity(_) => None,
-        };
-        Some((key?, StoredFormat::MESSAGING))
     }
 
     /// The canonical JSON and hash of the document as owned by `workspace`. `flag` is an additional

@@ -73,9 +73,9 @@ pub use document::touchpoint_map::{
 };
 pub use journey_content::{
     Brand, CallRequest, Composition, Content, ContentProblem, ContentSite, CopyProblem,
-    DIGEST_BODY_HTML, FOOTER_LANGUAGE, LocaleChoice, LocaleFit, MessageLinks, MissingRecipient,
-    PUBLIC_REASON, Partials, Rendered, RequestShape, SKIP_REASON, TemplateLibrary, ToneChoice,
-    Variant, canonical_locale, fill_recipient, has_link_placeholders, has_request, readable,
+    DIGEST_BODY_HTML, LocaleChoice, LocaleFit, MessageLinks, MissingRecipient, PUBLIC_REASON,
+    Partials, Rendered, RequestShape, SKIP_REASON, TemplateLibrary, ToneChoice, Variant,
+    canonical_locale, fill_recipient, has_link_placeholders, has_request, readable,
     rewrite_anchors, urls_in,
 };
 pub use journey_expression::{

@@ -38,8 +38,6 @@ pub(crate) struct Reader<'a, 's> {
     pub(crate) asked: BTreeSet<String>,
     /// Whether the current step handles failures.
     pub(crate) is_caught: bool,
-    /// Syntax that the document uses and that needs stored format 4.
-    pub(crate) newer_syntax: Option<&'static str>,
     doubts: Vec<Lint>,
 }
 
@@ -54,7 +52,6 @@ impl<'a, 's> Reader<'a, 's> {
             variables: BTreeSet::new(),
             asked: BTreeSet::new(),
             is_caught: false,
-            newer_syntax: None,
             doubts: Vec::new(),
         }
     }

@@ -194,7 +194,6 @@ fn markers(catalog: &Catalog, action: Action, selected: &[Selected<'_>]) -> Chec
             source_name: stored.source_name.clone(),
             source,
             graph: None,
-            required_format: None,
         }
     };
     CheckReport {

@@ -56,7 +56,7 @@ fn care() -> Care {
             recheck_at: Some(at(7)),
             ..Struggles::default()
         },
-        sightings: (Detector::ALL.into_iter().filter(|it| !it.is_newer()))
+        sightings: (Detector::ALL.into_iter().filter(|it| !it.has_follow_ups()))
             .map(|it| (it, [sighting.clone()].into()))
             .collect(),
         intents: [(

@@ -1,8 +1,6 @@
-//! The bounds and the stored format of the filters with Liquid's meaning. `journey-migrate` tests
-//! their results.
+//! The bounds of the filters with Liquid's meaning. `journey-migrate` tests their results.
 
 use crate::fixture::render;
-use crate::safeguards_syntax;
 
 #[test]
 fn undefined_results_fail_the_message() {
@@ -21,14 +19,4 @@ fn undefined_results_fail_the_message() {
         let error = render("sms", &[("body", source)]).expect_err(source);
         assert!(error.reason.contains(reason), "{source}: {}", error.reason);
     }
-}
-
-#[test]
-fn filters_and_tests_need_stored_format_5() {
-    assert_eq!(safeguards_syntax("{{ vars.a | text }}"), Some("text"));
-    assert_eq!(
-        safeguards_syntax("{{ vars.a is not blank }}"),
-        Some("blank")
-    );
-    assert_eq!(safeguards_syntax("{{ vars.text }} {{ vars.blank }}"), None);
 }

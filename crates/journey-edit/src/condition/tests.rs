@@ -114,7 +114,6 @@ fn each_operator_matches_exactly_the_expected_values_and_never_fails() {
     for (operator, operand, expected) in cases {
         let source = trait_condition("x", operator, operand).unwrap();
         let condition = compile(&source, Position::Segment);
-        assert!(condition.newer_syntax().is_some(), "{source}");
         for (name, value) in &values {
             let is_expected =
                 expected.split(' ').any(|it| it == *name) != expected.starts_with('!');

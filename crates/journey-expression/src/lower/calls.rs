@@ -164,7 +164,6 @@ impl Lowering<'_> {
             .args
             .first()
             .map_or(range, |argument| self.parsed.extent(argument));
-        self.has_is_true |= signature.function == Function::IsTrue;
         match signature.function {
             Function::Timestamp => self.timestamp(literal_range, arguments),
             Function::Span => self.span(literal_range, arguments),

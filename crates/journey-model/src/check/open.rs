@@ -69,7 +69,6 @@ impl<'s> File<'s> {
                 root: document.root,
                 range: document.range,
                 document: None,
-                newer_syntax: None,
             });
         }
         Self {

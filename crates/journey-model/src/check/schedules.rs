@@ -6,7 +6,6 @@ use journey_types::{JourneyId, StoredFormat, Timestamp};
 
 use super::CheckReport;
 use crate::diagnostic::{Diagnostic, Severity, Source};
-use crate::document::Document;
 use crate::plan::Plan;
 use crate::plan::schedule::Schedule;
 use crate::yaml::{Node, NodeValue, field};
@@ -44,14 +43,6 @@ pub(super) fn of_journey(plan: &Plan, root: &Node, source: &Source) -> Vec<Check
         })
     });
     schedules.collect()
-}
-
-/// A trigger that earlier releases cannot read, with the stored format that it requires.
-pub(super) fn required_format(document: &Document) -> Option<(&'static str, StoredFormat)> {
-    let Document::Journey(plan) = document else {
-        return None;
-    };
-    Some((plan.newer_schedule()?, StoredFormat::SCHEDULES))
 }
 
 impl CheckedSchedule {

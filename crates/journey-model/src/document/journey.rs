@@ -174,7 +174,6 @@ fn is_for_employees(reader: &mut Reader<'_, '_>, participants: Option<&Node>) ->
     let Some(node) = participants else {
         return false;
     };
-    reader.newer_syntax = Some("participants");
     reader.word(node, &[("customers", false), ("employees", true)]) == Some(true)
 }
 

@@ -165,13 +165,6 @@ impl DecisionPoint {
     }
 }
 
-impl LearningRules {
-    pub(crate) fn has_public_reasons(&self) -> bool {
-        let mut placements = self.placements.values();
-        placements.any(|it| !it.public_reasons.is_empty())
-    }
-}
-
 impl InboundPoint {
     pub(crate) fn canonical(&self) -> Value {
         let mut canonical = map([

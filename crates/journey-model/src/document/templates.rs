@@ -72,17 +72,6 @@ impl TemplateDocument {
         }
     }
 
-    /// A key or template syntax that requires stored format 5.
-    pub(crate) fn safeguards_syntax(&self) -> Option<&'static str> {
-        match &self.template {
-            Template::Layout(layout) => layout.safeguards_syntax,
-            Template::Partial(body) => journey_content::safeguards_syntax(body),
-            Template::Brand(brand) => (brand.sender.as_ref().map(|_| "sender"))
-                .or(brand.reply_to.as_ref().map(|_| "reply_to"))
-                .or(brand.public_url.as_ref().map(|_| "public_url")),
-        }
-    }
-
     /// Lets other documents name this one.
     pub(crate) fn add_to(&self, known: &mut Known) {
         let id = self.id.clone();

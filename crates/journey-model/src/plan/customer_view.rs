@@ -1,6 +1,5 @@
 //! The parts of a journey that customers see: milestones and public reasons.
 
-use journey_content::PUBLIC_REASON;
 use journey_expression::Expression;
 use journey_types::{EventName, StepId, TimeSpan};
 
@@ -76,19 +75,5 @@ impl Plan {
         let default = || DefaultReasons::of(locale).message(&self.policy.purpose, title);
         let authored = self.authored_reason(step, locale);
         authored.map_or_else(default, str::to_owned)
-    }
-
-    /// A key for the customer's view that needs stored format 4.
-    pub(crate) fn customer_view_key(&self) -> Option<&'static str> {
-        let view = &self.customer_view;
-        let mut steps = self.steps.iter();
-        let has_reason = view.reason.is_some() || steps.any(|it| it.public_reason.is_some());
-        let keys = [
-            (MILESTONES, !view.milestones.is_empty()),
-            (PUBLIC_REASON, has_reason),
-            ("show_key", view.shows_key),
-        ];
-        let mut keys = keys.into_iter();
-        keys.find_map(|(key, is_used)| is_used.then_some(key))
     }
 }

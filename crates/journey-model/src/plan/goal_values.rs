@@ -73,9 +73,4 @@ impl Plan {
         let goal = self.goals.iter().find(|goal| goal.id == id);
         goal.map_or(0, Goal::constant_value_micros)
     }
-
-    /// Whether the `value` of a goal is an expression.
-    pub(crate) fn has_computed_goal_value(&self) -> bool {
-        self.goals.iter().any(|it| it.value_expression().is_some())
-    }
 }

@@ -165,7 +165,6 @@ impl Reader<'_, '_> {
         };
         match Expression::compile(text, &site) {
             Ok(expression) => {
-                self.newer_syntax = self.newer_syntax.or(expression.newer_syntax());
                 if known.is_new {
                     let absence = match (place.is_needed, self.is_caught) {
                         (true, true) => Absence::IsCaught,

@@ -57,8 +57,9 @@ impl Turn<'_> {
             || covers(Detector::LongDwell))
             && self.record_page(event);
         let mut findings = Vec::new();
-        let older = rules.detectors.iter().filter(|(it, _)| !it.is_newer());
-        for (detector, rule) in older.filter(|(_, it)| it.covers(name)) {
+        let detectors = rules.detectors.iter();
+        let immediate = detectors.filter(|(detector, _)| !detector.has_follow_ups());
+        for (detector, rule) in immediate.filter(|(_, it)| it.covers(name)) {
             let mut weight = rule.weight;
             let about = match detector {
                 Detector::RepeatedFailure => {

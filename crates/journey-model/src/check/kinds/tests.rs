@@ -1,6 +1,6 @@
 //! How a channel gets its kind, and what a publish reports about it.
 
-use journey_types::{CatalogRevision, ChannelKind, StoredFormat};
+use journey_types::{CatalogRevision, ChannelKind};
 
 use crate::{Catalog, CheckReport, Source, Surroundings, check_within};
 
@@ -103,16 +103,11 @@ fn a_main_channel_keeps_its_kind() {
 }
 
 #[test]
-fn email_formats_need_an_email_channel_and_the_newest_format() {
+fn email_formats_need_an_email_channel() {
     let rejected = checked(&documents("news", "", "markdown: Hi"));
     assert!(!rejected.is_publishable());
     assert!(rejected.render().contains("news: { kind: email }"));
 
     let accepted = checked(&documents("news", "kind: email", "markdown: Hi"));
     assert!(accepted.is_publishable(), "{}", accepted.render());
-    let formats = accepted
-        .documents
-        .iter()
-        .map(|it| it.required_format.map(|it| it.1));
-    assert!(formats.eq([Some(StoredFormat::SAFEGUARDS); 2]));
 }

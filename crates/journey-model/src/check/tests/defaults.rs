@@ -1,6 +1,6 @@
-//! Default purposes, series at the edge of a cap, and the keys that need a newer stored format.
+//! Default purposes, series at the edge of a cap, and keys that change the hash.
 
-use journey_types::{CatalogRevision, DefinitionVersion, StoredFormat, WorkspaceId};
+use journey_types::{CatalogRevision, DefinitionVersion, WorkspaceId};
 
 use super::check_text;
 use crate::catalog::{Catalog, PublishedDocument};
@@ -134,7 +134,7 @@ fn a_default_purpose_is_declared_and_set_once() {
 }
 
 #[test]
-fn new_keys_change_the_hash_and_require_the_messaging_format() {
+fn new_keys_change_the_hash() {
     let journey = "journey: a\nentry: [{ event: e }]\nsteps:\n  s:\n    delay: 1d\n";
     let segment = "segment: a\nwhen: history.count('e') > 0\n";
     let cap = "policy: a\ncaps:\n  c:\n    max: 1\n    per: ";
@@ -152,8 +152,6 @@ fn new_keys_change_the_hash_and_require_the_messaging_format() {
     ] {
         let [old, new] =
             [old, new].map(|it| check_text(&format!("{common}{it}\n")).documents.remove(0));
-        assert_eq!(old.required_format, None);
-        assert_eq!(new.required_format, Some((key, StoredFormat::MESSAGING)));
         assert_ne!(old.hash, new.hash, "{key}");
     }
     let unknown = check_text(&format!("{cap}calendar_year\n")).render();
@@ -161,53 +159,6 @@ fn new_keys_change_the_hash_and_require_the_messaging_format() {
         unknown.contains("write `calendar_day`, `calendar_week` or"),
         "{unknown}"
     );
-}
-
-#[test]
-fn a_new_key_requires_its_format_even_if_it_changes_nothing() {
-    let test = |field: &str| {
-        format!(
-            "journey: a\n{SERVICE}entry: [{{ event: e }}]\nsteps: {{ s: {{ {SEND} }} }}\n\
-             tests: [{{ name: t, given: [{{ at: 0s, event: e }}], \
-             expect: {{ sent: [{{ content: c, {field}: x }}] }} }}]\n---\n{CONTENT}"
-        )
-    };
-    let policy = "policy: a\nchannels: { push: { devices: false } }\n";
-    for (text, key) in [
-        (policy.to_owned(), Some("devices")),
-        (test("template_id"), Some("template_id")),
-        (test("reply_to"), Some("reply_to")),
-        (test("body"), None),
-    ] {
-        let report = check_text(&text);
-        assert!(report.is_publishable(), "{}", report.render());
-        let required = report.documents.iter().find_map(|it| it.required_format);
-        assert_eq!(required, key.map(|it| (it, StoredFormat::CHANNELS)));
-    }
-}
-
-#[test]
-fn skip_if_requires_its_format() {
-    let report = check_text(
-        "journey: j\nentry: [ { api: enroll } ]\n\
-         steps: { a: { message: { content: c, channels: [sms], skip_if: [clipped] } } }\n---\n\
-         content: c\nvariants: [ { channel: sms, body: Hi } ]\n",
-    );
-    let required = report.documents[0].required_format;
-    assert_eq!(required, Some(("skip_if", StoredFormat::SAFEGUARDS)));
-}
-
-#[test]
-fn a_brands_sender_and_public_url_require_their_format() {
-    for (key, value) in [
-        ("sender", "Shop"),
-        ("reply_to", "a@b.example"),
-        ("public_url", "https://b.example"),
-    ] {
-        let report = check_text(&format!("brand: a\n{key}: {value}\n"));
-        let required = report.documents[0].required_format;
-        assert_eq!(required, Some((key, StoredFormat::SAFEGUARDS)));
-    }
 }
 
 fn capped(cap: &str) -> String {

@@ -1,6 +1,6 @@
 //! The struggle detectors and their default rules.
 
-use journey_expression::{N_OLDER_STRUGGLE_REASONS, STRUGGLE_REASONS};
+use journey_expression::STRUGGLE_REASONS;
 use journey_types::{EventName, JourneyId, TimeSpan};
 
 use super::event_names::{is_exit, is_successful_payment, is_support_contact};
@@ -70,10 +70,10 @@ impl Detector {
         Self::ErrorThenExit,
     ];
 
-    /// Whether the detector needs stored format 4.
+    /// Whether the detector relates a failure to the events that follow it.
     #[must_use]
-    pub const fn is_newer(self) -> bool {
-        self as usize >= N_OLDER_STRUGGLE_REASONS
+    pub const fn has_follow_ups(self) -> bool {
+        self.follow_up_key().is_some()
     }
 
     /// The policy key of [`DetectorRule::follow_ups`].
@@ -98,7 +98,7 @@ impl Detector {
         if self == Self::FailedPayment {
             Some(Self::RepeatedFailure)
         } else {
-            self.is_newer().then_some(Self::ErrorCodes)
+            self.has_follow_ups().then_some(Self::ErrorCodes)
         }
     }
 
@@ -239,13 +239,6 @@ fn plain(name: &str) -> impl DoubleEndedIterator<Item = u8> + Clone {
 #[cfg(test)]
 mod tests {
     use super::{Detector, DetectorRule};
-
-    #[test]
-    fn exactly_the_newer_detectors_have_follow_ups() {
-        for detector in Detector::ALL {
-            assert_eq!(detector.is_newer(), detector.follow_up_key().is_some());
-        }
-    }
 
     #[test]
     fn patterns_cover_names_however_their_words_are_joined() {

@@ -29,7 +29,6 @@ pub(crate) fn read_care(reader: &mut Reader<'_, '_>, fields: &mut Fields<'_>) ->
     rules.bad_outcomes = named(reader, bad_outcomes, BAD_OUTCOMES, read_bad_outcome);
     if let Some(node) = bad_outcomes {
         rules.is_used = true;
-        reader.newer_syntax = Some(BAD_OUTCOMES);
         if rules.bad_outcomes.len() > BAD_OUTCOMES_MAX {
             let message = format!("a policy has at most {BAD_OUTCOMES_MAX} bad outcomes");
             reader.problems.error_only(node.span.clone(), message);
@@ -132,9 +131,6 @@ fn read_detector(
         is_on: true,
         ..detector.standard()
     };
-    if detector.is_newer() {
-        reader.newer_syntax = Some(detector.word());
-    }
     reader.problems.note_as(node, || [Form::Flag]);
     if let NodeValue::Bool(is_on) = node.value {
         if is_on && detector == Detector::NoProgress {

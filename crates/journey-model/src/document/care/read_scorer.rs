@@ -10,7 +10,6 @@ use crate::reader::{Fields, Reader};
 use crate::yaml::Node;
 
 pub(crate) fn read_scorer(reader: &mut Reader<'_, '_>, node: &Node) -> Option<Scorer> {
-    reader.newer_syntax = Some("sentiment");
     let mut fields = Fields::of(node, "`sentiment`", reader.problems)?;
     let span = fields.span();
     let [queue, connector] = fields.take_one_of(["scorer", "connector"]);

@@ -7,7 +7,7 @@ mod requests;
 
 use journey_content::fixture::channel;
 use journey_expression::fixture::Fixture;
-use journey_types::{CatalogRevision, StoredFormat, Value, WorkspaceId};
+use journey_types::{CatalogRevision, Value, WorkspaceId};
 
 use crate::{
     Catalog, Composition, MessageLinks, PublishedDocument, Rendered, Source, TOMBSTONE_HASH, check,
@@ -317,41 +317,6 @@ fn a_workspace_uses_its_own_brand_or_else_the_shared_one() {
 }
 
 #[test]
-fn everything_that_an_earlier_release_cannot_compile_needs_stored_format_4() {
-    let published = Published::of("partial: p\nbody: x");
-    for (yaml, key) in [
-        (mail(&[("body", "{{ customer.id | upper }}")]), None),
-        (mail(&[("markdown", "x")]), Some("markdown")),
-        (mail(&[("mjml", "<mj-section/>")]), Some("mjml")),
-        (
-            mail(&[("html", "x"), ("layout", "default")]),
-            Some("layout"),
-        ),
-        (
-            mail(&[("body", "x"), ("reply_to", "a@b.example")]),
-            Some("reply_to"),
-        ),
-        (mail(&[("template_id", "HX1")]), Some("template_id")),
-        (mail(&[("body", "{% include 'p' %}")]), Some("include")),
-        (
-            mail(&[("body", "{{ customer.id | slugify }}")]),
-            Some("slugify"),
-        ),
-        (mail(&[("body", "{{ confirm_url }}")]), Some("confirm_url")),
-        (
-            "layout: a\nhtml: '{{ content }}'".to_owned(),
-            Some("layout"),
-        ),
-        ("partial: a\nbody: x".to_owned(), Some("partial")),
-        ("brand: a".to_owned(), Some("brand")),
-    ] {
-        let report = check(&[Source::new("a.yaml", &yaml)], &published.catalog);
-        let expected = key.map(|key| (key, StoredFormat::MESSAGING));
-        assert_eq!(report.documents[0].required_format, expected, "{yaml}");
-    }
-}
-
-#[test]
 fn a_document_places_the_problems_of_its_templates_in_the_file() {
     let yaml = "content: hello\nvariants:\n  - channel: email\n    subject: \"Dear {{ custmer.id }}\"\n    body: |\n      Hello,\n      {{ customer.first_name | uper }}\n";
     let sources = [Source::new("a.yaml", yaml)];
@@ -375,28 +340,4 @@ fn a_date_format_has_the_names_of_the_customers_language() {
     let published = Published::of(&mail(&[("body", "{{ now | date('%A, %-d. %B %%B') }}")]));
     let stored = published.store(&[("locale", "de")]);
     assert_eq!(stored["body"], "Montag, 5. Januar %B");
-}
-
-#[test]
-fn new_syntax_needs_stored_format_5() {
-    let long = "x".repeat(70_000);
-    for (source, key) in [
-        ("{% set a = 1 %}", "set"),
-        ("{% raw %}{% endraw %}", "raw"),
-        ("{% skip 'a' %}", "skip"),
-        ("{{ vars.x | map('a') | join }}", "map"),
-        ("{{ vars.x | sum }}", "sum"),
-        ("{{ now | date('%Y') }}", "a date format"),
-        ("{{ browser_url }}", "browser_url"),
-        (&long, "a template over 64 KiB"),
-    ] {
-        for yaml in [
-            mail(&[("body", source)]),
-            format!("partial: p\nbody: {source:?}"),
-        ] {
-            let report = check(&[Source::new("a.yaml", &yaml)], &Catalog::default());
-            let expected = Some((key, StoredFormat::SAFEGUARDS));
-            assert_eq!(report.documents[0].required_format, expected, "{key}");
-        }
-    }
 }

@@ -1,6 +1,6 @@
 //! Mapping, diagnostics and embedded tests of `inbound_webhook` documents.
 
-use journey_types::{CatalogRevision, StoredFormat, Timestamp, WorkspaceId, read_json};
+use journey_types::{CatalogRevision, Timestamp, WorkspaceId, read_json};
 
 use super::WebhookRequest;
 use crate::catalog::Catalog;
@@ -183,8 +183,6 @@ fn a_check_runs_the_tests_against_the_schemas() {
 fn rules_change_the_hash_and_tests_do_not() {
     let document = |text: &str| checked(text).documents.remove(0);
     let first = document(SHOP);
-    let required = ("inbound_webhook", StoredFormat::INBOUND_WEBHOOKS);
-    assert_eq!(first.required_format, Some(required));
     let with_test = format!("{SHOP}tests: [{{ name: t, body: 1, expect: [] }}]");
     assert_eq!(document(&with_test).hash, first.hash);
     for (old, new) in [

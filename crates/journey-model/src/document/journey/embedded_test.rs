@@ -342,8 +342,6 @@ fn read_message(
     fields.finish(reader.problems);
     let mut said = BTreeMap::new();
     for Entry { key, value } in told {
-        let mut newer = ["reply_to", journey_types::sms::TEMPLATE_ID].into_iter();
-        reader.newer_syntax = reader.newer_syntax.or(newer.find(|it| *it == key.text));
         let text = reader.text(value, "the message content, as text,")?;
         said.insert(key.text.clone(), text.to_owned());
     }
@@ -356,7 +354,6 @@ fn read_requests(
     node: &Node,
     names: &StepNames,
 ) -> Vec<ExpectedRequest> {
-    reader.newer_syntax = Some("requests");
     reader
         .problems
         .note_as(node, || [Form::List { n_items_min: 0 }]);

@@ -108,7 +108,6 @@ fn read_purpose_rule(reader: &mut Reader<'_, '_>, entry: &Entry) -> Option<(Stri
 fn read_cost(reader: &mut Reader<'_, '_>, node: &Node) -> Option<u64> {
     /// Above the price of a letter in any currency, and far from an overflow in sums.
     const COST_MAX: f64 = 1e6;
-    reader.newer_syntax = Some("cost");
     reader.problems.note_as(node, || [Form::Number]);
     let cost = if let NodeValue::Int(cost) = node.value {
         Some(cost as f64)
@@ -141,9 +140,6 @@ fn read_channel(reader: &mut Reader<'_, '_>, entry: &Entry) -> Option<(Channel, 
     let devices = fields.take("devices");
     let cost = fields.take("cost");
     fields.finish(reader.problems);
-    if devices.is_some() {
-        reader.newer_syntax = Some("devices");
-    }
     let devices = devices.filter(|node| reader.flag(node) == Some(true));
     if let Some(node) = devices.filter(|_| address.is_some()) {
         let message = "a channel sends either to `devices` or to an `address`";

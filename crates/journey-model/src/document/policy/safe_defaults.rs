@@ -55,17 +55,6 @@ impl Policies {
             .unwrap_or(0)
     }
 
-    /// A setting of the safe defaults that earlier releases cannot read.
-    pub(crate) fn safe_defaults_key(&self) -> Option<&'static str> {
-        let of_channel = self.channels.values().find_map(|it| {
-            let limit = it.soft_bounce_limit.map(|_| "soft_bounce_limit");
-            limit.or(it.suppresses_nothing.then_some("suppress_on: []"))
-        });
-        (self.safe_defaults.map(|_| "safe_defaults"))
-            .or(self.is_brake_off.then_some("safety_brake: false"))
-            .or(of_channel)
-    }
-
     /// The settings of the channel, and then those of the main channel of its kind.
     fn rules_of(&self, channel: &Channel) -> impl Iterator<Item = &ChannelRule> {
         let kind = self.kind_of(channel.as_str());

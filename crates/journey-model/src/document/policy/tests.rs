@@ -341,27 +341,6 @@ fn invalid_tracking_and_brake_settings_are_rejected() {
 }
 
 #[test]
-fn tracking_the_safety_brake_and_double_opt_in_need_stored_format_4() {
-    let journey = "journey: j\nentry: [ { event: e } ]\nsteps: { rest: { delay: 1d } }\n\
-                   policy: { purpose: service, confirms: news }";
-    for (key, yaml) in [
-        (
-            "tracking",
-            "policy: p\ntracking: { consent: t, clicks: false }",
-        ),
-        ("safety_brake", "policy: p\nsafety_brake: {}"),
-        ("message_log", "policy: p\nmessage_log: {}"),
-        ("inbox", "policy: p\nchannels: { in_app: { inbox: {} } }"),
-        ("report_retention", "policy: p\nreport_retention: 9d"),
-        ("confirms", journey),
-    ] {
-        let report = check(&[Source::new("a.yaml", yaml)], &Catalog::default());
-        let expected = (key, journey_types::StoredFormat::MESSAGING);
-        assert_eq!(report.documents[0].required_format, Some(expected));
-    }
-}
-
-#[test]
 fn a_warm_up_grows_to_its_end_and_holds_on_bad_rates() {
     let policy = |rule: &str| format!("policy: p\nchannels: {{ email: {{ warm_up: {rule} }} }}");
     let yaml = policy("{ from: 100, to: 350, doubles_every: 2d }");
@@ -371,8 +350,6 @@ fn a_warm_up_grows_to_its_end_and_holds_on_bad_rates() {
     assert_eq!(warm_up.limit(u32::MAX), None);
     let holds = [(30, 1), (31, 0), (0, 5)].map(|it| warm_up.hold(1_000, it.0, it.1).is_some());
     assert_eq!(holds, [false, true, true]);
-    let expected = ("warm_up", journey_types::StoredFormat::SAFEGUARDS);
-    assert_eq!(checked(&yaml).documents[0].required_format, Some(expected));
     assert!(problem(&policy("{ from: 9, to: 8 }")).contains('9'));
     assert!(problem(&policy("{ from: 1, to: 8, doubles_every: 36h }")).contains("whole days"));
 }

@@ -46,22 +46,20 @@ fn a_milestone_that_ignores_the_key_gets_a_warning() {
 }
 
 #[test]
-fn each_change_is_a_new_version_that_needs_stored_format_4() {
+fn each_change_is_a_new_version() {
     let with_eta = MILESTONE.replace(" }", ", eta: 2d }");
     let mut hashes = vec![report("").documents[0].hash.clone()];
-    for (fields, key) in [
-        ("public_reason: A", "public_reason"),
-        ("public_reason: { en: A, de: B }", "public_reason"),
-        ("public_reason: { de: B, en: A }", "public_reason"),
-        ("key: event.id\nshow_key: true", "show_key"),
-        (&format!("milestones: [ {MILESTONE} ]"), "milestones"),
-        (&format!("milestones: [ {with_eta} ]"), "milestones"),
+    for fields in [
+        "public_reason: A",
+        "public_reason: { en: A, de: B }",
+        "public_reason: { de: B, en: A }",
+        "key: event.id\nshow_key: true",
+        &format!("milestones: [ {MILESTONE} ]"),
+        &format!("milestones: [ {with_eta} ]"),
     ] {
         let report = report(fields);
         assert!(report.is_publishable(), "{}", report.render());
         let document = &report.documents[0];
-        let format = journey_types::StoredFormat::INSIGHTS;
-        assert_eq!(document.required_format, Some((key, format)));
         assert!(!hashes.contains(&document.hash), "{fields}");
         hashes.push(document.hash.clone());
     }

@@ -76,9 +76,6 @@ fn read_types(
         }
 
         if let Some(kind) = reader.word(value, &PropertyType::SCHEMA_WORDS) {
-            if matches!(kind, PropertyType::List | PropertyType::Map) {
-                reader.newer_syntax = Some(kind.word());
-            }
             types.insert(key.text.clone(), kind);
         }
     }

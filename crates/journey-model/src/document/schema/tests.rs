@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use journey_expression::PropertyType;
 use journey_types::{
-    CustomerEvent, CustomerId, CustomerKey, EventId, EventName, SourceName, StoredFormat,
-    Timestamp, Value, WorkspaceId,
+    CustomerEvent, CustomerId, CustomerKey, EventId, EventName, SourceName, Timestamp, Value,
+    WorkspaceId,
 };
 
 use super::{EventSchema, Schema, Schemas};
@@ -189,40 +189,6 @@ fn a_trait_that_cannot_be_converted_is_rejected() {
         ("address", Value::List(vec![Value::Int(1)])),
     ] {
         assert!(conform("identify", name, sent).is_err(), "{name}");
-    }
-}
-
-#[test]
-fn newer_types_and_syntax_require_stored_format_4() {
-    let wait = |until: &str| {
-        format!(
-            "journey: a\nentry: [{{ event: e }}]\nsteps:\n  s:\n    delay:\n      until: {until}"
-        )
-    };
-    let content =
-        |body: &str| format!("content: a\nvariants: [{{ channel: sms, body: '{body}' }}]");
-    let count = |time: &str| {
-        format!(
-            "segment: a\nwhen: history.count('e', '1d', 'event.occurred_at > timestamp(\"{time}\")') > 0"
-        )
-    };
-    for (yaml, is_new) in [
-        ("schema: a\ntraits: { tags: text }".to_owned(), false),
-        ("schema: a\ntraits: { tags: list }".to_owned(), true),
-        ("schema: a\nevents: { e: { cart: map } }".to_owned(), true),
-        (wait("timestamp('2026-03-01T00:00:00Z')"), false),
-        (wait("timestamp('2026-03-01')"), true),
-        (wait("instance.entered_at + instance.shift"), true),
-        (count("2026-03-01T00:00:00Z"), false),
-        (count("2026-03-01"), true),
-        (content("{{ now | date }}"), false),
-        (content("{{ now | shifted }}"), true),
-        (content("{{ instance.shift }}"), true),
-    ] {
-        let report = check_text(&yaml);
-        assert!(report.is_publishable(), "{}", report.render());
-        let format = report.documents[0].required_format.map(|it| it.1);
-        assert_eq!(format, is_new.then_some(StoredFormat::DATES), "{yaml}");
     }
 }
 

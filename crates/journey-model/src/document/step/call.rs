@@ -68,7 +68,6 @@ fn read_http(
 ) -> Option<CallStep> {
     let request = fields.require_with("http", "request", reader.problems);
     fields.finish(reader.problems);
-    reader.newer_syntax = Some("http");
     let connector = read_connector(reader, connector, true);
     let request = request::read(reader, request?);
     Some(CallStep {

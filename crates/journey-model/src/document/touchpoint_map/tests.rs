@@ -1,6 +1,6 @@
 //! Checks of touchpoint maps and of `participants`, and the steps that measure a touchpoint.
 
-use journey_types::{CatalogRevision, StoredFormat};
+use journey_types::CatalogRevision;
 
 use super::Mood;
 use crate::{Catalog, CheckReport, DocumentKind, Source, check};
@@ -54,8 +54,6 @@ fn a_broken_link_is_an_error() {
     let published = catalog(&[JOURNEY]);
     let good = checked(&[&map("wait")], &published);
     assert_eq!(messages(&good), [""; 0]);
-    let format = good.documents[0].required_format;
-    assert_eq!(format, Some(("touchpoint_map", StoredFormat::INSIGHTS)));
     for (from, to, message) in [
         ("wait", "waitt", "journey `signup` has no step `waitt`"),
         ("signup", "signupp", "there is no journey `signupp`"),
@@ -127,8 +125,6 @@ fn customer_and_employee_journeys_for_the_same_people_get_a_warning() {
     assert_eq!(messages(&everybody), [warning]);
     let apart = checked(&[&journey("offer", "workspace: shop"), &hire], &published);
     assert_eq!(messages(&apart), [""; 0]);
-    let format = apart.documents[1].required_format;
-    assert_eq!(format, Some(("participants", StoredFormat::INSIGHTS)));
     let for_customers = checked(&[&journey("hire", "workspace: staff")], &published);
     assert_ne!(for_customers.documents[0].hash, apart.documents[1].hash);
 }

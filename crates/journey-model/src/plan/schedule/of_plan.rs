@@ -63,16 +63,6 @@ impl Plan {
         Some(u64::from_be_bytes(*hash.finalize().first_chunk()?))
     }
 
-    /// The trigger feature that requires stored format 4, if the journey uses one.
-    pub(crate) fn newer_schedule(&self) -> Option<&'static str> {
-        let schedule = self.schedules().find(|it| it.legacy.is_none())?;
-        Some(match schedule.anniversary() {
-            Some(_) => "anniversary",
-            None if schedule.is_per_customer() => "zone: customer",
-            None => "extended schedule syntax",
-        })
-    }
-
     /// The first run after an instant, under the meaning that schedules have in a stored format.
     #[must_use]
     pub fn next_run_in(&self, format: StoredFormat, after: Timestamp) -> Option<Timestamp> {

@@ -103,8 +103,9 @@ impl Turn<'_> {
         {
             return false;
         }
-        (struggles.evidence)
-            .retain(|it| !(it.detector.is_newer() && it.at <= at && failed.contains(&it.about)));
+        (struggles.evidence).retain(|it| {
+            !(it.detector.has_follow_ups() && it.at <= at && failed.contains(&it.about))
+        });
         struggles.last_error.take_if(|it| it.at <= at);
         true
     }

@@ -2,7 +2,7 @@
 
 use journey_expression::fixture::Fixture;
 use journey_types::http_request::{BODY, HEADERS, METHOD, PATH};
-use journey_types::{CatalogRevision, Channel, StoredFormat, Value, read_json};
+use journey_types::{CatalogRevision, Channel, Value, read_json};
 use proptest::prelude::*;
 
 use crate::{
@@ -245,18 +245,14 @@ fn only_the_request_of_a_message_has_an_address_and_links() {
 }
 
 #[test]
-fn a_request_needs_the_new_format_and_is_part_of_the_hash() {
-    for (document, key) in [
-        (content as fn(&str) -> String, "request"),
-        (journey, "http"),
-    ] {
+fn a_request_is_part_of_the_hash() {
+    for document in [content as fn(&str) -> String, journey] {
         let requests = [
             "{ json: [1] }",
             "{ json: [2] }",
             "{ json: [1], escape: slack }",
         ];
         let [a, b, c] = requests.map(|it| checked(&document(it)).documents.remove(0));
-        assert_eq!(a.required_format, Some((key, StoredFormat::CHANNELS)));
         assert!(a.hash != b.hash && a.hash != c.hash);
     }
 }

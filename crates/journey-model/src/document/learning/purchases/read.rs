@@ -24,7 +24,6 @@ const AGGREGATE_TAG: &str = "\0purchases";
 impl PurchasePolicy {
     /// Invalid fields are reported, which makes the caller discard the whole policy.
     pub(crate) fn read(reader: &mut Reader<'_, '_>, node: &Node) -> Option<Self> {
-        reader.newer_syntax = Some("purchases");
         let mut fields = Fields::of(node, "`purchases`", reader.problems)?;
         let event = fields.require("event", reader.problems);
         let value = fields.require("value", reader.problems);

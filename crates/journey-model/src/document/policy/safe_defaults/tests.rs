@@ -1,6 +1,6 @@
 //! Tests of the suppression rules and the safety brake that apply without a policy.
 
-use journey_types::{CatalogRevision, Channel, JourneyId, StoredFormat, WorkspaceId};
+use journey_types::{CatalogRevision, Channel, JourneyId, WorkspaceId};
 
 use crate::SuppressionCause::{Bounced, Complained};
 use crate::{Catalog, Policies, Source, check};
@@ -126,27 +126,21 @@ fn a_workspace_has_the_defaults_and_can_turn_off_a_shared_brake() {
 }
 
 #[test]
-fn each_setting_is_a_new_version_and_the_new_ones_need_stored_format_5() {
+fn each_setting_is_a_new_version() {
     let mut hashes = std::collections::BTreeSet::new();
-    for (rules, needs_format_5) in [
-        ("", false),
-        ("channels: { email: {} }", false),
-        ("safety_brake: {}", false),
-        ("safety_brake: { complaint_rate: 0.3% }", false),
-        ("safety_brake: false", true),
-        ("safe_defaults: true", true),
-        ("safe_defaults: false", true),
-        ("channels: { email: { suppress_on: [] } }", true),
-        ("channels: { email: { soft_bounce_limit: 0 } }", true),
+    for rules in [
+        "",
+        "channels: { email: {} }",
+        "safety_brake: {}",
+        "safety_brake: { complaint_rate: 0.3% }",
+        "safety_brake: false",
+        "safe_defaults: true",
+        "safe_defaults: false",
+        "channels: { email: { suppress_on: [] } }",
+        "channels: { email: { soft_bounce_limit: 0 } }",
     ] {
         let source = Source::new("a.yaml", format!("policy: p\n{rules}"));
         let document = check(&[source], &Catalog::default()).documents.remove(0);
-        let format = document.required_format.map(|it| it.1);
-        assert_eq!(
-            format == Some(StoredFormat::SAFEGUARDS),
-            needs_format_5,
-            "{rules}"
-        );
         assert!(hashes.insert(document.hash), "{rules}");
     }
 }

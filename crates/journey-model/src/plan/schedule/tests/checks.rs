@@ -1,4 +1,4 @@
-//! Tests `check` on schedules: warnings, next runs and the required stored format.
+//! Tests `check` on schedules: warnings and next runs.
 
 use journey_types::{StoredFormat, Timestamp};
 
@@ -61,28 +61,23 @@ fn a_surprising_schedule_is_accepted_with_one_warning() {
 }
 
 #[test]
-fn an_ordinary_schedule_has_no_warning_and_only_new_syntax_needs_format_4() {
-    for (trigger, needs_format) in [
-        ("schedule: '*/15 8-18 * * mon-fri'", false),
-        ("schedule: '* * * * *'", false),
-        ("schedule: 0 9 1/1 * *", false),
-        ("schedule: 0 9 31 dec *", false),
-        ("schedule: 2037-05-01T09:00-07:00", false),
-        ("schedule: 2037-05-01T09:00Z", true),
-        ("schedule: 0 9 * * sat-sun", true),
-        ("schedule: 0 9 L * *", true),
-        ("schedule: '0 9 * * mon#1'", true),
-        ("schedule: '@daily'", true),
-        ("schedule: 2026-03-01 09:00, zone: customer", true),
-        ("anniversary: customer.traits.birthday", true),
+fn an_ordinary_schedule_has_no_warning() {
+    for trigger in [
+        "schedule: '*/15 8-18 * * mon-fri'",
+        "schedule: '* * * * *'",
+        "schedule: 0 9 1/1 * *",
+        "schedule: 0 9 31 dec *",
+        "schedule: 2037-05-01T09:00-07:00",
+        "schedule: 2037-05-01T09:00Z",
+        "schedule: 0 9 * * sat-sun",
+        "schedule: 0 9 L * *",
+        "schedule: '0 9 * * mon#1'",
+        "schedule: '@daily'",
+        "schedule: 2026-03-01 09:00, zone: customer",
+        "anniversary: customer.traits.birthday",
     ] {
         let report = checked(trigger);
         assert_eq!(report.render(), "", "{trigger}");
-        assert_eq!(
-            report.documents[0].required_format.is_some(),
-            needs_format,
-            "{trigger}"
-        );
     }
 }
 
