@@ -18,7 +18,7 @@ use journey_client::parallel_run::is_parallel_run;
 use journey_client::wire::diagnostic::Severity;
 use journey_client::{Client, Pages, wire};
 use journey_model::{DirectiveText, Verb};
-use journey_types::{DefinitionVersion, StoredFormat, Timestamp};
+use journey_types::{DefinitionVersion, Timestamp};
 use serde_json::json;
 
 use self::control::ControlAction;
@@ -129,7 +129,7 @@ fn check_here(files: &[wire::SourceFile]) -> wire::CheckJourneysResponse {
         &journey_model::Catalog::default(),
     );
     let now = Timestamp::from_unix_ms(jiff::Timestamp::now().as_millisecond());
-    report.warn_of_schedules(now, StoredFormat::NEWEST);
+    report.warn_of_schedules(now);
     let schedules = report.schedules.iter().map(|it| wire::SchedulePreview {
         journey: it.journey.to_string(),
         next_runs: it.next_runs(now),

@@ -129,7 +129,8 @@ pub struct Catalog {
     pub deleted_journeys: Arc<BTreeSet<JourneyId>>,
     /// The archived documents and the tombstones.
     pub removed: Arc<RemovedDocuments>,
-    /// The cluster's active stored format, which limits the facts that may be written.
+    /// The cluster's active stored format, which limits the facts that may be written. A partition
+    /// adopts at least [`StoredFormat::BASE`].
     pub stored_format: StoredFormat,
     /// Whether the safe defaults apply where no policy sets `safe_defaults`.
     pub is_created_with_safe_defaults: bool,

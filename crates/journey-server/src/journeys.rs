@@ -64,7 +64,7 @@ impl JourneyService for JourneyApi {
             &mut report,
         );
         message_links::review(&self.node, &sources, &mut report);
-        report.warn_of_schedules(self.node.now(), catalog.stored_format);
+        report.warn_of_schedules(self.node.now());
         let now = self.node.now();
         let schedules = report.schedules.iter().map(|it| wire::SchedulePreview {
             journey: it.journey.to_string(),
@@ -104,7 +104,7 @@ impl JourneyService for JourneyApi {
             &mut report,
         );
         message_links::warn(&self.node, &sources, &mut report);
-        report.warn_of_schedules(self.node.now(), catalog.stored_format);
+        report.warn_of_schedules(self.node.now());
         let response = publish(&self.node, &catalog, report, None).await?;
         Ok(Response::new(response))
     }

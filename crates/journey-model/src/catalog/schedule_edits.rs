@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use journey_types::{DefinitionVersion, JourneyId, StoredFormat, TimeSpan, Timestamp};
+use journey_types::{DefinitionVersion, JourneyId, TimeSpan, Timestamp};
 
 use super::Catalog;
 use crate::plan::Plan;
@@ -21,26 +21,14 @@ impl Catalog {
 
     /// The first run after `cursor` that a replaced version had while it was in effect.
     #[must_use]
-    pub fn missed_run(
-        &self,
-        journey: &JourneyId,
-        format: StoredFormat,
-        cursor: Timestamp,
-    ) -> Option<Timestamp> {
-        // A leader of an earlier release would not finish such a run.
-        let journey = self
-            .journeys
-            .get(journey)
-            .filter(|_| format >= StoredFormat::SAFEGUARDS)?;
+    pub fn missed_run(&self, journey: &JourneyId, cursor: Timestamp) -> Option<Timestamp> {
+        let journey = self.journeys.get(journey)?;
         let times = journey.published_at.iter();
         let mut spans = times.clone().zip(times.skip(1));
         spans.find_map(|((version, from), (successor, until))| {
             let is_next = successor.get() == version.get() + 1;
             (is_next && cursor < *until && *until < Timestamp::MAX).then_some(())?;
-            let run = journey
-                .versions
-                .get(version)?
-                .next_run_in(format, cursor.max(*from));
+            let run = journey.versions.get(version)?.next_run(cursor.max(*from));
             run.filter(|run| run <= until)
         })
     }
@@ -51,13 +39,8 @@ impl Catalog {
     ///
     /// This needs the replaced version, so the caller must store the result before that is retired.
     #[must_use]
-    pub fn cursor_after_edits(
-        &self,
-        journey: &JourneyId,
-        format: StoredFormat,
-        mut cursor: Timestamp,
-    ) -> Timestamp {
-        let has_missed_run = self.missed_run(journey, format, cursor).is_some();
+    pub fn cursor_after_edits(&self, journey: &JourneyId, mut cursor: Timestamp) -> Timestamp {
+        let has_missed_run = self.missed_run(journey, cursor).is_some();
         let Some(journey) = self.journeys.get(journey).filter(|_| !has_missed_run) else {
             return cursor;
         };
@@ -68,7 +51,7 @@ impl Catalog {
                 continue;
             };
             let past_run = |plan: &Plan, after| {
-                let run = plan.next_run_in(format, after);
+                let run = plan.next_run(after);
                 run.filter(|run| *run <= published_at)
             };
             if published_at < Timestamp::MAX

@@ -2,7 +2,7 @@
 //!
 //! This crate reads no clock, so the caller of `check` passes the current time afterwards.
 
-use journey_types::{JourneyId, StoredFormat, Timestamp};
+use journey_types::{JourneyId, Timestamp};
 
 use super::CheckReport;
 use crate::diagnostic::{Diagnostic, Severity, Source};
@@ -85,28 +85,15 @@ impl CheckedSchedule {
         .collect()
     }
 
-    fn warning(&self, now: Timestamp, format: StoredFormat) -> Option<Diagnostic> {
-        let change = self.schedule.change(now, self.journey_zone.as_deref());
-        let (message, advice) = match change.filter(|_| format < StoredFormat::SCHEDULES) {
-            Some(change) => (
-                format!(
-                    "the runs of this schedule change with stored format {}: {}",
-                    StoredFormat::SCHEDULES,
-                    change.reason
-                ),
-                "upgrade every node and run `journeyctl upgrade finalize` before the next run",
+    fn warning(&self, now: Timestamp) -> Option<Diagnostic> {
+        let is_past = self.schedule.anniversary().is_none() && self.next_runs(now).is_empty();
+        let advice =
+            "choose a future time, or enroll customers now with `journeyctl journey launch`";
+        is_past.then(|| Diagnostic {
+            message: format!(
+                "`{}` is in the past, so it enrolls no more customers",
+                self.schedule.text
             ),
-            None if self.schedule.anniversary().is_none() && self.next_runs(now).is_empty() => (
-                format!(
-                    "`{}` is in the past, so it enrolls no more customers",
-                    self.schedule.text
-                ),
-                "choose a future time, or enroll customers now with `journeyctl journey launch`",
-            ),
-            None => return None,
-        };
-        Some(Diagnostic {
-            message,
             suggestion: Some(advice.to_owned()),
             ..self.place.clone()
         })
@@ -114,12 +101,12 @@ impl CheckedSchedule {
 }
 
 impl CheckReport {
-    /// Warns of schedules that are in the past, or that a cluster in `format` reads differently.
-    pub fn warn_of_schedules(&mut self, now: Timestamp, format: StoredFormat) {
+    /// Warns of schedules that are in the past.
+    pub fn warn_of_schedules(&mut self, now: Timestamp) {
         let warnings = self
             .schedules
             .iter()
-            .filter_map(|it| it.warning(now, format));
+            .filter_map(|schedule| schedule.warning(now));
         self.diagnostics.extend(warnings);
     }
 }

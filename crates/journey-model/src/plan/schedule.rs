@@ -8,9 +8,9 @@ mod anniversary;
 mod cron;
 mod cron_syntax;
 mod customer_clock;
+mod migration;
 mod of_plan;
 mod once;
-mod upgrade;
 
 use std::fmt;
 
@@ -23,7 +23,6 @@ pub(crate) use self::anniversary::Anniversary;
 use self::cron::Cron;
 use self::cron_syntax::Syntax;
 pub use self::customer_clock::{CustomerRuns, RunCursor, SchedulePublish};
-pub use self::upgrade::ScheduleChange;
 
 /// The value of `zone` that selects each customer's own time zone.
 pub(crate) const CUSTOMER_ZONE: &str = "customer";
@@ -36,8 +35,6 @@ pub struct Schedule {
     /// An IANA zone or `customer`. `None` means the journey's zone, or else UTC.
     pub zone: Option<String>,
     times: Times,
-    /// The meaning before stored format 4. `None` if earlier releases reject the trigger.
-    legacy: Option<Times>,
     surprises: Vec<ScheduleWarning>,
 }
 
@@ -69,13 +66,8 @@ impl Schedule {
             Some(times) => times?,
             None => Times::Cron(Syntax::Current.parse(text, &mut surprises)?),
         };
-        let legacy = once::parse_legacy(text).or_else(|| {
-            let cron = Syntax::Legacy.parse(text, &mut Vec::new());
-            cron.ok().map(Times::Cron)
-        });
         Ok(Self {
             text: text.to_owned(),
-            legacy: legacy.filter(|_| zone.as_deref() != Some(CUSTOMER_ZONE)),
             zone,
             times,
             surprises,
@@ -88,7 +80,6 @@ impl Schedule {
             text: trait_name.to_owned(),
             zone: Some(CUSTOMER_ZONE.to_owned()),
             times: Times::Anniversary(anniversary),
-            legacy: None,
             surprises: Vec::new(),
         }
     }

@@ -34,8 +34,6 @@ pub(crate) struct Sweep {
     wanted: u64,
     /// Whether the journal asks for the backfill of stored format 4.
     needs_backfill: bool,
-    /// The partition's stored format, which determines the meaning of schedules.
-    format: StoredFormat,
     /// The time of each schedule's next wave.
     next_waves: BTreeMap<JourneyId, Timestamp>,
     pass: Option<Pass>,
@@ -87,45 +85,33 @@ impl Sweep {
     ) {
         (self.done, self.wanted) = (done, catalog.n_sweeps());
         let next = waves.iter().filter_map(|(journey, cursor)| {
-            let next = self.next_run(catalog, journey, *cursor)?;
+            let next = Self::next_run(catalog, journey, *cursor)?;
             Some((journey.clone(), next))
         });
         self.next_waves = next.collect();
     }
 
     /// The first run of a journey's schedule after `cursor`.
-    fn next_run(
-        &self,
-        catalog: &Catalog,
-        journey: &JourneyId,
-        cursor: Timestamp,
-    ) -> Option<Timestamp> {
-        if let Some(run) = catalog.missed_run(journey, self.format, cursor) {
+    fn next_run(catalog: &Catalog, journey: &JourneyId, cursor: Timestamp) -> Option<Timestamp> {
+        if let Some(run) = catalog.missed_run(journey, cursor) {
             return Some(run);
         }
         // An activation can bring a cursor from before an edit.
-        let cursor = catalog.cursor_after_edits(journey, self.format, cursor);
-        catalog
-            .newest_plan(journey)?
-            .next_run_in(self.format, cursor)
+        let cursor = catalog.cursor_after_edits(journey, cursor);
+        catalog.newest_plan(journey)?.next_run(cursor)
     }
 
     /// The latest run from `first` to `now`. A binary search keeps this fast after a long outage.
     fn last_run(
-        &self,
         catalog: &Catalog,
         journey: &JourneyId,
         first: Timestamp,
         now: Timestamp,
     ) -> Timestamp {
-        // A leader of an earlier release uses the first run. Both must agree after a failover.
-        if self.format < StoredFormat::SCHEDULES {
-            return first;
-        }
         let (mut last, mut end) = (first, now);
         while last < end {
             let middle = last.plus(TimeSpan::from_ms(end.since(last).ms() / 2));
-            match self.next_run(catalog, journey, middle) {
+            match Self::next_run(catalog, journey, middle) {
                 Some(run) if middle < run && run <= end => last = run,
                 Some(_) | None => end = middle,
             }
@@ -165,7 +151,7 @@ impl Sweep {
             .map(|(journey, due_at)| Wave {
                 journey: journey.clone(),
                 due_at: *due_at,
-                last_due_at: self.last_run(catalog, journey, *due_at, now),
+                last_due_at: Self::last_run(catalog, journey, *due_at, now),
             })
             .collect();
         if self.is_wanted() || self.needs_backfill || !waves.is_empty() {
@@ -265,7 +251,6 @@ impl PartitionCore {
         let control = self.reader.control();
         let waves = self.reader.waves();
         self.sweep.needs_backfill = control.needs_backfill;
-        self.sweep.format = control.stored_format;
         self.sweep.look(control.n_sweeps, &waves, &self.catalog);
         if self.sweep.is_pass_obsolete() {
             self.end_pass();
@@ -301,32 +286,30 @@ impl PartitionCore {
         for (journey, journaled) in &known {
             let mut cursor = *waves.get(journey).unwrap_or(journaled);
             for catalog in [&*self.catalog, catalog] {
-                cursor = catalog.cursor_after_edits(journey, self.sweep.format, cursor);
+                cursor = catalog.cursor_after_edits(journey, cursor);
             }
             if cursor != *journaled {
                 waves.insert(journey.clone(), cursor);
             }
         }
-        let adopted_format = self.inputs.stored_format.max(catalog.stored_format);
-        if self.sweep.format < StoredFormat::SCHEDULES && adopted_format >= StoredFormat::SCHEDULES
-        {
+        let stamp = self.reader.control().stamp;
+        if self.inputs.stored_format < StoredFormat::CORRECTED_SCHEDULES {
             for (journey, cursor) in &known {
                 if let Some(plan) = catalog.newest_plan(journey) {
                     let cursor = waves.entry(journey.clone()).or_insert(*cursor);
-                    *cursor = plan.corrected_cursor(*cursor, now);
+                    *cursor = plan.corrected_cursor(*cursor, stamp, now);
                 }
             }
         }
         // A schedule starts at its publish, so a partition that had no leader since then catches
         // up. A partition that journals for the first time has missed nothing.
-        let stamp = self.reader.control().stamp;
         let has_history = stamp > Timestamp::EPOCH;
         waves.extend(new.map(|journey| {
             let since = catalog
                 .journeys
                 .get(journey)
                 .and_then(|it| it.scheduled_since);
-            let missed = catalog.missed_run(journey, self.sweep.format, stamp);
+            let missed = catalog.missed_run(journey, stamp);
             let since = missed.map(|_| stamp).or(since);
             let start = since.filter(|at| has_history && *at < now);
             (journey.clone(), start.unwrap_or(now))

@@ -175,11 +175,7 @@ impl Turn<'_> {
         }
         let catalog = self.context.catalog;
         for wave in self.context.waves {
-            let next_after = |at| {
-                catalog
-                    .newest_plan(&wave.journey)?
-                    .next_run_in(catalog.stored_format, at)
-            };
+            let next_after = |at| catalog.newest_plan(&wave.journey)?.next_run(at);
             // The latest run also reaches the customers who entered in an interrupted earlier run.
             let run_at = self
                 .first_open_run(&wave.journey, wave.last_due_at, |_| None)

@@ -1,9 +1,9 @@
 //! The schedules of a journey, taken together.
 
-use journey_types::{StoredFormat, TimeSpan, Timestamp};
+use journey_types::Timestamp;
 use sha2::{Digest as _, Sha256};
 
-use super::{Schedule, Times};
+use super::Schedule;
 use crate::plan::{EntryRule, EntryTrigger, Plan};
 
 impl EntryRule {
@@ -63,40 +63,11 @@ impl Plan {
         Some(u64::from_be_bytes(*hash.finalize().first_chunk()?))
     }
 
-    /// The first run after an instant, under the meaning that schedules have in a stored format.
+    /// The first run after an instant, for a customer without a time zone or a date trait.
     #[must_use]
-    pub fn next_run_in(&self, format: StoredFormat, after: Timestamp) -> Option<Timestamp> {
-        let runs = self.schedules().filter_map(|schedule| {
-            let legacy = schedule.legacy.filter(|_| format < StoredFormat::SCHEDULES);
-            let zone = schedule.time_zone(self.zone.as_deref());
-            legacy.unwrap_or(schedule.times).next_after(after, &zone)
-        });
-        runs.min()
-    }
-
-    /// Translates the instant up to which a partition has run the schedules, when the partition
-    /// switches to the corrected meaning at `now`. A run that was pending stays pending. A run that
-    /// only the corrected meaning has in the past does not take place.
-    #[must_use]
-    pub fn corrected_cursor(&self, cursor: Timestamp, now: Timestamp) -> Timestamp {
-        let (mut done, mut first_pending) = (cursor, Timestamp::MAX);
-        for schedule in self.schedules() {
-            let zone = schedule.time_zone(self.zone.as_deref());
-            let pending = schedule
-                .legacy
-                .unwrap_or(schedule.times)
-                .next_after(cursor, &zone);
-            match (schedule.times, pending) {
-                (Times::Instant(at), Some(_)) => first_pending = first_pending.min(at),
-                (Times::Instant(at), None) => done = done.max(at),
-                (_, Some(at)) if at <= now => {
-                    (done, first_pending) = (done.max(now), first_pending.min(at))
-                }
-                (Times::Cron(_) | Times::Local(_) | Times::Anniversary(_), _) => {
-                    done = done.max(now)
-                }
-            }
-        }
-        done.min(first_pending.minus(TimeSpan::from_ms(1)))
+    pub fn next_run(&self, after: Timestamp) -> Option<Timestamp> {
+        self.schedules()
+            .filter_map(|schedule| schedule.next_after(after, self.zone.as_deref()))
+            .min()
     }
 }

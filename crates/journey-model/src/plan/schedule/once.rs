@@ -60,9 +60,3 @@ pub(super) fn parse(
     }
     Some(Ok(Times::Instant(at)))
 }
-
-/// Before stored format 4, an offset or a zone in brackets is ignored, and `Z` is rejected.
-pub(super) fn parse_legacy(text: &str) -> Option<Times> {
-    let local = text.trim().replacen(' ', "T", 1).parse().ok()?;
-    Some(Times::Local(local))
-}

@@ -2,7 +2,6 @@
 
 mod checks;
 mod syntax;
-mod upgrade;
 
 use journey_types::Timestamp;
 

@@ -1,6 +1,6 @@
 //! Tests `check` on schedules: warnings and next runs.
 
-use journey_types::{StoredFormat, Timestamp};
+use journey_types::Timestamp;
 
 use crate::{Catalog, CheckReport, Source, check};
 
@@ -12,7 +12,7 @@ fn checked(trigger: &str) -> CheckReport {
     let yaml =
         format!("journey: news\nentry: [ {{ {trigger} }} ]\nsteps: {{ rest: {{ delay: 1d }} }}\n");
     let mut report = check(&[Source::new("news.yaml", yaml)], &Catalog::default());
-    report.warn_of_schedules(now(), StoredFormat::NEWEST);
+    report.warn_of_schedules(now());
     report
 }
 
@@ -113,16 +113,5 @@ fn the_next_runs_are_shown_on_the_clock_of_the_schedule() {
     assert_eq!(
         report.schedules[0].next_runs(now()),
         ["2026-05-01T09:00:00"]
-    );
-}
-
-#[test]
-fn a_cluster_that_is_not_finalized_warns_of_the_earlier_meaning() {
-    let mut report = checked("schedule: 0 9 1/1 * *");
-    report.warn_of_schedules(now(), StoredFormat::new(3));
-    assert!(
-        report.render().contains("change with stored format 4"),
-        "{}",
-        report.render()
     );
 }
