@@ -9,7 +9,7 @@ use journey_backup::{
     Manifest, S3Options, Store,
 };
 use journey_client::Client;
-use journey_types::{BackupMark, StoredFormat, Timestamp};
+use journey_types::{BackupMark, Timestamp};
 use tests::{ClusterProcess, Ctl, NodeProcess, Programs, free_address, has_tool, tool, wait_until};
 
 use crate::backup::shares::{create_with_shares, wait_balanced};
@@ -279,7 +279,7 @@ async fn long_files_go_in_parts(address: &str, key: &BackupKey) -> anyhow::Resul
         audit: Vec::new(),
         images: Vec::new(),
     };
-    let writer = BackupWriter::new(store.clone(), name.clone(), key, StoredFormat::new(2));
+    let writer = BackupWriter::new(store.clone(), name.clone(), key);
     let file = writer.write_cluster(&records).await?;
     assert!(file.size_bytes > 27 << 20, "{file:?}");
     let manifest = Manifest {

@@ -10,13 +10,11 @@ use std::sync::Arc;
 use bytes::Bytes;
 use journey_partition::{ErasedCustomer, SnapshotRecord};
 use journey_storage::{BackupAddress, BackupKeys};
-use journey_types::{
-    ClusterKey, CustomerId, CustomerKey, PartitionId, Sequence, Slot, StoredFormat, slot_of,
-};
+use journey_types::{ClusterKey, CustomerId, CustomerKey, PartitionId, Sequence, Slot, slot_of};
 
 use crate::file_reader::FileReader;
 use crate::frames::{FrameKind, examples_address};
-use crate::limits::{COMPACTION_KEYS_MIN, SMALL_FILE_SIZE_BYTES_MAX, UNCOMPACTED_KEYS_MAX};
+use crate::limits::{COMPACTION_KEYS_MIN, UNCOMPACTED_KEYS_MAX};
 use crate::reader::OpenBackup;
 use crate::writer::{KEYS, partition_file};
 use crate::{BackupError, BackupKey, Manifest, Store, directory};
@@ -205,12 +203,7 @@ impl Changes {
         let secret = *key.secret();
         let encrypt = move || Ok(self.apply(Arc::unwrap_or_clone(keys)).encrypt(&secret));
         let bytes: Vec<u8> = directory::run(encrypt).await?;
-        // A release that can restore the backup must also be able to read its keys.
-        let size_bytes_max = if manifest.stored_format < StoredFormat::LARGE_BACKUP_KEYS.get() {
-            SMALL_FILE_SIZE_BYTES_MAX
-        } else {
-            manifest.keys_size_bytes_max()
-        };
+        let size_bytes_max = manifest.keys_size_bytes_max();
         store
             .publish_at_most(&manifest.name, KEYS, bytes, size_bytes_max)
             .await

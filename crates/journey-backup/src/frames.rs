@@ -243,7 +243,6 @@ impl FrameReader {
 
 #[cfg(test)]
 mod tests {
-    use journey_types::StoredFormat;
 
     use super::*;
 
@@ -274,7 +273,7 @@ mod tests {
 
     #[test]
     fn frames_open_as_they_were_written_and_no_other_way() {
-        let keys = Arc::new(BackupKeys::draw(StoredFormat::NEWEST));
+        let keys = Arc::new(BackupKeys::draw());
         let written = file(&keys);
         let values = read(&keys, "f", &written).unwrap();
         assert_eq!(values, [&b"start"[..], b"ann's", b"bob's", b""]);
@@ -293,7 +292,7 @@ mod tests {
 
     #[test]
     fn customer_without_a_key_reads_as_her_tombstone() {
-        let mut keys = BackupKeys::draw(StoredFormat::NEWEST);
+        let mut keys = BackupKeys::draw();
         let written = file(&Arc::new(keys.clone()));
         let address = keys.address("shop", "bob");
         keys.forget(&address, b"erased".to_vec());

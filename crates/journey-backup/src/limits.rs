@@ -50,7 +50,6 @@ pub const FRAME_SIZE_BYTES_MAX: usize = 65 * 1024 * 1024;
 
 /// Maximum size of a file that is read into memory in full, such as the manifest. A larger file is
 /// never written, and is reported as damaged. A partition takes about 300 bytes of the manifest.
-/// Releases before stored format 4 also apply this limit to the `keys` file.
 pub const SMALL_FILE_SIZE_BYTES_MAX: usize = 256 * 1024 * 1024;
 
 /// Bytes by which the `keys` file may exceed [`SMALL_FILE_SIZE_BYTES_MAX`] for each customer of the

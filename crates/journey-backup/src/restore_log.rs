@@ -29,7 +29,7 @@ pub struct PartitionLog {
     pub erasures_up_to_ms: i64,
     /// The opt-outs that the oldest backup may lack.
     pub opt_outs: Vec<OptOut>,
-    /// The other changes that the oldest backup may lack. Release 0.3.0 ignores them.
+    /// The other changes that the oldest backup may lack.
     #[serde(default)]
     pub changes: Vec<Change>,
     /// The slots that the partition serves. The two times above apply to these slots.

@@ -12,7 +12,7 @@ use bytes::Bytes;
 use data_encoding::HEXLOWER;
 use journey_partition::{SnapshotEnd, SnapshotRecord, SnapshotRecords, SnapshotStart};
 use journey_storage::BackupKeys;
-use journey_types::{ClusterKey, PartitionId, Slot, StoredFormat, Timestamp, slot_of};
+use journey_types::{ClusterKey, PartitionId, Slot, Timestamp, slot_of};
 use ring::digest::{Context, SHA256};
 
 use crate::cluster_state::ClusterRecords;
@@ -53,10 +53,10 @@ impl fmt::Debug for BackupWriter {
 pub struct PendingBackup(BackupWriter);
 
 impl BackupWriter {
-    /// Generates the keys of a backup in the cluster's stored format, and encrypts them with `key`.
+    /// Generates the keys of a backup, and encrypts them with `key`.
     #[must_use]
-    pub fn new(store: Store, name: BackupName, key: &BackupKey, format: StoredFormat) -> Self {
-        let keys = BackupKeys::draw(format);
+    pub fn new(store: Store, name: BackupName, key: &BackupKey) -> Self {
+        let keys = BackupKeys::draw();
         Self {
             store,
             name,

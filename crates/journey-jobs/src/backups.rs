@@ -272,7 +272,7 @@ impl Backups {
         let mut incomplete = Incomplete::new(&place.store, &name);
         let written = async {
             let (store, format) = (place.store.clone(), metadata.stored_format());
-            let writer = BackupWriter::new(store, name.clone(), &place.key, format);
+            let writer = BackupWriter::new(store, name.clone(), &place.key);
             let records = metadata::of(&metadata);
             let cluster_file = writer.write_cluster(&records).await?;
             let writing = Writing {

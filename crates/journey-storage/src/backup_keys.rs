@@ -12,7 +12,6 @@
 use std::collections::BTreeMap;
 use std::hash::Hasher as _;
 
-use journey_types::StoredFormat;
 use siphasher::sip::SipHasher24;
 
 use crate::encryption_key::{ENCRYPTED, EncryptionKey};
@@ -20,8 +19,8 @@ use crate::key_tree::{KeyHash, KeyTree};
 
 /// Size of a customer's address hash in a backup.
 pub const BACKUP_ADDRESS_SIZE_BYTES: usize = 8;
-/// The byte before the encrypted keys, if they use BLAKE3. Releases before stored format 4 reject
-/// such a file. They must, because their erasures would rewrite it with the wrong hash function.
+/// The byte before the encrypted keys, if they use BLAKE3. Backups from before stored format 4 use
+/// SHA-256, and have no such byte.
 const BLAKE3_PREFIX: u8 = 4;
 
 const _: () = assert!(BLAKE3_PREFIX != ENCRYPTED, "the first byte is unambiguous");
@@ -40,14 +39,13 @@ pub struct BackupKeys {
 pub type BackupAddress = [u8; BACKUP_ADDRESS_SIZE_BYTES];
 
 impl BackupKeys {
-    /// Generates random keys for a backup in this stored format.
+    /// Generates random keys for a new backup.
     #[must_use]
-    pub fn draw(format: StoredFormat) -> Self {
-        let hash = if format >= StoredFormat::BLAKE3_BACKUP_KEYS {
-            KeyHash::Blake3
-        } else {
-            KeyHash::Sha256
-        };
+    pub fn draw() -> Self {
+        Self::draw_with(KeyHash::Blake3)
+    }
+
+    fn draw_with(hash: KeyHash) -> Self {
         Self {
             address_key: rand::random(),
             rest: rand::random(),
@@ -204,22 +202,22 @@ mod tests {
     use super::*;
 
     #[test]
-    fn earlier_releases_can_decrypt_the_keys_only_before_format_4() {
-        for (format, hash) in [(3, KeyHash::Sha256), (4, KeyHash::Blake3)] {
-            let file = BackupKeys::draw(StoredFormat::new(format)).encrypt(&[7; 32]);
+    fn an_erasure_keeps_the_hash_function_and_the_encoding_of_the_keys() {
+        for hash in [KeyHash::Sha256, KeyHash::Blake3] {
+            let file = BackupKeys::draw_with(hash).encrypt(&[7; 32]);
             let mut keys = BackupKeys::decrypt(&[7; 32], file).unwrap();
             assert_eq!(keys.customers.hash(), hash);
             keys.forget(&keys.address("shop", "ann"), Vec::new());
             let file = keys.encrypt(&[7; 32]);
             let plain = EncryptionKey::new([7; 32]).decrypt(b"journeyd backup keys 1", file);
-            assert_eq!(plain.is_some(), format == 3);
+            assert_eq!(plain.is_some(), hash == KeyHash::Sha256);
         }
     }
 
     #[test]
     fn forgotten_customer_is_unreadable_and_others_are_not() {
-        check_erasure(BackupKeys::draw(StoredFormat::new(3)));
-        check_erasure(BackupKeys::draw(StoredFormat::NEWEST));
+        check_erasure(BackupKeys::draw_with(KeyHash::Sha256));
+        check_erasure(BackupKeys::draw());
     }
 
     fn check_erasure(mut keys: BackupKeys) {
@@ -244,7 +242,11 @@ mod tests {
 
     #[test]
     fn a_compaction_can_erase_half_of_the_customers_and_then_all() {
-        let mut keys = BackupKeys::draw(StoredFormat::NEWEST);
+        check_compaction(BackupKeys::draw_with(KeyHash::Sha256));
+        check_compaction(BackupKeys::draw());
+    }
+
+    fn check_compaction(mut keys: BackupKeys) {
         let ids = (0..100_000_u32).map(|n| n.to_string());
         let stored: Vec<BackupAddress> = ids.map(|id| keys.address("shop", &id)).collect();
         for half in stored.chunks(50_000) {

@@ -98,8 +98,6 @@ mod tests {
     use std::fs;
     use std::path::Path;
 
-    use journey_types::StoredFormat;
-
     use super::*;
     use crate::{Location, S3Options};
 
@@ -114,12 +112,7 @@ mod tests {
         let path = |name: &str| directory.path().join(name);
         let [key, other_key] = ["key", "other"].map(|it| BackupKey::create(&path(it)).unwrap());
         let (name, partition): (BackupName, _) = ("b-1".parse().unwrap(), PartitionId::new(3));
-        let writer = BackupWriter::new(
-            store(&path("shared")),
-            name.clone(),
-            &key,
-            StoredFormat::NEWEST,
-        );
+        let writer = BackupWriter::new(store(&path("shared")), name.clone(), &key);
         let cluster = writer.create(CLUSTER).await.unwrap();
         cluster.finish().await.unwrap();
         let join = |at, key| {

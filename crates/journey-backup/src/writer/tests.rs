@@ -48,10 +48,6 @@ fn erased(customer: CustomerKey) -> ErasedCustomer {
 
 impl Backup {
     async fn write(n_customers: usize) -> Self {
-        Self::write_in(StoredFormat::NEWEST, n_customers).await
-    }
-
-    async fn write_in(format: StoredFormat, n_customers: usize) -> Self {
         let directory = tempfile::tempdir().unwrap();
         let key = BackupKey::create(&directory.path().join("key")).unwrap();
         let location = Location::Directory(directory.path().to_owned());
@@ -66,7 +62,7 @@ impl Backup {
         let record = |it: &CustomerKey| Bytes::from(erased(it.clone()).tombstone());
         let records: Vec<Bytes> = customers.iter().map(record).collect();
 
-        let writer = BackupWriter::new(store.clone(), manifest.name.clone(), &key, format);
+        let writer = BackupWriter::new(store.clone(), manifest.name.clone(), &key);
         let mut partition = writer.partition(PARTITION, CLUSTER_KEY).await.unwrap();
         partition.file.write(FrameKind::Start, b"start");
         partition.start = Some(SnapshotStart {
@@ -278,13 +274,7 @@ async fn a_backup_takes_more_erasures_than_fit_without_a_compaction() {
 
 #[tokio::test]
 async fn a_compaction_changes_no_record_and_needs_a_whole_backup() {
-    // These formats derive their keys with different hash functions.
-    for format in [StoredFormat::new(3), StoredFormat::NEWEST] {
-        check_compaction(&Backup::write_in(format, 200).await).await;
-    }
-}
-
-async fn check_compaction(backup: &Backup) {
+    let backup = Backup::write(200).await;
     let mut keys = backup.keys().await;
     let first = backup.customers[0].pseudonym(&CLUSTER_KEY);
     let first = keys.address("shop", first.customer.as_str());
@@ -318,7 +308,7 @@ async fn check_compaction(backup: &Backup) {
 }
 
 #[tokio::test]
-async fn the_size_limit_of_the_keys_grows_with_the_customers_from_format_4() {
+async fn the_size_limit_of_the_keys_grows_with_the_customers() {
     let mut backup = Backup::write(10).await;
     let mut keys = backup.keys().await;
     keys.forget(&[0; 8], vec![0; SMALL_FILE_SIZE_BYTES_MAX]);
@@ -328,10 +318,6 @@ async fn the_size_limit_of_the_keys_grows_with_the_customers_from_format_4() {
     assert!(error.to_string().contains("keys is longer than"), "{error}");
 
     backup.manifest.partitions[0].customers = 1_000;
-    backup.manifest.stored_format = 3;
-    let error = backup.erase(&backup.customers).await.unwrap_err();
-    assert!(matches!(error, BackupError::FileFull { .. }), "{error}");
-    backup.manifest.stored_format = 4;
     backup.erase(&backup.customers).await.unwrap();
 }
 
@@ -352,7 +338,7 @@ async fn the_debug_output_of_a_writer_does_not_depend_on_its_keys() {
     let backup = Backup::write(1).await;
     let [first, second] = [(); 2].map(|()| {
         let (store, name) = (backup.store.clone(), backup.manifest.name.clone());
-        BackupWriter::new(store, name, &backup.key, StoredFormat::NEWEST)
+        BackupWriter::new(store, name, &backup.key)
     });
     assert_ne!(first.encrypted_keys(), second.encrypted_keys());
     assert_eq!(format!("{first:?}"), format!("{second:?}"));

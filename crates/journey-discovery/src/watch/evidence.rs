@@ -1,7 +1,7 @@
 //! The counts from which anomalies are found. The evidence of several partitions can be summed.
 //!
-//! Nodes exchange it as JSON, also with version 0.2.0. Do not change the fields, and give each new
-//! field a default.
+//! Nodes exchange it as JSON, also during a rolling upgrade. Do not change the fields, and give
+//! each new field a default.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
