@@ -1,9 +1,8 @@
 //! The stages of a connector test, and their results.
 
 use http::Uri;
+use journey_transport::{ConnectFault, host_of};
 
-use crate::connector::host_of;
-use crate::dialer::ConnectFault;
 use crate::limits::TEST_TIMEOUT;
 use crate::verdict::Attempt;
 
@@ -141,7 +140,8 @@ impl StageFailure {
             ConnectFault::Proxy(_) => (CheckStage::Connect, "check HTTPS_PROXY and NO_PROXY"),
             ConnectFault::Resolve { .. }
             | ConnectFault::AddressRefused { .. }
-            | ConnectFault::Connect { .. } => (CheckStage::Connect, CONNECT_FIX),
+            | ConnectFault::Connect { .. }
+            | ConnectFault::TimedOut => (CheckStage::Connect, CONNECT_FIX),
         };
         let reason = fault.to_string();
         Self { stage, reason, fix }

@@ -1,31 +1,24 @@
-//! The HTTP client for the APIs of providers.
+//! Requests to webhooks and the APIs of providers, and the classes of their failures.
 
-use std::error::Error;
 use std::net::IpAddr;
 use std::time::Duration;
 
 use bytes::Bytes;
-use http::header::{HeaderValue, RETRY_AFTER, USER_AGENT};
+use http::header::RETRY_AFTER;
 use http::{Request, Response, Uri};
-use http_body_util::{BodyExt as _, Full, Limited};
-use hyper_util::client::legacy::Client;
-use hyper_util::rt::{TokioExecutor, TokioTimer};
-use journey_transport::Proxy;
+use http_body_util::Full;
+use journey_transport::{
+    AddressGuard, OutboundClient, OutboundOptions, Proxy, RequestError, ResponseBody, host_of,
+    read_body,
+};
 use journey_types::{TimeSpan, Timestamp};
 
-use crate::address::AddressGuard;
 use crate::check::StageFailure;
-use crate::connector::{GuardedConnector, host_of};
-use crate::dialer::{ConnectFault, Dialer};
 use crate::error::EndpointError;
-use crate::limits::{ANSWER_SIZE_BYTES_MAX, IDLE_CONNECTION_SPAN_MAX};
+use crate::limits::ANSWER_SIZE_BYTES_MAX;
 use crate::retry_after::parse_retry_after;
 use crate::tls::client_config;
 use crate::verdict::{Attempt, AttemptClass, NO_ANSWER};
-
-/// The protocols that are offered in the TLS handshake.
-pub(crate) const PROTOCOLS: &[&[u8]] = &[b"http/1.1"];
-pub(crate) const AGENT: &str = concat!("journeyd/", env!("CARGO_PKG_VERSION"));
 
 /// How a provider's API is reached.
 #[derive(Debug, Clone)]
@@ -38,11 +31,10 @@ pub struct HttpOptions {
     pub connections_max: usize,
 }
 
-/// A client for one provider. It follows no redirects, and its callers set the timeouts.
+/// The [`OutboundClient`] of one connector, with the connector's URL. It always has an address guard.
 pub(crate) struct HttpClient {
     pub(crate) uri: Uri,
-    connector: GuardedConnector,
-    client: Client<GuardedConnector, Full<Bytes>>,
+    client: OutboundClient,
 }
 
 /// A request that failed in a way that a retry may fix.
@@ -74,14 +66,14 @@ impl HttpClient {
         allow_private: bool,
         options: &HttpOptions,
     ) -> Result<Self, EndpointError> {
-        let tls = client_config(options.extra_roots.as_deref(), PROTOCOLS)?;
-        let dialer = Dialer::new(AddressGuard::new(allow_private), tls);
-        let connector = GuardedConnector::new(dialer, options.proxy.clone());
-        Ok(Self {
-            uri,
-            client: pooled_client(connector.clone(), options.connections_max),
-            connector,
-        })
+        let client = OutboundClient::new(OutboundOptions {
+            guard: Some(AddressGuard::new(allow_private)),
+            tls: client_config(options.extra_roots.as_deref())?,
+            proxy: options.proxy.clone(),
+            idle_connections_max: options.connections_max,
+            connect_max: None,
+        });
+        Ok(Self { uri, client })
     }
 
     /// The client's URL followed by `path`, which has no leading slash.
@@ -91,7 +83,8 @@ impl HttpClient {
 
     /// Opens a connection and closes it again.
     pub(crate) async fn check(&self) -> Result<(), StageFailure> {
-        self.connector.check(&self.uri).await
+        let connected = self.client.check_connection(&self.uri).await;
+        connected.map_err(|fault| StageFailure::of_connection(&fault))
     }
 
     /// Sends a request and reads the whole response within `limit`.
@@ -104,37 +97,32 @@ impl HttpClient {
         sent.unwrap_or_else(|_| Err(HttpFault::timed_out(limit)))
     }
 
-    /// Like `send`, but keeps the request's `User-Agent`, and returns a response that is too large
-    /// without its body.
+    /// Like `send`, but returns a response that is too large without its body.
     pub(crate) async fn send_any_size(
         &self,
-        mut request: Request<Bytes>,
+        request: Request<Bytes>,
     ) -> Result<Response<Option<Bytes>>, HttpFault> {
-        let agent = request.headers_mut().entry(USER_AGENT);
-        agent.or_insert(HeaderValue::from_static(AGENT));
-        let response = self.client.request(request.map(Full::new)).await;
-        let (head, body) = response.map_err(|it| HttpFault::of(&it))?.into_parts();
-        let body = match Limited::new(body, ANSWER_SIZE_BYTES_MAX).collect().await {
-            Ok(body) => Some(body.to_bytes()),
-            Err(error) if error.is::<http_body_util::LengthLimitError>() => None,
-            Err(error) => return Err(HttpFault::of(&*error)),
+        let (head, body) = self.send_streaming(request).await?.into_parts();
+        let body = match read_body(body, ANSWER_SIZE_BYTES_MAX).await {
+            Err(RequestError::TooLarge(_)) => None,
+            read => Some(read?),
         };
         Ok(Response::from_parts(head, body))
     }
 
     /// Sends a request and reads the whole response.
-    pub(crate) async fn send(
+    pub(crate) async fn send(&self, request: Request<Bytes>) -> Result<Response<Bytes>, HttpFault> {
+        let (head, body) = self.send_streaming(request).await?.into_parts();
+        let body = read_body(body, ANSWER_SIZE_BYTES_MAX).await?;
+        Ok(Response::from_parts(head, body))
+    }
+
+    /// Sends a request, and returns the response before its body is read.
+    pub(crate) async fn send_streaming(
         &self,
-        mut request: Request<Bytes>,
-    ) -> Result<Response<Bytes>, HttpFault> {
-        let agent = HeaderValue::from_static(AGENT);
-        request.headers_mut().insert(USER_AGENT, agent);
-        let response = self.client.request(request.map(Full::new)).await;
-        let (head, body) = response.map_err(|it| HttpFault::of(&it))?.into_parts();
-        match Limited::new(body, ANSWER_SIZE_BYTES_MAX).collect().await {
-            Ok(body) => Ok(Response::from_parts(head, body.to_bytes())),
-            Err(error) => Err(HttpFault::of(&*error)),
-        }
+        request: Request<Bytes>,
+    ) -> Result<Response<ResponseBody>, HttpFault> {
+        Ok(self.client.send(request.map(Full::new)).await?)
     }
 }
 
@@ -184,23 +172,18 @@ impl HttpFault {
             reason: format!("{NO_ANSWER} within {} ms", limit.as_millis()),
         }
     }
+}
 
-    /// Describes a request without a response by its root cause.
-    pub(crate) fn of(error: &(dyn Error + 'static)) -> Self {
-        let mut cause = error;
-        while !cause.is::<ConnectFault>()
-            && let Some(source) = cause.source()
-        {
-            cause = source;
-        }
-        match cause.downcast_ref::<ConnectFault>() {
-            Some(fault) => Self {
+impl From<RequestError> for HttpFault {
+    fn from(error: RequestError) -> Self {
+        match &error {
+            RequestError::NotSent(fault) => Self {
                 class: Attempt::without_connection(fault).class,
                 reason: fault.to_string(),
             },
-            None => Self {
+            RequestError::Broken(_) | RequestError::TooLarge(_) => Self {
                 class: AttemptClass::Network,
-                reason: format!("{NO_ANSWER}, the connection broke: {cause}"),
+                reason: format!("{NO_ANSWER}, {error}"),
             },
         }
     }
@@ -219,15 +202,4 @@ impl From<HttpFault> for Attempt {
     fn from(fault: HttpFault) -> Self {
         Self::failed_for_now(fault.class, fault.reason)
     }
-}
-
-pub(crate) fn pooled_client(
-    connector: GuardedConnector,
-    connections_max: usize,
-) -> Client<GuardedConnector, Full<Bytes>> {
-    Client::builder(TokioExecutor::new())
-        .pool_timer(TokioTimer::new())
-        .pool_idle_timeout(IDLE_CONNECTION_SPAN_MAX)
-        .pool_max_idle_per_host(connections_max)
-        .build(connector)
 }

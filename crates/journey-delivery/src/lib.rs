@@ -25,10 +25,6 @@ mod breaker;
 mod flow;
 mod rate_limit;
 
-mod address;
-mod connection;
-mod connector;
-mod dialer;
 mod fault;
 mod http_client;
 mod idempotency_key;
@@ -63,7 +59,6 @@ mod push;
 mod secrets;
 mod setup;
 
-pub use address::AddressGuard;
 pub use breaker::{Breaker, BreakerOptions, BreakerState};
 pub use callback::{Callback, CallbackError, CallbackItem, CallbackReply};
 pub use check::{CheckOutcome, CheckStage, StageResult};

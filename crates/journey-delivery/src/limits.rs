@@ -13,18 +13,6 @@ pub const REASON_ANSWER_CHARS_MAX: usize = 200;
 /// Maximum length of an `Idempotency-Key`, because receivers store keys in columns of 255
 /// characters. A longer effect ID is replaced by its hash.
 pub const IDEMPOTENCY_KEY_CHARS_MAX: usize = 254;
-/// Maximum number of IP addresses tried for one host, so that a host with many addresses cannot use
-/// up the attempt's timeout. Further addresses are ignored.
-pub const ADDRESSES_TRIED_MAX: usize = 4;
-/// Connect timeout for one IP address. An address that drops packets leaves time to try the next
-/// one.
-pub const CONNECT_SPAN_MAX: Duration = Duration::from_secs(3);
-/// Timeout of the DNS lookup that checks a host before a connection through a proxy. Networks
-/// without public DNS may drop the query, and the request must still fit in its own timeout.
-pub const PROXIED_LOOKUP_SPAN_MAX: Duration = Duration::from_secs(2);
-/// Idle time after which a pooled connection is dropped. It is shorter than the idle timeouts of
-/// common receivers and load balancers, which are 60 s or more.
-pub const IDLE_CONNECTION_SPAN_MAX: Duration = Duration::from_secs(30);
 /// Maximum accepted `Retry-After`, so that a receiver's mistake cannot delay an effect for a year.
 /// A larger value is clamped.
 pub const RETRY_AFTER_MAX: TimeSpan = TimeSpan::from_hours(24);

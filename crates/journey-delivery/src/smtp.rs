@@ -22,6 +22,7 @@ use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use data_encoding::HEXLOWER;
+use journey_transport::{ConnectFault, NetStream, OutboundDialer};
 use journey_types::Timestamp;
 use ring::digest::{SHA256, digest};
 use tokio::time::timeout;
@@ -35,9 +36,7 @@ use self::login::Authenticator;
 use self::options::ServerAddress;
 use self::pool::Pool;
 use self::session::{Session, Stage};
-use crate::connection::OpenConnection;
 use crate::delivery::Delivery;
-use crate::dialer::{ConnectFault, Dialer};
 use crate::error::EndpointError;
 use crate::http_client::HttpFault;
 use crate::mail::{Mail, MailWriter};
@@ -56,7 +55,7 @@ pub struct Smtp {
     tls: SmtpTls,
     login: Option<Authenticator>,
     provider: Option<ProviderOptions>,
-    dialer: Dialer,
+    dialer: OutboundDialer,
     writer: MailWriter,
     timeout: Duration,
     blocking_domains: Mutex<BlockingDomains>,
@@ -223,7 +222,7 @@ impl Smtp {
                 *stage = Stage::Securing;
                 self.dialer.secure(host, stream).await?
             }
-            SmtpTls::Starttls | SmtpTls::None => OpenConnection::Plain(stream),
+            SmtpTls::Starttls | SmtpTls::None => NetStream::Plain(stream),
         };
         *stage = Stage::Greeting;
         let mut session = Session::greeted(connection).await?;

@@ -1,7 +1,5 @@
 //! TLS for connectors: ring, the Mozilla root certificates and custom CAs.
 
-use std::sync::Arc;
-
 use journey_transport::trusting;
 use tokio_rustls::rustls::pki_types::CertificateDer;
 use tokio_rustls::rustls::pki_types::pem::PemObject as _;
@@ -9,11 +7,8 @@ use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 
 use crate::error::EndpointError;
 
-/// The client's side of TLS, which offers the protocols; `extra_roots` is PEM.
-pub(crate) fn client_config(
-    extra_roots: Option<&[u8]>,
-    protocols: &[&[u8]],
-) -> Result<Arc<ClientConfig>, EndpointError> {
+/// Trusts the public CAs and the PEM certificates in `extra_roots`.
+pub(crate) fn client_config(extra_roots: Option<&[u8]>) -> Result<ClientConfig, EndpointError> {
     let refused = |reason: String| EndpointError::Tls { reason };
     let mut roots = RootCertStore {
         roots: webpki_roots::TLS_SERVER_ROOTS.to_vec(),
@@ -34,9 +29,6 @@ pub(crate) fn client_config(
             ));
         }
     }
-    let mut config = trusting(roots, pinned)
-        .map_err(|error| refused(error.to_string()))?
-        .with_no_client_auth();
-    config.alpn_protocols = protocols.iter().map(|name| name.to_vec()).collect();
-    Ok(Arc::new(config))
+    let config = trusting(roots, pinned).map_err(|error| refused(error.to_string()))?;
+    Ok(config.with_no_client_auth())
 }

@@ -31,9 +31,9 @@
 //! | no response | temporary failure; after the mail was sent its delivery is unknown | failing |
 
 use http::StatusCode;
+use journey_transport::ConnectFault;
 use journey_types::{TimeSpan, Value};
 
-use crate::dialer::ConnectFault;
 use crate::fault::Fault;
 use crate::mail::MailReport;
 use crate::message_event::MessageEvent;
@@ -296,6 +296,7 @@ impl Attempt {
             ConnectFault::Resolve { .. }
             | ConnectFault::Connect { .. }
             | ConnectFault::Proxy(_)
+            | ConnectFault::TimedOut
             | ConnectFault::Tls { .. } => AttemptClass::Network,
         };
         Self::failed_for_now(class, fault.to_string())

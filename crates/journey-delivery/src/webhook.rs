@@ -7,27 +7,22 @@ use std::fmt;
 use std::time::Duration;
 
 use bytes::Bytes;
-use http::header::{CONTENT_TYPE, HeaderName, HeaderValue, USER_AGENT};
-use http::{HeaderMap, Method, Request, Uri};
-use http_body_util::Full;
-use hyper_util::client::legacy::Client;
+use http::header::{CONTENT_TYPE, HeaderName, HeaderValue};
+use http::{HeaderMap, Method, Request};
+use journey_transport::host_of;
 use journey_types::Timestamp;
 use tokio::time::{Instant, timeout_at};
 
 pub use options::WebhookOptions;
 
 use self::options::{check_header, check_url};
-use crate::address::AddressGuard;
 use crate::check::{CheckStage, StageFailure, StagePlan, StageResult};
-use crate::connector::{GuardedConnector, host_of};
 use crate::delivery::{Delivery, Try};
-use crate::dialer::Dialer;
 use crate::error::EndpointError;
-use crate::http_client::{AGENT, HttpFault, PROTOCOLS, pooled_client};
+use crate::http_client::{HttpClient, HttpFault, HttpOptions};
 use crate::idempotency_key::{digest_key, idempotency_key};
 use crate::limits::TEST_TIMEOUT;
 use crate::signature::Signer;
-use crate::tls::client_config;
 use crate::verdict::{Attempt, AttemptClass};
 
 /// The header that names the effect; the same over all attempts, also after a crash.
@@ -37,17 +32,15 @@ pub const ATTEMPT_HEADER: &str = "journeyd-attempt";
 
 /// A webhook client with a connection pool.
 pub struct Webhook {
-    uri: Uri,
     signer: Signer,
     headers: HeaderMap,
     timeout: Duration,
-    connector: GuardedConnector,
-    client: Client<GuardedConnector, Full<Bytes>>,
+    client: HttpClient,
 }
 
 impl fmt::Debug for Webhook {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(formatter, "Webhook({})", host_of(&self.uri))
+        write!(formatter, "Webhook({})", host_of(&self.client.uri))
     }
 }
 
@@ -61,22 +54,20 @@ impl Webhook {
         let signer = Signer::new(options.signature, &options.secret)?;
         let mut headers = HeaderMap::new();
         headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
-        headers.insert(USER_AGENT, HeaderValue::from_static(AGENT));
         for (name, value) in &options.headers {
             let (name, value) = check_header(name, value)?;
             headers.insert(name, value);
         }
-        let guard = AddressGuard::new(options.allow_private);
-        let tls = client_config(options.extra_roots.as_deref(), PROTOCOLS)?;
-        let connector = GuardedConnector::new(Dialer::new(guard, tls), options.proxy);
-        let client = pooled_client(connector.clone(), options.connections_max);
+        let http = HttpOptions {
+            extra_roots: options.extra_roots,
+            proxy: options.proxy,
+            connections_max: options.connections_max,
+        };
         Ok(Self {
-            uri,
             signer,
             headers,
             timeout: options.timeout,
-            connector,
-            client,
+            client: HttpClient::guarded(uri, options.allow_private, &http)?,
         })
     }
 
@@ -117,7 +108,7 @@ impl Webhook {
 
     async fn send(
         &self,
-        request: Result<Request<Full<Bytes>>, String>,
+        request: Result<Request<Bytes>, String>,
         expected: answer::Expected,
         now: Timestamp,
     ) -> Attempt {
@@ -126,9 +117,9 @@ impl Webhook {
             Err(reason) => return Attempt::failed_for_good(AttemptClass::Refused, reason),
         };
         let deadline = Instant::now() + self.timeout;
-        match timeout_at(deadline, self.client.request(request)).await {
+        match timeout_at(deadline, self.client.send_streaming(request)).await {
             Ok(Ok(response)) => answer::judge(response, expected, deadline, now).await,
-            Ok(Err(error)) => HttpFault::of(&error).into(),
+            Ok(Err(fault)) => fault.into(),
             Err(_) => HttpFault::timed_out(self.timeout).into(),
         }
     }
@@ -141,11 +132,11 @@ impl Webhook {
         now: Timestamp,
     ) -> Vec<StageResult> {
         let mut plan = StagePlan::default();
-        plan.add_connection(&self.uri);
+        plan.add_connection(&self.client.uri);
         plan.add_send(sends, "the webhook accepted the test message");
         let mut stage = CheckStage::Connect;
         let checked = async {
-            self.connector.check(&self.uri).await?;
+            self.client.check().await?;
             if !sends {
                 return Ok(());
             }
@@ -164,13 +155,13 @@ impl Webhook {
         key: &str,
         number: u32,
         now: Timestamp,
-    ) -> Result<Request<Full<Bytes>>, String> {
+    ) -> Result<Request<Bytes>, String> {
         let invalid = |error: http::Error| format!("the request cannot be made: {error}");
         let body = Bytes::from(body);
         let mut request = Request::builder()
             .method(Method::POST)
-            .uri(self.uri.clone())
-            .body(Full::new(body.clone()))
+            .uri(self.client.uri.clone())
+            .body(body.clone())
             .map_err(invalid)?;
         let headers = request.headers_mut();
         headers.extend(self.headers.clone());

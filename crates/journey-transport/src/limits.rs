@@ -18,3 +18,15 @@ pub(crate) const UNREAD_SIZE_BYTES_MAX: u64 = 64 * 1024;
 pub(crate) const TUNNEL_SETUP_MAX: Duration = Duration::from_secs(7);
 /// Maximum size of a proxy's response headers, which normally take less than 1 KiB.
 pub(crate) const PROXY_RESPONSE_SIZE_BYTES_MAX: usize = 16 * 1024;
+/// Maximum number of IP addresses tried for one host, so that a host with many addresses cannot use
+/// up the request's timeout. Further addresses are ignored.
+pub(crate) const ADDRESSES_TRIED_MAX: usize = 4;
+/// Connect timeout for one IP address. An address that drops packets leaves time to try the next
+/// one.
+pub(crate) const CONNECT_SPAN_MAX: Duration = Duration::from_secs(3);
+/// Timeout of the DNS lookup that checks a host before a connection through a proxy. Networks
+/// without public DNS may drop the query, and the request must still fit in its own timeout.
+pub(crate) const PROXIED_LOOKUP_SPAN_MAX: Duration = Duration::from_secs(2);
+/// Idle time after which a pooled connection is dropped. It is shorter than the idle timeouts of
+/// common receivers and load balancers, which are 60 s or more.
+pub const IDLE_CONNECTION_SPAN_MAX: Duration = Duration::from_secs(30);

@@ -4,11 +4,10 @@ use std::fmt;
 use std::time::Duration;
 
 use http::uri::Authority;
+use journey_transport::{AddressGuard, OutboundDialer};
 use serde::Deserialize;
 
 use super::login::{Authenticator, Login};
-use crate::address::AddressGuard;
-use crate::dialer::Dialer;
 use crate::error::{EndpointError, noted};
 use crate::mail::{MailOptions, MailWriter};
 use crate::provider::ProviderOptions;
@@ -65,7 +64,7 @@ impl fmt::Display for ServerAddress {
 /// The components built from valid options.
 pub(super) struct CheckedOptions {
     pub(super) server: ServerAddress,
-    pub(super) dialer: Dialer,
+    pub(super) dialer: OutboundDialer,
     pub(super) writer: MailWriter,
     pub(super) login: Option<Authenticator>,
 }
@@ -82,7 +81,7 @@ impl SmtpOptions {
         let server = server_address(&self.server, self.tls);
         let server = server.map_err(|reason| EndpointError::setting("server", reason));
         let login = self.login.clone().map(Authenticator::new).transpose();
-        let tls = client_config(self.extra_roots.as_deref(), &[]);
+        let tls = client_config(self.extra_roots.as_deref());
         let mut problems = Vec::new();
         let server = noted(server, &mut problems);
         let writer = self.mail.writer(&mut problems);
@@ -102,7 +101,7 @@ impl SmtpOptions {
         };
         Ok(CheckedOptions {
             server,
-            dialer: Dialer::new(guard, tls),
+            dialer: OutboundDialer::new(Some(guard), tls),
             writer,
             login,
         })

@@ -2,11 +2,11 @@
 
 use std::sync::{Mutex, PoisonError};
 
+use journey_transport::IDLE_CONNECTION_SPAN_MAX;
 use tokio::time::Instant;
 
 use super::options::ServerAddress;
 use super::session::Session;
-use crate::limits::IDLE_CONNECTION_SPAN_MAX;
 
 pub(super) struct Pool {
     pub(super) server: ServerAddress,

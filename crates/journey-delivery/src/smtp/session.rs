@@ -1,5 +1,6 @@
 //! An SMTP session on one connection.
 
+use journey_transport::NetStream;
 use journey_types::Value;
 use tokio::io::{AsyncWriteExt as _, BufReader};
 use tokio::net::TcpStream;
@@ -7,7 +8,6 @@ use tokio::time::timeout;
 
 use super::SmtpFault;
 use super::reply::Reply;
-use crate::connection::OpenConnection;
 use crate::limits::POOLED_REPLY_TIMEOUT;
 use crate::mail::{BounceCause, FailureStage, Mail};
 use crate::message_event::MessageEvent;
@@ -41,7 +41,7 @@ pub(super) enum Stage {
 
 /// A connection and the extensions that its server supports.
 pub(super) struct Session {
-    stream: BufReader<OpenConnection>,
+    stream: BufReader<NetStream>,
     /// The lines of the answer to `EHLO`, in upper case.
     abilities: Vec<String>,
     /// Whether an email has been submitted before.
@@ -51,7 +51,7 @@ pub(super) struct Session {
 }
 
 impl Session {
-    pub(super) fn new(connection: OpenConnection) -> Self {
+    pub(super) fn new(connection: NetStream) -> Self {
         Self {
             stream: BufReader::new(connection),
             abilities: Vec::new(),
@@ -61,7 +61,7 @@ impl Session {
     }
 
     /// Waits for the server's greeting.
-    pub(super) async fn greeted(connection: OpenConnection) -> Result<Self, SmtpFault> {
+    pub(super) async fn greeted(connection: NetStream) -> Result<Self, SmtpFault> {
         let mut session = Self::new(connection);
         let greeting = Reply::read(&mut session.stream).await?;
         expect(greeting, 2)?;
@@ -89,8 +89,8 @@ impl Session {
             return Err(SmtpFault::Unfit(reason.to_owned()));
         }
         match self.stream.into_inner() {
-            OpenConnection::Plain(stream) => Ok(stream),
-            OpenConnection::Tls(_) => {
+            NetStream::Plain(stream) => Ok(stream),
+            NetStream::Tls(_) => {
                 let reason = "it offers STARTTLS though the connection is encrypted";
                 Err(SmtpFault::Unfit(reason.to_owned()))
             }

@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use http::Response;
 use http::header::{LOCATION, RETRY_AFTER};
-use http_body_util::{BodyExt as _, LengthLimitError, Limited};
-use hyper::body::Incoming;
+use journey_transport::{RequestError, ResponseBody, read_body};
 use journey_types::limits::VARS_SIZE_BYTES_MAX;
 use journey_types::{Timestamp, Value, read_json};
 use tokio::time::{Instant, timeout_at};
 
+use crate::http_client::HttpFault;
 use crate::limits::ANSWER_SIZE_BYTES_MAX;
 use crate::retry_after::parse_retry_after;
 use crate::said::shortened;
@@ -29,14 +29,13 @@ pub(crate) struct Expected {
 
 /// Why a body was not read.
 enum BodyFault {
-    TooLarge,
     Late,
-    Broken(String),
+    Failed(RequestError),
 }
 
 /// Classifies a response. The body is read up to the deadline and the size limit.
 pub(crate) async fn judge(
-    response: Response<Incoming>,
+    response: Response<ResponseBody>,
     expected: Expected,
     deadline: Instant,
     now: Timestamp,
@@ -47,8 +46,8 @@ pub(crate) async fn judge(
     let retry_after = text(RETRY_AFTER).and_then(|value| parse_retry_after(value, now));
     let location = text(LOCATION).map(str::to_owned);
     // Always read the body, so that the connection can be reused.
-    let body = match timeout_at(deadline, read(body)).await {
-        Ok(read) => read,
+    let body = match timeout_at(deadline, read_body(body, ANSWER_SIZE_BYTES_MAX)).await {
+        Ok(read) => read.map_err(BodyFault::Failed),
         Err(_) => Err(BodyFault::Late),
     };
     match class {
@@ -112,7 +111,7 @@ fn judge_result(body: Result<Bytes, BodyFault>) -> Attempt {
     let bad = |reason: String| Attempt::failed_for_good(AttemptClass::BadAnswer, reason);
     let body = match body {
         Ok(body) => body,
-        Err(BodyFault::TooLarge) => {
+        Err(BodyFault::Failed(RequestError::TooLarge(_))) => {
             return bad(format!(
                 "the answer is larger than {ANSWER_SIZE_BYTES_MAX} bytes"
             ));
@@ -121,9 +120,7 @@ fn judge_result(body: Result<Bytes, BodyFault>) -> Attempt {
             let reason = format!("{NO_ANSWER}: it began in time but did not end");
             return Attempt::failed_for_now(AttemptClass::Timeout, reason);
         }
-        Err(BodyFault::Broken(reason)) => {
-            return Attempt::failed_for_now(AttemptClass::Network, reason);
-        }
+        Err(BodyFault::Failed(error)) => return HttpFault::from(error).into(),
     };
     let Ok(text) = str::from_utf8(&body) else {
         return bad("the answer is not UTF-8".to_owned());
@@ -152,16 +149,6 @@ fn judge_result(body: Result<Bytes, BodyFault>) -> Attempt {
         return bad("the answer nests too deep".to_owned());
     }
     Attempt::delivered(AttemptClass::Delivered, Some(result))
-}
-
-async fn read(body: Incoming) -> Result<Bytes, BodyFault> {
-    match Limited::new(body, ANSWER_SIZE_BYTES_MAX).collect().await {
-        Ok(read) => Ok(read.to_bytes()),
-        Err(error) if error.is::<LengthLimitError>() => Err(BodyFault::TooLarge),
-        Err(error) => Err(BodyFault::Broken(format!(
-            "{NO_ANSWER}: the connection broke while it was read: {error}"
-        ))),
-    }
 }
 
 /// Formats a failure reason: `HTTP 400: <response body>`.

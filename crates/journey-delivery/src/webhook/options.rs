@@ -8,12 +8,9 @@ use http::header::{
     CONNECTION, CONTENT_LENGTH, CONTENT_TYPE, HOST, HeaderName, HeaderValue, TE, TRANSFER_ENCODING,
     UPGRADE,
 };
-use journey_transport::Proxy;
+use journey_transport::{AddressGuard, Proxy, host_of};
 
-use crate::address::AddressGuard;
-use crate::connector::host_of;
 use crate::error::EndpointError;
-use crate::http_client::PROTOCOLS;
 use crate::signature::{SIGNATURE_HEADER, Secret, SignatureScheme, Signer};
 use crate::tls::client_config;
 use crate::webhook::{ATTEMPT_HEADER, IDEMPOTENCY_HEADER};
@@ -55,7 +52,7 @@ impl WebhookOptions {
         let mut checks = vec![
             check_url(&self.url, self.allow_private).map(drop),
             Signer::new(self.signature, &self.secret).map(drop),
-            client_config(self.extra_roots.as_deref(), PROTOCOLS).map(drop),
+            client_config(self.extra_roots.as_deref()).map(drop),
         ];
         checks.extend(headers.map(|(name, value)| check_header(name, value).map(drop)));
         checks.into_iter().filter_map(Result::err).collect()

@@ -1,36 +1,62 @@
-//! Opens connections: resolves the name, checks every address, connects to exactly a checked one.
+//! Opens connections to external services: resolves the name, checks every address, and connects
+//! to exactly a checked one.
 
 use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
-use journey_transport::Proxy;
 use tokio::net::{TcpStream, lookup_host};
 use tokio::time::timeout;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::rustls::ClientConfig;
 use tokio_rustls::rustls::pki_types::ServerName;
 
-use crate::address::AddressGuard;
-use crate::connection::OpenConnection;
 use crate::limits::{ADDRESSES_TRIED_MAX, CONNECT_SPAN_MAX, PROXIED_LOOKUP_SPAN_MAX};
+use crate::{AddressGuard, NetStream, Proxy};
 
-/// Why there is no connection.
-#[derive(Debug, thiserror::Error)]
-pub(crate) enum ConnectFault {
-    #[error("{host} does not resolve: {source}")]
-    Resolve { host: String, source: io::Error },
-    #[error("every address of {host} is refused: {reason}")]
-    AddressRefused { host: String, reason: String },
-    #[error("connecting to {address}: {source}")]
-    Connect {
-        address: SocketAddr,
-        source: io::Error,
+/// Why there is no connection. Nothing was sent to the service.
+#[derive(Debug, Clone, thiserror::Error)]
+pub enum ConnectFault {
+    /// The DNS lookup failed.
+    #[error("{host} does not resolve: {reason}")]
+    Resolve {
+        /// The hostname.
+        host: String,
+        /// The cause.
+        reason: String,
     },
+    /// The address guard rejected the host.
+    #[error("every address of {host} is refused: {reason}")]
+    AddressRefused {
+        /// The hostname or IP address.
+        host: String,
+        /// The guard's reason for one of the addresses.
+        reason: String,
+    },
+    /// No address accepted a TCP connection.
+    #[error("connecting to {address}: {reason}")]
+    Connect {
+        /// The address that was tried last.
+        address: SocketAddr,
+        /// The cause.
+        reason: String,
+    },
+    /// The proxy opened no tunnel.
     #[error("{0}")]
-    Proxy(io::Error),
-    #[error("TLS with {host}: {}", tls_reason(source))]
-    Tls { host: String, source: io::Error },
+    Proxy(String),
+    /// The whole setup took longer than [`OutboundOptions::connect_max`].
+    ///
+    /// [`OutboundOptions::connect_max`]: crate::OutboundOptions::connect_max
+    #[error("the connection timed out")]
+    TimedOut,
+    /// The TLS handshake failed.
+    #[error("TLS with {host}: {reason}")]
+    Tls {
+        /// The name that the certificate must have.
+        host: String,
+        /// The cause.
+        reason: String,
+    },
 }
 
 /// Explains a certificate that is its own CA, which rustls reports only by an internal name.
@@ -43,20 +69,29 @@ fn tls_reason(error: &io::Error) -> String {
     reason
 }
 
-/// Connects for one endpoint.
+/// Connects to an external service, such as a webhook or a mail server.
 #[derive(Debug, Clone)]
-pub(crate) struct Dialer {
-    guard: AddressGuard,
+pub struct OutboundDialer {
+    guard: Option<AddressGuard>,
     tls: Arc<ClientConfig>,
 }
 
-impl Dialer {
-    pub(crate) const fn new(guard: AddressGuard, tls: Arc<ClientConfig>) -> Self {
+impl OutboundDialer {
+    /// Without a `guard`, every address is allowed, including cloud metadata services.
+    #[must_use]
+    pub fn new(guard: Option<AddressGuard>, tls: ClientConfig) -> Self {
+        let tls = Arc::new(tls);
         Self { guard, tls }
     }
 
-    /// A connection to one of the host's addresses, as the guard allows.
-    pub(crate) async fn connect(&self, host: &str, port: u16) -> Result<TcpStream, ConnectFault> {
+    /// Connects to one of the host's addresses that the guard allows.
+    ///
+    /// # Errors
+    /// If the host has no such address, or none accepts the connection.
+    ///
+    /// # Cancel safety
+    /// Safe.
+    pub async fn connect(&self, host: &str, port: u16) -> Result<TcpStream, ConnectFault> {
         let addresses = self.checked_addresses(host, port).await?;
         connect_to_first(&addresses).await
     }
@@ -70,32 +105,37 @@ impl Dialer {
         host: &str,
         port: u16,
     ) -> Result<TcpStream, ConnectFault> {
-        if let Ok(Ok(mut found)) = timeout(PROXIED_LOOKUP_SPAN_MAX, lookup_host((host, port))).await
-            && let Some(reason) = found.find_map(|address| self.guard.refusal(address.ip()))
+        if let Some(guard) = self.guard
+            && let Ok(Ok(mut found)) =
+                timeout(PROXIED_LOOKUP_SPAN_MAX, lookup_host((host, port))).await
+            && let Some(reason) = found.find_map(|address| guard.refusal(address.ip()))
         {
             let host = host.to_owned();
             return Err(ConnectFault::AddressRefused { host, reason });
         }
-        proxy.connect(host, port).await.map_err(ConnectFault::Proxy)
+        let tunnel = proxy.connect(host, port).await;
+        tunnel.map_err(|error| ConnectFault::Proxy(error.to_string()))
     }
 
     /// Runs the TLS handshake and verifies the certificate for `host`.
-    pub(crate) async fn secure(
-        &self,
-        host: &str,
-        stream: TcpStream,
-    ) -> Result<OpenConnection, ConnectFault> {
-        let fault = |source| ConnectFault::Tls {
+    ///
+    /// # Errors
+    /// [`ConnectFault::Tls`].
+    ///
+    /// # Cancel safety
+    /// Safe.
+    pub async fn secure(&self, host: &str, stream: TcpStream) -> Result<NetStream, ConnectFault> {
+        let fault = |reason| ConnectFault::Tls {
             host: host.to_owned(),
-            source,
+            reason,
         };
-        let name = ServerName::try_from(host.to_owned())
-            .map_err(|error| fault(io::Error::new(io::ErrorKind::InvalidInput, error)))?;
+        let name =
+            ServerName::try_from(host.to_owned()).map_err(|error| fault(error.to_string()))?;
         let stream = TlsConnector::from(Arc::clone(&self.tls))
             .connect(name, stream)
             .await
-            .map_err(fault)?;
-        Ok(OpenConnection::Tls(Box::new(stream)))
+            .map_err(|error| fault(tls_reason(&error)))?;
+        Ok(NetStream::Tls(Box::new(stream.into())))
     }
 
     /// The host's addresses that may be connected to; at least one.
@@ -108,16 +148,16 @@ impl Dialer {
             Ok(address) => vec![SocketAddr::new(address, port)],
             Err(_) => lookup_host((host, port))
                 .await
-                .map_err(|source| ConnectFault::Resolve {
+                .map_err(|error| ConnectFault::Resolve {
                     host: host.to_owned(),
-                    source,
+                    reason: error.to_string(),
                 })?
                 .collect(),
         };
         let mut refusal = "it has none".to_owned();
         let mut allowed = Vec::new();
         for address in resolved {
-            match self.guard.refusal(address.ip()) {
+            match self.guard.and_then(|guard| guard.refusal(address.ip())) {
                 None => allowed.push(address),
                 Some(reason) => refusal = reason,
             }
@@ -137,18 +177,18 @@ async fn connect_to_first(addresses: &[SocketAddr]) -> Result<TcpStream, Connect
     let mut fault = None;
     for address in addresses {
         let connected = timeout(CONNECT_SPAN_MAX, TcpStream::connect(address)).await;
-        let source = match connected {
+        let reason = match connected {
             Ok(Ok(stream)) => {
                 // Requests are written whole; waiting for more would only delay them.
                 drop(stream.set_nodelay(true));
                 return Ok(stream);
             }
-            Ok(Err(source)) => source,
-            Err(_) => io::Error::new(io::ErrorKind::TimedOut, "no answer"),
+            Ok(Err(error)) => error.to_string(),
+            Err(_) => "no answer".to_owned(),
         };
         fault = Some(ConnectFault::Connect {
             address: *address,
-            source,
+            reason,
         });
     }
     Err(fault.expect("the caller passes at least one address"))
