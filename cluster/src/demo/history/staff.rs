@@ -2,12 +2,12 @@
 
 use std::net::SocketAddr;
 
+use axum::http::Request;
 use journey_client::wire::directive::{Launch, Verb};
 use journey_client::{Client, wire, wire_to_timestamp};
+use journey_transport::{OutboundClient, OutboundOptions, Proxy, client_tls};
 use journey_types::{TimeSpan, Timestamp};
 use serde_json::json;
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::net::TcpStream;
 
 use super::marketing::{self, AUTHOR, Newsletter};
 use crate::demo::retry;
@@ -152,13 +152,16 @@ pub(super) async fn send_malformed_events(http: SocketAddr) -> anyhow::Result<()
         { "type": "track", "userId": "shopper-1", "properties": { "sku": "linen-shirt" } },
         { "type": "track", "userId": "shopper-2", "event": "purchase", "timestamp": "2099-01-01T00:00:00Z" },
     ]});
-    let body = body.to_string();
-    let request = format!(
-        "POST /v1/batch HTTP/1.0\r\nHost: localhost\r\nContent-Length: {}\r\n\r\n{body}",
-        body.len()
-    );
-    let mut stream = TcpStream::connect(http).await?;
-    stream.write_all(request.as_bytes()).await?;
-    stream.read_to_end(&mut Vec::new()).await?;
+    let client = OutboundClient::new(OutboundOptions {
+        guard: None,
+        tls: client_tls(None, None)?,
+        proxy: Proxy::default(),
+        idle_connections_max: 0,
+        connect_max: None,
+    });
+    let request = Request::post(format!("http://{http}/v1/batch"))
+        .header("host", "localhost")
+        .body(body.to_string())?;
+    client.send(request).await?;
     Ok(())
 }

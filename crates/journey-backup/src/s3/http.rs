@@ -1,18 +1,12 @@
-//! The HTTP client below `object_store`, with the proxy and the trust rules of `journey-transport`.
-//! Each request has its own connection, because requests are few and long.
+//! Adapts the HTTP client of `journey-transport` to `object_store`, and classifies the errors of S3.
 
-use std::error::Error;
 use std::path::Path;
 use std::sync::Arc;
 
 use futures::stream;
-use http::header::HOST;
 use http::{Response, StatusCode};
 use http_body_util::{BodyExt as _, Limited, StreamBody};
-use hyper::body::Incoming;
-use hyper::client::conn::http1;
-use hyper_util::rt::TokioIo;
-use journey_transport::{NetStream, Proxy, trusting};
+use journey_transport::{OutboundClient, OutboundOptions, Proxy, ResponseBody, trusting};
 use journey_types::Backoff;
 use object_store::ClientOptions;
 use object_store::client::{
@@ -20,12 +14,10 @@ use object_store::client::{
     HttpResponseBody, HttpService,
 };
 use serde::Deserialize;
-use tokio::net::TcpStream;
 use tokio::time::{Instant, timeout};
-use tokio_rustls::TlsConnector;
+use tokio_rustls::rustls::RootCertStore;
+use tokio_rustls::rustls::pki_types::CertificateDer;
 use tokio_rustls::rustls::pki_types::pem::PemObject as _;
-use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName};
-use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 
 use crate::limits::{
     S3_BACKOFF_FIRST, S3_CONNECT_MAX, S3_ERROR_SIZE_BYTES_MAX, S3_RESPONSE_MAX,
@@ -45,12 +37,9 @@ const TRANSIENT_CODES: [&str; 9] = [
     "ThrottlingException",
 ];
 
-type BoxError = Box<dyn Error + Send + Sync>;
-
 #[derive(Debug, Clone)]
 pub(super) struct Http {
-    tls: Arc<ClientConfig>,
-    proxy: Proxy,
+    client: Arc<OutboundClient>,
 }
 
 /// The body of an error response. Its other fields can quote the session token.
@@ -80,41 +69,18 @@ impl Http {
             }
         }
         let tls = trusting(roots, pinned).map_err(|error| error.to_string())?;
-        Ok(Self {
-            tls: Arc::new(tls.with_no_client_auth()),
+        let client = OutboundClient::new(OutboundOptions {
+            // Role credentials come from the cloud's metadata service, which a guard would reject.
+            guard: None,
+            tls: tls.with_no_client_auth(),
             proxy: Proxy::from_environment(std::env::vars_os()),
+            // Requests are few and long.
+            idle_connections_max: 0,
+            connect_max: Some(S3_CONNECT_MAX),
+        });
+        Ok(Self {
+            client: Arc::new(client),
         })
-    }
-
-    async fn open(&self, uri: &http::Uri) -> Result<NetStream, BoxError> {
-        let host = uri.host().unwrap_or_default().trim_matches(['[', ']']);
-        if uri.scheme_str() != Some("https") {
-            let stream = TcpStream::connect((host, uri.port_u16().unwrap_or(80))).await?;
-            return Ok(NetStream::Plain(stream));
-        }
-        let name = ServerName::try_from(host.to_owned())?;
-        let stream = self.proxy.connect(host, uri.port_u16().unwrap_or(443));
-        let stream = TlsConnector::from(Arc::clone(&self.tls)).connect(name, stream.await?);
-        Ok(NetStream::Tls(Box::new(stream.await?.into())))
-    }
-
-    async fn send(
-        &self,
-        host: &str,
-        mut request: HttpRequest,
-    ) -> Result<Response<Incoming>, BoxError> {
-        let stream = timeout(S3_CONNECT_MAX, self.open(request.uri())).await;
-        let stream = stream.map_err(|_| "the connection timed out")??;
-        let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await?;
-        // The task ends with the response, or when the response is dropped.
-        tokio::spawn(connection);
-        let uri = request.uri();
-        let query = uri.query().map(|it| format!("?{it}")).unwrap_or_default();
-        let target = format!("{}{query}", uri.path()).parse()?;
-        *request.uri_mut() = target;
-        request.headers_mut().insert(HOST, host.parse()?);
-        let response = timeout(S3_RESPONSE_MAX, sender.send_request(request)).await;
-        Ok(response.map_err(|_| "the request timed out")??)
     }
 }
 
@@ -151,8 +117,10 @@ impl Http {
         request: HttpRequest,
         is_throttled: &mut bool,
     ) -> Result<HttpResponse, HttpError> {
-        let sent = self.send(host, request).await;
-        let response = sent.map_err(|error| transient(format!("{host}: {error}")))?;
+        let response = timeout(S3_RESPONSE_MAX, self.client.send(request))
+            .await
+            .map_err(|_| transient(format!("{host}: the request timed out")))?
+            .map_err(|error| transient(format!("{host}: {error}")))?;
         let (head, body) = response.map(with_stall_timeout).into_parts();
         if head.status.is_success() {
             return Ok(Response::from_parts(head, body));
@@ -179,7 +147,7 @@ fn transient(reason: String) -> HttpError {
     HttpError::new_boxed(HttpErrorKind::Request, reason.into())
 }
 
-fn with_stall_timeout(body: Incoming) -> HttpResponseBody {
+fn with_stall_timeout(body: ResponseBody) -> HttpResponseBody {
     let frames = stream::try_unfold(body, |mut body| async move {
         let frame = timeout(S3_STALL_MAX, body.frame()).await;
         let frame = frame.map_err(|_| transient("the response stalled".to_owned()))?;
