@@ -109,7 +109,7 @@ impl FromRequestParts<App> for Visit {
                 may_change: session.is_some_and(|it| !it.is_viewer),
                 origin: origin_of(&parts.headers),
                 user: session.and_then(|it| it.user.clone()),
-                time_zone: time_zone.map(str::to_owned),
+                time_zone,
             }),
         })
     }

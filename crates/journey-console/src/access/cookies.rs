@@ -3,6 +3,8 @@
 use axum::http::header::{COOKIE, HOST, ORIGIN, SET_COOKIE};
 use axum::http::uri::Authority;
 use axum::http::{HeaderMap, HeaderValue};
+use cookie::time::Duration;
+use cookie::{Cookie, CookieBuilder, SameSite};
 
 use super::{Access, Session, now};
 
@@ -16,13 +18,15 @@ const PURPOSE: &str = "session";
 const END: char = '.';
 
 /// The value of a request's cookie.
-pub(crate) fn cookie<'h>(headers: &'h HeaderMap, name: &str) -> Option<&'h str> {
-    // Another application on this host can set a cookie that is not ASCII.
-    let lines = headers.get_all(COOKIE).iter();
-    let cookies = lines.flat_map(|line| line.as_bytes().split(|byte| *byte == b';'));
-    let cookies = cookies.filter_map(|it| std::str::from_utf8(it).ok()?.trim().split_once('='));
-    let mut named = cookies.filter(|(known, _)| *known == name);
-    named.next().map(|(_, value)| value)
+pub(crate) fn cookie(headers: &HeaderMap, name: &str) -> Option<String> {
+    headers
+        .get_all(COOKIE)
+        .iter()
+        // Another application on this host can set a cookie that is not ASCII.
+        .flat_map(|line| Cookie::split_parse(String::from_utf8_lossy(line.as_bytes())))
+        .flatten()
+        .find(|cookie| cookie.name() == name)
+        .map(|cookie| cookie.value().to_owned())
 }
 
 /// The names of the session's cookies. They include the port, because all ports of a host share
@@ -74,8 +78,11 @@ impl Access {
             text = rest;
             if !part.is_empty() || cookie(request, &name).is_some() {
                 let seconds = if part.is_empty() { 0 } else { seconds };
-                let line = format!("{name}={part}; Path=/console; SameSite=Strict");
-                response.append(SET_COOKIE, self.set_cookie(request, &line, seconds));
+                let cookie = Cookie::build((name, part))
+                    .path("/console")
+                    .same_site(SameSite::Strict)
+                    .max_age(Duration::seconds(seconds));
+                response.append(SET_COOKIE, self.set_cookie(request, cookie));
             }
         }
         response
@@ -83,7 +90,7 @@ impl Access {
 
     /// Completes a `Set-Cookie` header. The cookie is `Secure` if the browser uses HTTPS, which may
     /// end at a load balancer.
-    pub(crate) fn set_cookie(&self, request: &HeaderMap, line: &str, seconds: i64) -> HeaderValue {
+    pub(crate) fn set_cookie(&self, request: &HeaderMap, cookie: CookieBuilder<'_>) -> HeaderValue {
         let header = |name| request.get(name).and_then(|it| it.to_str().ok());
         let is_public_https = self.provider.as_ref().is_some_and(|provider| {
             let public_host = provider.console_origin().strip_prefix("https://");
@@ -93,8 +100,7 @@ impl Access {
             Some(origin) if origin != "null" => origin.starts_with("https://"),
             Some(_) | None => self.options.has_tls || is_public_https,
         };
-        let secure = if is_secure { "; Secure" } else { "" };
-        let line = format!("{line}; Max-Age={seconds}; HttpOnly{secure}");
+        let line = cookie.http_only(true).secure(is_secure).to_string();
         HeaderValue::try_from(line).expect("names and values of cookies are ASCII")
     }
 }

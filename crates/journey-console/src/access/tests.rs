@@ -2,6 +2,8 @@
 
 use axum::http::HeaderMap;
 use axum::http::header::{COOKIE, HOST, ORIGIN, SET_COOKIE};
+use cookie::time::Duration;
+use cookie::{Cookie, SameSite};
 use data_encoding::BASE64URL_NOPAD;
 use serde_json::{Value, json};
 
@@ -104,7 +106,9 @@ fn large_tokens_are_split_over_cookies() {
     assert_eq!(access.session(&request(&jar)), Some(large));
     let removed = access.remove(&request(&jar));
     let removed = removed.get_all(SET_COOKIE).iter();
-    let removed = removed.filter(|it| it.to_str().unwrap().contains("Max-Age=0;"));
+    let removed = removed
+        .map(|line| Cookie::parse(line.to_str().unwrap()).unwrap())
+        .filter(|cookie| cookie.max_age() == Some(Duration::ZERO));
     assert_eq!(removed.count(), 4);
 
     // A sign-in from another site cannot see the old cookies, so it leaves some of them behind.
@@ -136,7 +140,11 @@ fn cookies_are_secure_under_https() {
         }
         let response = Access::new(b"key", &options).store(&request, &of_ann());
         let line = response.unwrap()[SET_COOKIE].to_str().unwrap().to_owned();
-        assert_eq!(line.ends_with("HttpOnly; Secure"), is_secure, "{line}");
+        let cookie = Cookie::parse(&line).unwrap();
+        assert_eq!(cookie.secure().unwrap_or(false), is_secure, "{line}");
+        assert_eq!(cookie.http_only(), Some(true), "{line}");
+        assert_eq!(cookie.same_site(), Some(SameSite::Strict), "{line}");
+        assert_eq!(cookie.path(), Some("/console"), "{line}");
     }
 }
 

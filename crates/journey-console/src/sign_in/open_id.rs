@@ -9,6 +9,8 @@ use axum::http::{HeaderMap, HeaderValue};
 use axum::response::{IntoResponse as _, Redirect, Response};
 use axum::routing::get;
 use axum::{Extension, Router};
+use cookie::time::Duration;
+use cookie::{Cookie, SameSite};
 use journey_client::wire::Role;
 use serde::{Deserialize, Serialize};
 
@@ -65,13 +67,15 @@ fn cookie_name(state: &str) -> String {
 
 /// The cookie is `Lax`, because the browser returns from another site.
 fn pending_cookie(access: &Access, headers: &HeaderMap, state: &str, value: &str) -> HeaderValue {
-    let name = cookie_name(state);
-    let line = format!("{name}={value}; Path={CALLBACK}; SameSite=Lax");
     let seconds = match value {
         "" => 0,
         _ => SIGN_IN_SECONDS_MAX,
     };
-    access.set_cookie(headers, &line, seconds)
+    let cookie = Cookie::build((cookie_name(state), value))
+        .path(CALLBACK)
+        .same_site(SameSite::Lax)
+        .max_age(Duration::seconds(seconds));
+    access.set_cookie(headers, cookie)
 }
 
 async fn start(
@@ -116,7 +120,7 @@ async fn callback(
         return Redirect::to(SIGN_IN).into_response();
     };
     let pending = cookie(&headers, &cookie_name(state))
-        .and_then(|text| access.decrypt::<Pending>(PURPOSE, text))
+        .and_then(|text| access.decrypt::<Pending>(PURPOSE, &text))
         .filter(|it| it.challenge.state == state && it.until > now());
     let Some(pending) = pending else {
         return pages::expired(provider);
