@@ -51,6 +51,7 @@ impl RecordedEvents {
     pub fn push(&mut self, event: CustomerEvent, mode: IngestMode) -> Result<(), DryRunError> {
         self.lines.read += 1;
         let placed = PlacedEvent {
+            sequence: self.lines.read,
             file_idx: 0,
             line: self.lines.read,
             event,
@@ -87,6 +88,7 @@ impl RecordedEvents {
                 match event {
                     Ok(event) => {
                         let placed = PlacedEvent {
+                            sequence: lines.read,
                             file_idx,
                             line,
                             event,
