@@ -1,10 +1,11 @@
 //! The HTTP server for health probes, metrics and the console, which needs no gRPC client.
 
+use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr, TcpListener};
 use std::sync::Arc;
 
 use axum::Router;
-use axum::extract::{RawQuery, Request, State};
+use axum::extract::{Query, Request, State};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
@@ -108,7 +109,7 @@ async fn readyz(State(observed): State<Arc<ObserverState>>) -> impl IntoResponse
 /// Reports health. `?verbose` lists every check.
 async fn healthz(
     State(observed): State<Arc<ObserverState>>,
-    RawQuery(query): RawQuery,
+    Query(parameters): Query<BTreeMap<String, String>>,
 ) -> impl IntoResponse {
     let (is_healthy, text) = health_text(&observed);
     let code = if is_healthy {
@@ -116,8 +117,7 @@ async fn healthz(
     } else {
         StatusCode::SERVICE_UNAVAILABLE
     };
-    let is_verbose =
-        query.is_some_and(|query| query.split('&').any(|part| part.starts_with("verbose")));
+    let is_verbose = parameters.contains_key("verbose");
     let word = text.lines().next_back().unwrap_or_default();
     let text = if is_verbose {
         text

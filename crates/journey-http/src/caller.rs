@@ -9,7 +9,7 @@ use data_encoding::BASE64_NOPAD;
 use journey_model::LineDefaults;
 use journey_node::access::write_key::{Scope, WriteKey, id_in};
 use journey_proto::v1 as wire;
-use journey_types::{SourceName, WorkspaceId, percent_decode};
+use journey_types::{SourceName, WorkspaceId};
 use tokio::time::{Instant, sleep_until};
 
 use crate::backend::{Backend, Port};
@@ -134,8 +134,9 @@ pub(crate) fn basic_login(request: &Parts) -> Option<(String, String)> {
 
 /// The write key in the query.
 pub(crate) fn key_text_in_query(request: &Parts) -> Option<String> {
-    let mut pairs = request.uri.query()?.split('&');
-    percent_decode(pairs.find_map(|pair| pair.strip_prefix("writeKey="))?)
+    form_urlencoded::parse(request.uri.query()?.as_bytes())
+        .find(|(name, _)| name == "writeKey")
+        .map(|(_, key)| key.into_owned())
 }
 
 /// SDKs drop their events after status 401. A key is therefore unknown only if a quorum confirms it,

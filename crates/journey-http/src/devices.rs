@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use axum::http::StatusCode;
 use axum::response::Response;
 use journey_customer::DeviceReader;
-use journey_types::{DEVICE_REGISTERED, DEVICE_REMOVED, Value, percent_decode};
+use journey_types::{DEVICE_REGISTERED, DEVICE_REMOVED, Value};
 use serde_json::json;
 
 use crate::error::{HttpError, json_response};
@@ -40,8 +40,10 @@ pub(crate) async fn remove(me: SignedIn<'_>) -> Result<Response, HttpError> {
 
 /// Answers `GET /v1/me/web-push-key`. The query may name a `channel`.
 pub(crate) fn web_push_key(me: &SignedIn<'_>) -> Result<Response, HttpError> {
-    let mut pairs = me.request.uri.query().unwrap_or_default().split('&');
-    let channel = pairs.find_map(|it| percent_decode(it.strip_prefix("channel=")?));
+    let query = me.request.uri.query().unwrap_or_default();
+    let channel = form_urlencoded::parse(query.as_bytes())
+        .find(|(name, _)| name == "channel")
+        .map(|(_, channel)| channel);
     let channel = channel.as_deref().unwrap_or("web_push");
     let connectors = me.backend.node.connectors();
     let connector = connectors.values().find(|it| {

@@ -133,7 +133,6 @@ impl ConsentLink {
             return Ok(None);
         }
         if let Some((form, reservation)) = posted {
-            let form = String::from_utf8_lossy(&form);
             let changes = choices.changes(self.action, &form, &state);
             if !changes.is_empty() {
                 let events = changes.iter().map(|it| event(it, &message, &state));
@@ -156,7 +155,7 @@ impl ConsentLink {
             let is_saved = request.method == Method::POST;
             return Ok(Some(page.preferences(&choices.topics(&state), is_saved)));
         }
-        let is_done = choices.changes(self.action, "", &state).is_empty();
+        let is_done = choices.changes(self.action, &[], &state).is_empty();
         let preferences = self.preferences_url(backend);
         let scope = LinkScope {
             channel: choices.policies.resolve(&self.scope.channel).main(),

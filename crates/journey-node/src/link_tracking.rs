@@ -112,8 +112,8 @@ impl Tracker<'_> {
         let query = before.split_once('?').map_or("", |(_, query)| query);
         let mut target = before.to_owned();
         for (name, value) in &self.policy.utm {
-            let name = format!("utm_{name}=");
-            if query.split('&').any(|it| it.starts_with(&name)) {
+            let name = format!("utm_{name}");
+            if form_urlencoded::parse(query.as_bytes()).any(|(present, _)| present == name) {
                 continue;
             }
             let placeholders = TrackingPolicy::PLACEHOLDERS.iter().zip(self.placeholders);
@@ -123,7 +123,7 @@ impl Tracker<'_> {
                 true if target.ends_with(['?', '&']) => "",
                 true => "&",
             };
-            target.extend([separator, &name, &percent_encode(&value)]);
+            target.extend([separator, &name, "=", &percent_encode(&value)]);
         }
         target + fragment
     }

@@ -12,7 +12,6 @@ use http::header::{AUTHORIZATION, CONTENT_TYPE};
 use http::{Method, Request, Response, Uri};
 use journey_types::sms::{self, TEMPLATE_ID, TEXT_LENGTH_MAX, VARIABLE_PREFIX};
 use journey_types::{Timestamp, Value, percent_encode, phone};
-use percent_encoding::percent_decode_str;
 use ring::hmac;
 use serde::Deserialize;
 
@@ -171,10 +170,13 @@ impl Endpoint for Twilio {
         if !matches!(request.path, "status" | "inbound") {
             return Err(CallbackError::NotFound);
         }
-        let form = Form::parse(&String::from_utf8_lossy(request.body));
+        let form = Form::parse(request.body);
         self.verify(request, &form)?;
         let (item, reply) = if request.path == "status" {
-            (receipt_of(&Form::parse(request.query), &form), None)
+            (
+                receipt_of(&Form::parse(request.query.as_bytes()), &form),
+                None,
+            )
         } else {
             let inbound = inbound_of(&form)?;
             // Twilio itself answers keywords by SMS, and all those that have an `OptOutType`.
@@ -375,19 +377,8 @@ fn opted_out(code: &str) -> MessageEvent {
 struct Form(BTreeSet<(String, String)>);
 
 impl Form {
-    fn parse(text: &str) -> Self {
-        let decode = |it: &str| {
-            let spaced = it.replace('+', " ");
-            percent_decode_str(&spaced).decode_utf8_lossy().into_owned()
-        };
-        let pairs = text
-            .split('&')
-            .map(|it| it.split_once('=').unwrap_or((it, "")));
-        Self(
-            pairs
-                .map(|(name, value)| (decode(name), decode(value)))
-                .collect(),
-        )
+    fn parse(encoded: &[u8]) -> Self {
+        Self(form_urlencoded::parse(encoded).into_owned().collect())
     }
 
     /// Empty if the parameter is missing.

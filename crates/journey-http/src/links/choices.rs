@@ -77,7 +77,12 @@ pub(super) struct Choices<'c> {
 impl<'c> Choices<'c> {
     /// The changes that are not yet in effect. Only the preference center reads `form`, so any
     /// one-click POST unsubscribes, however its body is encoded.
-    pub(super) fn changes(&self, action: Action, form: &str, state: &CustomerState) -> Vec<Change> {
+    pub(super) fn changes(
+        &self,
+        action: Action,
+        form: &[u8],
+        state: &CustomerState,
+    ) -> Vec<Change> {
         let (contact, channel) = (&*state.contact, &self.scope.channel);
         let main = &self.policies.resolve(channel).main();
         let purposes = self.scope.purposes.iter().map(String::as_str);
@@ -98,8 +103,11 @@ impl<'c> Choices<'c> {
                 .flat_map(|it| grant_purpose(contact, it, [main, channel].into()))
                 .collect(),
             Action::Preferences => {
-                let fields: BTreeSet<_> =
-                    form.split('&').flat_map(|it| it.split_once('=')).collect();
+                let pairs: Vec<_> = form_urlencoded::parse(form).collect();
+                let fields: BTreeSet<(&str, &str)> = pairs
+                    .iter()
+                    .map(|(name, value)| (&**name, &**value))
+                    .collect();
                 if fields.iter().any(|(name, _)| *name == UNSUBSCRIBE_ALL) {
                     return unsubscribe_all(contact, None);
                 }

@@ -23,7 +23,6 @@ use axum::http::{Method, StatusCode};
 use axum::response::Response;
 use journey_model::SignupForm;
 use journey_node::outgoing::SIGNUP_PATH;
-use journey_types::percent_decode;
 use tokio::time::{Instant, sleep_until};
 
 use self::mailbox::Mailbox;
@@ -63,7 +62,7 @@ async fn respond(
         return Ok(view.inputs(StatusCode::OK, &Inputs::new(), &challenge));
     }
     let (bytes, _reservation) = backend.public_bodies.read(&request.headers, body).await?;
-    let inputs = read_inputs(&String::from_utf8_lossy(&bytes));
+    let inputs = read_inputs(&bytes);
     let has_proof =
         !form.has_proof_of_work || proof_of_work::is_solved(key, &form.revision, &inputs, now);
     let Some(signup) = Signup::read(form, &inputs, now).filter(|_| has_proof) else {
@@ -112,11 +111,8 @@ pub(super) async fn confirm(backend: &Backend, request: &Parts) -> Served {
     Some(confirmed.await)
 }
 
-fn read_inputs(body: &str) -> Inputs {
-    let decode = |text: &str| percent_decode(&text.replace('+', " "));
-    let pairs = body.split('&').filter_map(|it| it.split_once('='));
-    let pairs = pairs.filter_map(|(name, value)| decode(name).zip(decode(value)));
-    pairs.collect()
+fn read_inputs(body: &[u8]) -> Inputs {
+    form_urlencoded::parse(body).into_owned().collect()
 }
 
 #[cfg(test)]

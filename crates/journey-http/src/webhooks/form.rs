@@ -1,7 +1,7 @@
 //! Reads a webhook's body as an HTML form, which Mailchimp sends.
 
 use axum::http::HeaderMap;
-use journey_types::{Value, percent_decode};
+use journey_types::Value;
 
 use crate::body::{Reservation, media_type};
 use crate::error::HttpError;
@@ -18,15 +18,13 @@ pub(super) fn is_form(headers: &HeaderMap, body: &[u8]) -> bool {
 }
 
 /// Returns the fields as texts, under their whole names such as `data[email]`. Of repeated fields,
-/// the last counts. An undecodable text stays encoded, so that it cannot cost an opt-out.
+/// the last counts. Bytes that are not UTF-8 become U+FFFD, so that they cannot cost an opt-out.
 pub(super) fn parse(body: &[u8], reservation: &mut Reservation) -> Result<Value, HttpError> {
-    let text = String::from_utf8_lossy(body);
-    let fields = text.split('&').filter_map(|it| it.split_once('='));
-    reservation.grow(2 * text.len() + fields.clone().count() * FIELD_SIZE_BYTES)?;
-    let decode = |text: &str| {
-        let spaced = text.replace('+', " ");
-        percent_decode(&spaced).unwrap_or(spaced)
-    };
-    let fields = fields.map(|(name, value)| (decode(name), Value::Text(decode(value))));
+    let fields = form_urlencoded::parse(body);
+    let size_bytes = fields.map(|(name, value)| FIELD_SIZE_BYTES + 2 * (name.len() + value.len()));
+    reservation.grow(size_bytes.sum())?;
+    let fields = fields
+        .into_owned()
+        .map(|(name, value)| (name, Value::Text(value)));
     Ok(Value::Map(fields.collect()))
 }

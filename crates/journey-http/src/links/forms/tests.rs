@@ -54,7 +54,7 @@ fn a_form_that_cannot_work_is_rejected() {
 #[test]
 fn invalid_submissions_are_rejected() {
     let (form, long) = (form(), "a".repeat(250));
-    let read = |body: &str| Signup::read(&form, &read_inputs(body), NOW);
+    let read = |body: &str| Signup::read(&form, &read_inputs(body.as_bytes()), NOW);
     assert!(read(VALID).is_some());
     for (old, new) in [
         ("Ann%40Mail.example", "Win+now+<ann@mail.example>"),
@@ -75,7 +75,7 @@ fn invalid_submissions_are_rejected() {
 
 #[test]
 fn a_link_keeps_the_declared_input_and_cannot_be_changed() {
-    let signup = Signup::read(&form(), &read_inputs(VALID), NOW).unwrap();
+    let signup = Signup::read(&form(), &read_inputs(VALID.as_bytes()), NOW).unwrap();
     assert_eq!(signup.traits, [("name".into(), "Ann Lee".into())].into());
     assert_eq!(signup.purposes, ["tips"]);
     let token = signup.encrypt(&KEY).unwrap();
@@ -90,7 +90,8 @@ fn a_proof_of_work_is_bound_to_its_address_form_and_hour() {
     let solves = |it: &u32| has_zero_bits(&format!("{challenge} ann@mail.example {it}"));
     let nonce = (0..u32::MAX).find(solves).unwrap();
     let body = format!("challenge={challenge}&email=ann@mail.example&nonce={nonce}");
-    let solved = |body: &str, revision, at| is_solved(&KEY, revision, &read_inputs(body), at);
+    let solved =
+        |body: &str, revision, at| is_solved(&KEY, revision, &read_inputs(body.as_bytes()), at);
     assert!(solved(&body, "v1", NOW));
     assert!(!solved(&body.replace("ann@", "bo@"), "v1", NOW));
     assert!(!solved(&body, "v2", NOW));
