@@ -1,32 +1,33 @@
 //! Limits the form submissions of each client on this node.
 
-use std::collections::HashMap;
 use std::net::{IpAddr, Ipv6Addr};
 
 use axum::extract::ConnectInfo;
 use axum::http::request::Parts;
-use parking_lot::Mutex;
-use tokio::time::Instant;
+use journey_node::rate_limit::{RateLimiter, SlidingWindow, WhenFull, WindowLimit};
+use journey_types::Timestamp;
 
 use crate::limits::{FORM_CLIENT_SUBMISSIONS_MAX, FORM_CLIENT_WINDOW, FORM_CLIENTS_MAX};
 
-/// The start of each client's window, and the submissions in it.
-#[derive(Debug, Default)]
-pub(crate) struct ClientLimit(Mutex<HashMap<Option<IpAddr>, (Instant, u32)>>);
+const LIMIT: WindowLimit = WindowLimit {
+    n_max: FORM_CLIENT_SUBMISSIONS_MAX,
+    period: FORM_CLIENT_WINDOW,
+};
+
+/// Counts the submissions by the client's IP address.
+#[derive(Debug)]
+pub(crate) struct ClientLimit(RateLimiter<SlidingWindow>);
+
+impl Default for ClientLimit {
+    fn default() -> Self {
+        Self(RateLimiter::new(FORM_CLIENTS_MAX, WhenFull::Reset))
+    }
+}
 
 impl ClientLimit {
     /// Counts a submission, and returns whether it is within the limit.
-    pub(crate) fn admit(&self, request: &Parts, now: Instant) -> bool {
-        let mut clients = self.0.lock();
-        if clients.len() >= FORM_CLIENTS_MAX {
-            clients.clear();
-        }
-        let (since, n) = clients.entry(client_of(request)).or_insert((now, 0));
-        if now.duration_since(*since) >= FORM_CLIENT_WINDOW {
-            (*since, *n) = (now, 0);
-        }
-        *n = n.saturating_add(1);
-        *n <= FORM_CLIENT_SUBMISSIONS_MAX
+    pub(crate) fn admit(&self, request: &Parts, now: Timestamp) -> bool {
+        self.0.admit(client_of(request), &[LIMIT], now).is_ok()
     }
 }
 
@@ -81,9 +82,9 @@ mod tests {
 
     #[test]
     fn a_client_is_admitted_again_after_the_window() {
-        let (limit, now) = (ClientLimit::default(), Instant::now());
+        let (limit, now) = (ClientLimit::default(), Timestamp::EPOCH);
         let client = request("192.0.2.1", "");
         assert_eq!((0..30).filter(|_| limit.admit(&client, now)).count(), 10);
-        assert!(limit.admit(&client, now + FORM_CLIENT_WINDOW));
+        assert!(limit.admit(&client, now.plus(FORM_CLIENT_WINDOW)));
     }
 }

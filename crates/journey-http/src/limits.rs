@@ -125,12 +125,13 @@ pub(crate) const MAILGUN_SIGNATURES_MAX: usize = 100_000;
 pub(crate) const IMAGE_CHUNK_SIZE_BYTES: usize = 64 * 1024;
 /// Maximum number of form submissions that a node accepts from one client in
 /// [`FORM_CLIENT_WINDOW`]. It leaves room for an office or a shop behind one address.
-pub(crate) const FORM_CLIENT_SUBMISSIONS_MAX: u32 = 10;
+pub(crate) const FORM_CLIENT_SUBMISSIONS_MAX: usize = 10;
 
-/// The period of that limit, from a client's first submission.
-pub(crate) const FORM_CLIENT_WINDOW: Duration = Duration::from_secs(600);
+/// The sliding window of that limit.
+pub(crate) const FORM_CLIENT_WINDOW: TimeSpan = TimeSpan::from_secs(600);
 
-/// Maximum number of clients whose submissions a node counts, in about 5 MB. Then it starts again.
+/// Maximum number of clients whose submissions a node counts, which bounds the memory. Then it starts
+/// again.
 pub(crate) const FORM_CLIENTS_MAX: usize = 100_000;
 
 /// Maximum number of unconfirmed sign-ups for one mailbox in [`FORM_LINK_LIFETIME`], over all forms

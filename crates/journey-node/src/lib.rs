@@ -88,4 +88,5 @@ pub mod warm_up;
 pub mod warning_gate;
 pub mod work_budget;
 pub mod workers;
+pub mod workspace_rates;
 pub mod workspaces;

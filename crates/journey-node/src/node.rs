@@ -38,7 +38,6 @@ use crate::ingest_budget::{Budget, IngestLimits};
 use crate::layout::{CurrentLayout, Layout, has_voters};
 use crate::limits::{ANSWER_MAX, RETRY_AFTER_DISK};
 use crate::quotas::Quotas;
-use crate::rate_limit::{RateLimit, WorkspaceRates};
 use crate::received::live::LiveEvents;
 use crate::received::store::RejectedStore;
 use crate::router::channels::ForwardChannels;
@@ -51,6 +50,7 @@ use crate::unserved::Unserved;
 use crate::warning_gate::WarningGate;
 use crate::work_budget::WorkBudget;
 use crate::workers::connected::ConnectedWorkers;
+use crate::workspace_rates::{WorkspaceLimiter, WorkspaceRates};
 
 /// Commands of one partition's share of a request.
 pub(crate) type Commands = Vec<(CustomerKey, Command)>;
@@ -117,7 +117,7 @@ impl fmt::Debug for NodeParts {
 pub struct Node {
     parts: NodeParts,
     n_workers: AtomicU64,
-    rate_limit: RateLimit,
+    rate_limit: WorkspaceLimiter,
     quotas: Quotas,
     budget: Budget,
     metrics: ApiMetrics,
@@ -160,7 +160,7 @@ impl Node {
     #[must_use]
     pub fn new(mut parts: NodeParts) -> Self {
         let access = Access::new(std::mem::take(&mut parts.access), parts.metadata.clone());
-        let rate_limit = RateLimit::new(parts.rates.clone());
+        let rate_limit = WorkspaceLimiter::new(parts.rates.clone());
         let metadata = parts.metadata.current();
         let cluster_id = metadata.identity().map(|it| it.origin.cluster_id);
         Self {

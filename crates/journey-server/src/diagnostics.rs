@@ -18,7 +18,6 @@ use journey_proto::v1::diagnostics_service_client::DiagnosticsServiceClient;
 use journey_proto::v1::diagnostics_service_server::DiagnosticsService;
 use journey_transport::CallChannel;
 use journey_types::{NodeId, WorkspaceId};
-use tokio::time::Instant;
 use tonic::{Request, Response, Status};
 
 use crate::audit::audit_with;
@@ -47,7 +46,7 @@ impl DiagnosticsApi {
         let connector = self.node.connectors().get(test.name.as_str()).cloned();
         let workspace = connector.map(|it| it.workspace.clone());
         let workspace = workspace.unwrap_or_else(WorkspaceId::default_workspace);
-        self.node.test_rate.admit(&workspace, Instant::now())?;
+        self.node.test_rate.admit(&workspace, self.node.now())?;
         let recipient = test_recipient_label(&self.node, &workspace, &test.to);
         Ok(format!("{}, to {recipient}", test.name))
     }

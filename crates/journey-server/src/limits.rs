@@ -233,16 +233,16 @@ pub(crate) const SMALL_PNG_SIZE_BYTES_MAX: usize = 256 * 1024;
 pub(crate) const IMAGE_SIZE_BYTES_MAX: usize = 1_400 * 1024;
 
 /// Attempts to sign in per address and node within [`SIGN_IN_WINDOW`]. Typing errors need fewer.
-pub(crate) const SIGN_IN_ATTEMPTS_MAX: u32 = 10;
+pub(crate) const SIGN_IN_ATTEMPTS_MAX: usize = 10;
 
 /// Password reset emails per user and node within [`SIGN_IN_WINDOW`], since anybody can ask for one.
-pub(crate) const RESET_EMAILS_MAX: u32 = 3;
+pub(crate) const RESET_EMAILS_MAX: usize = 3;
 
 /// The time for which attempts are counted. It is also the longest lockout.
 pub(crate) const SIGN_IN_WINDOW: TimeSpan = TimeSpan::from_secs(15 * 60);
 
-/// Number of addresses whose attempts are counted, in a few MiB. Beyond it, unknown addresses are
-/// forgotten, so only a flood of this size can tell them from users.
+/// Number of addresses whose attempts are counted, which bounds the memory. Beyond it, unknown
+/// addresses are forgotten, so only a flood of this size can tell them from users.
 pub(crate) const ATTEMPT_COUNTERS_MAX: usize = 200_000;
 
 /// Number of passwords that are hashed at once. Each takes a core and 19 MiB.

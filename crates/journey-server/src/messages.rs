@@ -15,7 +15,6 @@ use journey_proto::v1 as wire;
 use journey_proto::v1::message_service_server::MessageService;
 use journey_types::http_request::{METHOD, METHODS};
 use journey_types::{Channel, ChannelKind, ContentId, InvalidId, WorkspaceId};
-use tokio::time::Instant;
 use tonic::{Request, Response, Status};
 
 pub use self::inbox::Inbox;
@@ -89,7 +88,7 @@ impl MessageService for MessageApi {
         // A call above the limit is not audited, so that tests cannot flush the audit log.
         node.test_connector_of(&workspace, &channel)
             .map_err(failed)?;
-        node.test_rate.admit(&workspace, Instant::now())?;
+        node.test_rate.admit(&workspace, node.now())?;
         audit_with(node, &request, Some(audit_subject(node, &workspace, asked))).await?;
         admit_test_recipient(node, &workspace, &channel, &asked.address).await?;
 

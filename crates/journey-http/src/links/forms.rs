@@ -69,10 +69,13 @@ async fn respond(
         return Ok(view.inputs(StatusCode::BAD_REQUEST, &inputs, &challenge));
     };
     let started_at = Instant::now();
-    if !backend.form_clients.admit(request, started_at) {
+    if !backend.form_clients.admit(request, node.now()) {
         let mut response = view.inputs(StatusCode::TOO_MANY_REQUESTS, &inputs, &challenge);
         let headers = response.headers_mut();
-        headers.insert(RETRY_AFTER, FORM_CLIENT_WINDOW.as_secs().into());
+        headers.insert(
+            RETRY_AFTER,
+            FORM_CLIENT_WINDOW.to_duration().as_secs().into(),
+        );
         return Ok(response);
     }
     let mailbox = Mailbox::of(backend, &form.workspace, &signup.address);

@@ -5,15 +5,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
-use journey_consensus::limits::SETTING_VALUE_SIZE_BYTES_MAX;
+use journey_consensus::limits::{SETTING_VALUE_SIZE_BYTES_MAX, SETTINGS_MAX};
 use journey_consensus::{MetadataHandle, MetadataState, SettingKind};
 use journey_types::WorkspaceId;
-use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use super::write_key::{WriteKey, id_in};
 use crate::error::ServerError;
-use crate::rate_limit::Bucket;
+use crate::rate_limit::{RateLimiter, TokenBucket, WhenFull};
 use crate::settings::check_room;
 
 const KIND: SettingKind = SettingKind::WriteKey;
@@ -23,7 +22,7 @@ const KIND: SettingKind = SettingKind::WriteKey;
 pub struct WriteKeys {
     metadata: MetadataHandle,
     parsed: ArcSwap<ParsedKeys>,
-    buckets: Mutex<HashMap<String, Bucket>>,
+    limiter: RateLimiter<TokenBucket>,
 }
 
 #[derive(Debug, Default)]
@@ -38,7 +37,8 @@ impl WriteKeys {
         Self {
             metadata,
             parsed: ArcSwap::default(),
-            buckets: Mutex::default(),
+            // Each key is a setting.
+            limiter: RateLimiter::new(SETTINGS_MAX, WhenFull::Reject),
         }
     }
 
@@ -57,15 +57,12 @@ impl WriteKeys {
 
     /// Counts events against the key's rate limit. The error is the delay before a retry.
     pub fn admit(&self, key: &WriteKey, n_events: usize) -> Result<(), Duration> {
-        let (per_second, now) = (u64::from(key.events_per_second()), Instant::now());
+        let per_second = u64::from(key.events_per_second());
         if per_second == 0 {
             return Ok(());
         }
-        let mut buckets = self.buckets.lock();
-        let bucket = buckets.entry(key.id.clone());
-        let bucket = bucket.or_insert_with(|| Bucket::full(per_second, now));
-        let taken = bucket.take(per_second, n_events, now);
-        taken.map_err(|over| over.retry_after)
+        self.limiter
+            .admit(&key.id, per_second, n_events, Instant::now())
     }
 
     fn current(&self) -> Arc<ParsedKeys> {
@@ -79,9 +76,6 @@ impl WriteKeys {
             map_version: metadata.map_version(),
             by_id: keys.collect(),
         });
-        self.buckets
-            .lock()
-            .retain(|id, _| parsed.by_id.contains_key(id));
         self.parsed.store(Arc::clone(&parsed));
         parsed
     }

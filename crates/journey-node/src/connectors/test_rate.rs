@@ -1,46 +1,49 @@
 //! Limits the test messages of each workspace. They need no approval and can have any text.
 
-use std::collections::{BTreeMap, VecDeque};
-
-use journey_types::WorkspaceId;
-use parking_lot::Mutex;
-use tokio::time::{Duration, Instant};
+use journey_types::{TimeSpan, Timestamp, WorkspaceId};
 
 use crate::error::ServerError;
-use crate::limits::{TEST_MESSAGES_PER_DAY_MAX, TEST_MESSAGES_PER_HOUR_MAX};
+use crate::limits::{TEST_MESSAGES_PER_DAY_MAX, TEST_MESSAGES_PER_HOUR_MAX, WORKSPACE_BUCKETS_MAX};
+use crate::rate_limit::{LimitReached, RateLimiter, SlidingWindow, WhenFull, WindowLimit};
 
-const WINDOWS: [(&str, Duration, usize); 2] = [
-    ("day", Duration::from_hours(24), TEST_MESSAGES_PER_DAY_MAX),
-    ("hour", Duration::from_hours(1), TEST_MESSAGES_PER_HOUR_MAX),
-];
+const DAILY: WindowLimit = WindowLimit {
+    n_max: TEST_MESSAGES_PER_DAY_MAX,
+    period: TimeSpan::from_days(1),
+};
+const HOURLY: WindowLimit = WindowLimit {
+    n_max: TEST_MESSAGES_PER_HOUR_MAX,
+    period: TimeSpan::from_hours(1),
+};
 
-/// The times of each workspace's latest test messages on this node, newest first.
-#[derive(Debug, Default)]
-pub struct TestRate(Mutex<BTreeMap<WorkspaceId, VecDeque<Instant>>>);
+/// Counts the test messages of each workspace on this node.
+#[derive(Debug)]
+pub struct TestRate(RateLimiter<SlidingWindow>);
+
+impl Default for TestRate {
+    fn default() -> Self {
+        Self(RateLimiter::new(WORKSPACE_BUCKETS_MAX, WhenFull::Reject))
+    }
+}
 
 impl TestRate {
-    /// Counts a test message. The workspace must be a configured one, which bounds the memory.
+    /// Counts a test message.
     ///
     /// # Errors
     /// [`ServerError::Overloaded`] if the workspace has reached a limit. The call is then not counted.
-    pub fn admit(&self, workspace: &WorkspaceId, now: Instant) -> Result<(), ServerError> {
-        let mut by_workspace = self.0.lock();
-        let sent = by_workspace.entry(workspace.clone()).or_default();
-        for (name, window, n_max) in WINDOWS {
-            if let Some(free_at) = sent.get(n_max - 1).map(|it| *it + window)
-                && free_at > now
-            {
-                return Err(ServerError::Overloaded {
-                    cause: "TEST_MESSAGE_RATE",
-                    subject: format!("workspace:{workspace}"),
-                    reason: format!("a workspace can send {n_max} test messages per {name}"),
-                    retry_after: free_at - now,
-                });
+    pub fn admit(&self, workspace: &WorkspaceId, now: Timestamp) -> Result<(), ServerError> {
+        let admitted = self.0.admit(workspace, &[DAILY, HOURLY], now);
+        admitted.map_err(|LimitReached { limit, retry_after }| {
+            let period = if limit == DAILY { "day" } else { "hour" };
+            ServerError::Overloaded {
+                cause: "TEST_MESSAGE_RATE",
+                subject: format!("workspace:{workspace}"),
+                reason: format!(
+                    "a workspace can send {} test messages per {period}",
+                    limit.n_max
+                ),
+                retry_after: retry_after.to_duration(),
             }
-        }
-        sent.push_front(now);
-        sent.truncate(TEST_MESSAGES_PER_DAY_MAX);
-        Ok(())
+        })
     }
 }
 
@@ -50,10 +53,10 @@ mod tests {
 
     #[test]
     fn each_workspace_has_an_hourly_and_a_daily_limit() {
-        let (rate, start) = (TestRate::default(), Instant::now());
-        let n_admitted = |workspace: &str, hour: u64| {
+        let rate = TestRate::default();
+        let n_admitted = |workspace: &str, hour: i64| {
             let workspace = WorkspaceId::new(workspace).unwrap();
-            let now = start + Duration::from_hours(hour);
+            let now = Timestamp::EPOCH.plus(TimeSpan::from_hours(hour));
             (0..500)
                 .filter(|_| rate.admit(&workspace, now).is_ok())
                 .count()

@@ -1,67 +1,58 @@
-//! Rates of workspaces.
+//! Both kinds of counters, and the bound on keys.
 
-use std::collections::BTreeMap;
-
-use journey_types::WorkspaceId;
+use journey_types::{TimeSpan, Timestamp};
 use tokio::time::{Duration, Instant};
 
-use super::{RateLimit, WorkspaceRates};
-use crate::limits::WORKSPACE_BUCKETS_MAX;
+use super::{RateLimiter, SlidingWindow, TokenBucket, WhenFull, WindowLimit};
 
-fn workspace(name: &str) -> WorkspaceId {
-    WorkspaceId::new(name).unwrap()
+const TEN_PER_MINUTE: [WindowLimit; 1] = [WindowLimit {
+    n_max: 10,
+    period: TimeSpan::from_secs(60),
+}];
+
+fn at_second(second: i64) -> Timestamp {
+    Timestamp::EPOCH.plus(TimeSpan::from_secs(second))
 }
 
 #[test]
-fn a_workspace_gets_its_rate_and_others_theirs() {
-    let rates = WorkspaceRates {
-        default: Some(100),
-        by_workspace: BTreeMap::from([(workspace("big"), 1_000)]),
-    };
-    let limit = RateLimit::new(rates);
+fn no_period_has_more_requests_than_the_limit() {
+    let limiter = RateLimiter::<SlidingWindow>::new(1, WhenFull::Reject);
+    let admit = |second| limiter.admit("ann", &TEN_PER_MINUTE, at_second(second));
+    let admitted: Vec<i64> = (0..120).filter(|second| admit(*second).is_ok()).collect();
+    assert_eq!(admitted, Vec::from_iter((0..10).chain(60..70)));
+    assert_eq!(admit(100).unwrap_err().retry_after, TimeSpan::from_secs(20));
+    limiter.clear("ann");
+    assert_eq!(admit(100), Ok(()));
+}
+
+#[test]
+fn a_batch_above_the_burst_is_admitted_and_delays_the_next() {
+    let limiter = RateLimiter::<TokenBucket>::new(1, WhenFull::Reject);
     let start = Instant::now();
-    limit.admit(&workspace("small"), None, 60, start).unwrap();
-    limit.admit(&workspace("small"), None, 60, start).unwrap();
-    let over = limit
-        .admit(&workspace("small"), None, 1, start)
-        .unwrap_err();
-    assert_eq!(over.per_second, 100);
-    assert!(over.retry_after > Duration::from_millis(150), "{over:?}");
-    limit.admit(&workspace("other"), None, 60, start).unwrap();
-    limit.admit(&workspace("big"), None, 900, start).unwrap();
-    limit.admit(&workspace("big"), None, 100, start).unwrap();
-    let later = start + over.retry_after + Duration::from_millis(1);
-    limit.admit(&workspace("small"), None, 1, later).unwrap();
+    assert_eq!(limiter.admit("shop", 100, 299, start), Ok(()));
+    assert_eq!(
+        limiter.admit("shop", 100, 1, start),
+        Err(Duration::from_secs(2))
+    );
+    // A higher quota applies at once.
+    assert_eq!(limiter.admit("shop", 1_000, 1, start), Ok(()));
 }
 
 #[test]
-fn without_a_rate_everything_is_admitted() {
-    let limit = RateLimit::new(WorkspaceRates::default());
-    assert!(limit.is_off());
-    for _ in 0..10 {
-        let now = Instant::now();
-        limit
-            .admit(&workspace("any"), None, 1_000_000, now)
-            .unwrap();
-    }
+fn a_full_limiter_rejects_new_keys_until_others_are_idle() {
+    let limiter = RateLimiter::<SlidingWindow>::new(4, WhenFull::Reject);
+    let admit = |key: u32, second| limiter.admit(key, &TEN_PER_MINUTE, at_second(second));
+    assert_eq!((0..100).filter(|key| admit(*key, 0).is_ok()).count(), 4);
+    assert_eq!(admit(0, 0), Ok(()));
+    assert_eq!(admit(99, 60), Ok(()));
+    assert_eq!(limiter.counters.lock().len(), 1);
 }
 
 #[test]
-fn buckets_are_bounded_and_come_free() {
-    let limit = RateLimit::new(WorkspaceRates {
-        default: Some(1),
-        by_workspace: BTreeMap::new(),
-    });
-    let start = Instant::now();
-    for n in 0..WORKSPACE_BUCKETS_MAX {
-        limit
-            .admit(&workspace(&format!("w{n}")), None, 1, start)
-            .unwrap();
+fn a_limiter_that_resets_admits_a_flood_in_bounded_memory() {
+    let limiter = RateLimiter::<SlidingWindow>::new(4, WhenFull::Reset);
+    for key in 0..100 {
+        assert_eq!(limiter.admit(key, &TEN_PER_MINUTE, at_second(0)), Ok(()));
+        assert!(limiter.counters.lock().len() <= 4);
     }
-    limit
-        .admit(&workspace("one-more"), None, 1, start)
-        .unwrap_err();
-    let later = start + Duration::from_secs(2);
-    limit.admit(&workspace("one-more"), None, 1, later).unwrap();
-    assert_eq!(limit.buckets.lock().len(), 1);
 }

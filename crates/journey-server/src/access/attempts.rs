@@ -1,63 +1,48 @@
 //! Limits the attempts to sign in, and the requests for a password reset.
 
-use std::collections::HashMap;
-use std::hash::{BuildHasher as _, RandomState};
-
+use journey_node::rate_limit::{RateLimiter, SlidingWindow, WhenFull, WindowLimit};
 use journey_types::{TimeSpan, Timestamp};
-use parking_lot::Mutex;
 
 use crate::limits::{ATTEMPT_COUNTERS_MAX, SIGN_IN_WINDOW};
 
 /// Counts attempts by email address. An unknown address is limited like a user's, so that a lockout
 /// does not reveal who is a user.
-#[derive(Debug, Default)]
-pub(super) struct Attempts {
-    hasher: RandomState,
-    /// By the hash of the address.
-    windows: Mutex<HashMap<u64, Window>>,
-}
-
 #[derive(Debug)]
-struct Window {
-    start: Timestamp,
-    n_attempts: u32,
-    is_user: bool,
+pub(super) struct Attempts {
+    limit: WindowLimit,
+    users: RateLimiter<SlidingWindow>,
+    /// Separate from the users, so that a flood of addresses cannot end the lockout of a user.
+    unknown_addresses: RateLimiter<SlidingWindow>,
 }
 
 impl Attempts {
-    /// Counts an attempt. Beyond `n_max`, returns the time until the next one is allowed.
-    pub(super) fn count(
-        &self,
-        (email, is_user): (&str, bool),
-        n_max: u32,
-        now: Timestamp,
-    ) -> Result<(), TimeSpan> {
-        let is_open = |it: &Window| now < it.start.plus(SIGN_IN_WINDOW);
-        let mut windows = self.windows.lock();
-        if windows.len() >= ATTEMPT_COUNTERS_MAX {
-            windows.retain(|_, it| is_open(it));
-            // A flood of addresses must not end the lockout of a user.
-            if windows.len() >= ATTEMPT_COUNTERS_MAX / 2 {
-                windows.retain(|_, it| it.is_user);
-            }
+    /// Allows each address `n_max` attempts within [`SIGN_IN_WINDOW`].
+    pub(super) fn new(n_max: usize) -> Self {
+        Self {
+            limit: WindowLimit {
+                n_max,
+                period: SIGN_IN_WINDOW,
+            },
+            users: RateLimiter::new(ATTEMPT_COUNTERS_MAX, WhenFull::Reject),
+            unknown_addresses: RateLimiter::new(ATTEMPT_COUNTERS_MAX, WhenFull::Reset),
         }
-        let key = self.hasher.hash_one(email);
-        let open = windows.remove(&key).filter(is_open);
-        let window = windows.entry(key).or_insert(open.unwrap_or(Window {
-            start: now,
-            n_attempts: 0,
-            is_user,
-        }));
-        if window.n_attempts >= n_max {
-            return Err(window.start.plus(SIGN_IN_WINDOW).since(now));
-        }
-        window.n_attempts += 1;
-        Ok(())
+    }
+
+    /// Counts an attempt. Beyond the limit, returns the time until the next one is allowed.
+    pub(super) fn count(&self, email: &str, is_user: bool, now: Timestamp) -> Result<(), TimeSpan> {
+        let limiter = if is_user {
+            &self.users
+        } else {
+            &self.unknown_addresses
+        };
+        limiter
+            .admit(email, &[self.limit], now)
+            .map_err(|reached| reached.retry_after)
     }
 
     /// Forgets the attempts of a user who has been authenticated.
     pub(super) fn clear(&self, email: &str) {
-        self.windows.lock().remove(&self.hasher.hash_one(email));
+        self.users.clear(email);
     }
 }
 
@@ -67,17 +52,17 @@ mod tests {
 
     #[test]
     fn a_lockout_ends_with_its_window_and_unknown_addresses_cause_none_for_a_user() {
-        let (attempts, start) = (Attempts::default(), Timestamp::EPOCH);
+        let (attempts, start) = (Attempts::new(2), Timestamp::EPOCH);
         for number in 0..5_000 {
-            attempts.count((&format!("{number}"), false), 2, start).ok();
+            attempts.count(&format!("{number}"), false, start).ok();
         }
-        let stranger = attempts.count(("bob", false), 2, start);
+        let stranger = attempts.count("bob", false, start);
         assert_eq!(
             stranger,
             Ok(()),
             "a lockout would reveal that bob is no user"
         );
-        let count = |now| attempts.count(("ann", true), 2, now);
+        let count = |now| attempts.count("ann", true, now);
         let expected = [Ok(()), Ok(()), Err(SIGN_IN_WINDOW)];
         assert_eq!([start; 3].map(count), expected);
         assert_eq!([start.plus(SIGN_IN_WINDOW); 3].map(count), expected);
@@ -86,16 +71,12 @@ mod tests {
     }
 
     #[test]
-    fn a_flood_of_addresses_takes_bounded_memory_and_ends_no_lockout_of_a_user() {
-        let (attempts, now) = (Attempts::default(), Timestamp::EPOCH);
-        assert_eq!(attempts.count(("ann", true), 1, now), Ok(()));
+    fn a_flood_of_addresses_ends_no_lockout_of_a_user() {
+        let (attempts, now) = (Attempts::new(1), Timestamp::EPOCH);
+        assert_eq!(attempts.count("ann", true, now), Ok(()));
         for number in 0..=ATTEMPT_COUNTERS_MAX {
-            assert_eq!(
-                attempts.count((&format!("{number}"), false), 1, now),
-                Ok(())
-            );
+            assert_eq!(attempts.count(&format!("{number}"), false, now), Ok(()));
         }
-        assert!(attempts.windows.lock().len() <= ATTEMPT_COUNTERS_MAX);
-        assert_eq!(attempts.count(("ann", true), 1, now), Err(SIGN_IN_WINDOW));
+        assert_eq!(attempts.count("ann", true, now), Err(SIGN_IN_WINDOW));
     }
 }

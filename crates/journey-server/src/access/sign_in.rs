@@ -35,8 +35,8 @@ impl SignIns {
         Self {
             node,
             passwords: Passwords::new(),
-            attempts: Attempts::default(),
-            resets: Attempts::default(),
+            attempts: Attempts::new(SIGN_IN_ATTEMPTS_MAX),
+            resets: Attempts::new(RESET_EMAILS_MAX),
         }
     }
 
@@ -44,7 +44,7 @@ impl SignIns {
     /// attempts cannot exceed the limit.
     async fn authenticate(&self, email: &str, password: &str) -> Result<Option<User>, ServerError> {
         let (user, now) = (self.node.access().tokens().user(email), self.node.now());
-        let counted = (self.attempts).count((email, user.is_some()), SIGN_IN_ATTEMPTS_MAX, now);
+        let counted = self.attempts.count(email, user.is_some(), now);
         counted.map_err(|wait| {
             let minutes = wait.ms() / 60_000 + 1;
             let reason = format!("too many attempts; try again in {minutes} min");
@@ -95,8 +95,7 @@ impl SignIns {
         let node = Arc::clone(&self.node);
         let can_send = password_links::route(&node).is_ok();
         let user = node.access().tokens().user(&normalized(email));
-        let count =
-            |user: &User| (self.resets).count((&user.email, true), RESET_EMAILS_MAX, node.now());
+        let count = |user: &User| self.resets.count(&user.email, true, node.now());
         if let Some(user) = user.filter(|user| can_send && count(user).is_ok()) {
             tokio::spawn(async move {
                 if let Err(reason) = send_reset(&node, &user).await {
