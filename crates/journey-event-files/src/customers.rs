@@ -102,10 +102,6 @@ impl Rows for ImportRows<'_> {
     fn row_end(&self, text: &str) -> RowEnd {
         self.table.borrow().row_end(text)
     }
-
-    fn encoding(&self) -> Option<&'static Encoding> {
-        None
-    }
 }
 
 struct ListRows {
@@ -124,9 +120,5 @@ impl Rows for ListRows {
 
     fn row_end(&self, text: &str) -> RowEnd {
         self.reader.row_end(text)
-    }
-
-    fn encoding(&self) -> Option<&'static Encoding> {
-        None
     }
 }

@@ -10,7 +10,9 @@
 //! ```
 //!
 //! Entry points: [`read_events`], [`read_customers`], [`read_import_list`] and [`read_send_log`].
+//! [`read_text`] reads any other text file, such as a document.
 
+mod encoding;
 mod input_file;
 
 mod events;
@@ -31,6 +33,7 @@ mod window;
 mod xes;
 
 pub use customers::{Listed, read_customers, read_import_list};
+pub use encoding::{decode_text, read_text};
 pub use error::ReadError;
 pub use events::{BadLine, read_events, read_events_with_defaults};
 pub use format::{LineFormat, MapError};

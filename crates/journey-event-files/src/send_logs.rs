@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use encoding_rs::Encoding;
 use journey_model::{LineProblem, RowEnd};
 
 use crate::error::ReadError;
@@ -60,10 +59,6 @@ impl Rows for LogRows {
     fn row_end(&self, text: &str) -> RowEnd {
         let reader = self.reader.as_ref();
         reader.map_or(RowEnd::Beyond, |it| it.row_end(text))
-    }
-
-    fn encoding(&self) -> Option<&'static Encoding> {
-        None
     }
 }
 

@@ -31,7 +31,9 @@ pub(crate) trait Rows {
     /// Finds the end of the first row in `text`.
     fn row_end(&self, text: &str) -> RowEnd;
     /// The declared encoding for text that is not Unicode, if any.
-    fn encoding(&self) -> Option<&'static Encoding>;
+    fn encoding(&self) -> Option<&'static Encoding> {
+        None
+    }
 }
 
 /// The kind of a text.
@@ -47,10 +49,6 @@ pub(crate) struct Texts<R> {
     /// The row splitter, if the file may contain a table.
     rows: Option<R>,
     is_format_detected: bool,
-    /// Whether the encoding is known. The first non-ASCII bytes decide it.
-    is_encoding_known: bool,
-    /// The encoding of the rows, if it is not UTF-8. Reported once as a warning.
-    encoding: Option<&'static Encoding>,
     /// The start line of the open JSON array, and whether it has yielded a value.
     list: Option<(u64, bool)>,
 }
@@ -64,8 +62,6 @@ impl<R: Rows> Texts<R> {
             window,
             rows,
             is_format_detected: false,
-            is_encoding_known: false,
-            encoding: None,
             list: None,
         }
     }
@@ -76,7 +72,7 @@ impl<R: Rows> Texts<R> {
 
     /// The encoding of the rows, if it is not a Unicode encoding.
     pub(crate) const fn encoding(&self) -> Option<&'static Encoding> {
-        self.encoding
+        self.window.legacy_encoding()
     }
 
     /// Passes each text and the row splitter to `on_text`, until it returns an error.

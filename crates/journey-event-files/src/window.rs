@@ -4,12 +4,11 @@
 use std::io::{self, Cursor, Read};
 use std::sync::Arc;
 
-use chardetng::EncodingDetector;
-use encoding_rs::{Encoding, UTF_16BE, UTF_16LE};
-use encoding_rs_io::DecodeReaderBytesBuilder;
+use encoding_rs::Encoding;
 use flate2::read::MultiGzDecoder;
 use journey_model::{LineProblem, n_line_ends};
 
+use crate::encoding::{FailingReader, TextReader};
 use crate::error::ReadError;
 use crate::input_file::InputFile;
 
@@ -41,9 +40,6 @@ const BINARY_FORMATS: [(&[u8], &str); 6] = [
         "an old Excel file; save it as CSV",
     ),
 ];
-/// The byte order marks of UTF-16. Without a mark, UTF-16 is detected by the zero in every other
-/// byte of the first characters.
-const UTF_16: [(&[u8], &Encoding); 2] = [(&[0xff, 0xfe], UTF_16LE), (&[0xfe, 0xff], UTF_16BE)];
 /// The number of bytes needed to detect the file type.
 const SNIFFED_SIZE_BYTES: usize = 4;
 
@@ -59,7 +55,7 @@ enum End {
 /// The buffered text that is not consumed yet, and its start line.
 pub(crate) struct Window {
     name: Arc<str>,
-    reader: Box<dyn Read>,
+    reader: TextReader,
     is_gzip: bool,
     bytes: Vec<u8>,
     /// The offset of the first unconsumed byte.
@@ -93,6 +89,8 @@ impl Window {
         }
         let kind = if is_gzip && start.starts_with(GZIP_MAGIC) {
             Some("gzip inside gzip; decompress it once (gunzip)")
+        } else if let [1..=255, 0, 1..=255, 0] | [0, 1..=255, 0, 1..=255] = start[..] {
+            Some("binary, or UTF-16 without a byte order mark; save it as UTF-8")
         } else {
             let mut kinds = BINARY_FORMATS.into_iter();
             let found = kinds.find(|(magic, _)| start.starts_with(magic));
@@ -101,31 +99,15 @@ impl Window {
         if let Some(kind) = kind {
             return Err(ReadError::NoText { file: name, kind });
         }
-        let utf_16 = UTF_16.into_iter().find(|(mark, _)| start.starts_with(mark));
-        let encoding = match (utf_16, start.as_slice()) {
-            (Some((_, encoding)), _) => Some(encoding),
-            (None, [1..=255, 0, 1..=255, 0]) => Some(UTF_16LE),
-            (None, [0, 1..=255, 0, 1..=255]) => Some(UTF_16BE),
-            (None, _) => None,
-        };
-        let mut window = Self {
+        Ok(Self {
             name,
-            reader: match encoding {
-                Some(encoding) => decoded(reader, encoding),
-                None => reader,
-            },
+            reader: TextReader::new(reader),
             is_gzip,
             bytes: Vec::new(),
             start: 0,
             line: 1,
             end: None,
-        };
-        window.fill(SNIFFED_SIZE_BYTES)?;
-        // A byte order mark is not part of the first line.
-        if window.bytes().starts_with("\u{feff}".as_bytes()) {
-            window.start += "\u{feff}".len();
-        }
-        Ok(window)
+        })
     }
 
     /// The buffered bytes that are not consumed yet.
@@ -205,39 +187,22 @@ impl Window {
         Ok(())
     }
 
-    /// Decodes all unconsumed input with the declared encoding, or else with one guessed from the
-    /// buffered bytes. Returns the encoding.
-    pub(crate) fn decode(&mut self, declared: Option<&'static Encoding>) -> &'static Encoding {
-        let encoding = declared.unwrap_or_else(|| {
-            let mut detector = EncodingDetector::new(chardetng::Iso2022JpDetection::Allow);
-            detector.feed(self.bytes(), self.is_at_end());
-            detector.guess(None, chardetng::Utf8Detection::Deny)
-        });
-        let buffered = self.bytes.split_off(self.start);
+    /// Reads all unconsumed text that is not UTF-8 in the declared encoding, or else in a detected
+    /// one. The window is empty afterwards.
+    pub(crate) fn allow_legacy_encoding(&mut self, declared: Option<&'static Encoding>) {
+        let unread = self.bytes.split_off(self.start);
         self.bytes.clear();
         self.start = 0;
-        let rest: Box<dyn Read> = match self.end.take() {
-            None => std::mem::replace(&mut self.reader, Box::new(io::empty())),
-            Some(End::OfFile) => Box::new(io::empty()),
-            Some(End::Damaged(error)) => Box::new(FailingReader(Some(error))),
+        let failure = match self.end.take() {
+            Some(End::Damaged(error)) => Some(error),
+            Some(End::OfFile) | None => None,
         };
-        self.reader = decoded(Box::new(Cursor::new(buffered).chain(rest)), encoding);
-        encoding
+        self.reader.allow_legacy_encoding(declared, unread, failure);
     }
-}
 
-/// Transcodes a reader to UTF-8.
-fn decoded(reader: Box<dyn Read>, encoding: &'static Encoding) -> Box<dyn Read> {
-    let mut builder = DecodeReaderBytesBuilder::new();
-    Box::new(builder.encoding(Some(encoding)).build(reader))
-}
-
-/// A reader that fails once.
-struct FailingReader(Option<io::Error>);
-
-impl Read for FailingReader {
-    fn read(&mut self, _: &mut [u8]) -> io::Result<usize> {
-        self.0.take().map_or(Ok(0), Err)
+    /// The encoding of the file, if it is not UTF-8 or UTF-16.
+    pub(crate) const fn legacy_encoding(&self) -> Option<&'static Encoding> {
+        self.reader.legacy_encoding()
     }
 }
 

@@ -59,7 +59,7 @@ pub(crate) fn read<E: From<ReadError>>(
     defaults: &LineDefaults,
     mut on_event: impl FnMut(u64, Result<CustomerEvent, LineProblem>) -> Result<(), E>,
 ) -> Result<Vec<Remark>, E> {
-    let mut elements = Elements::new(window);
+    let mut elements = Elements::new(window)?;
     while let Some(root) = elements.next_child() {
         if root.tag != Tag::Log {
             let message = "the file is XML but not XES: its root element must be `log`";

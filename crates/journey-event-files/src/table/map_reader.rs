@@ -38,7 +38,6 @@ impl MapReader {
     /// Detects the layout from the start of the table. `text` begins at `first_line`, and a longer
     /// sample improves detection. No rows are consumed.
     pub fn look_at(&mut self, text: &str, first_line: u64) {
-        let text = without_mark(text, first_line);
         let map = &*self.map;
         let wanted = Wanted {
             delimiter: map.delimiter,
@@ -125,7 +124,7 @@ impl MapReader {
         if self.layout.is_none() {
             self.look_at(row, place.line);
         }
-        let row = without_line_end(without_mark(row, place.line));
+        let row = without_line_end(row);
         let delimiter = self.delimiter();
         let Some(layout) = &self.layout else {
             return Ok(None);
@@ -226,12 +225,6 @@ fn check_number(row: &Row<'_>) -> Result<(), LineProblem> {
         row.columns.len()
     );
     Err(LineProblem::new("bad_columns", message))
-}
-
-/// Strips the byte order mark, which is not part of the first column.
-fn without_mark(text: &str, first_line: u64) -> &str {
-    let unmarked = text.strip_prefix('\u{feff}').filter(|_| first_line == 1);
-    unmarked.unwrap_or(text)
 }
 
 fn without_line_end(row: &str) -> &str {

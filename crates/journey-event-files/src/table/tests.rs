@@ -84,7 +84,7 @@ fn whitespace_files_are_read_by_column_numbers() {
 
 #[test]
 fn delimited_files_are_read_by_header_names() {
-    let lines = "\u{feff}order;customer;when;event;channel;note;paid;due\no1;c1;05/07/2026 09:30;paid;web;\"a \"\"b\"\"; c\";TRUE;2026-08-01T00:00:00Z\no2;c1;05/01/2026 09:30;sent;;;;\n";
+    let lines = "order;customer;when;event;channel;note;paid;due\no1;c1;05/07/2026 09:30;paid;web;\"a \"\"b\"\"; c\";TRUE;2026-08-01T00:00:00Z\no2;c1;05/01/2026 09:30;sent;;;;\n";
     assert_eq!(
         read(SHOP, lines),
         [

@@ -3,7 +3,7 @@
 use encoding_rs::{Encoding, SHIFT_JIS, WINDOWS_1250, WINDOWS_1251, WINDOWS_1252};
 
 use super::{event, gzip, json_lines, mapped, test_file};
-use crate::{Listed, ReadError, read_customers, read_events};
+use crate::{Listed, ReadError, decode_text, read_customers, read_events};
 
 const ORDERS: &str = r#"
 map: orders
@@ -53,8 +53,6 @@ fn tables_are_read_in_any_usual_encoding() {
         format!("\u{feff}{text}").into_bytes(),
         utf_16(&format!("\u{feff}{text}"), u16::to_le_bytes),
         utf_16(&format!("\u{feff}{text}"), u16::to_be_bytes),
-        utf_16(text, u16::to_le_bytes),
-        utf_16(text, u16::to_be_bytes),
         encoded(text, WINDOWS_1252),
         gzip(encoded(text, WINDOWS_1252)),
         text.replace('\n', "\r\n").into_bytes(),
@@ -70,6 +68,41 @@ fn tables_are_read_in_any_usual_encoding() {
         let text = format!("Kundin;day;Stadt\nann;2026-01-05;{city}\n");
         assert_eq!(orders(&encoded(&text, encoding)), [format!("2 ann {city}")]);
     }
+}
+
+#[test]
+fn utf_16_without_a_byte_order_mark_is_rejected() {
+    for to_bytes in [u16::to_le_bytes, u16::to_be_bytes] {
+        let file = test_file(utf_16("customer_id\nann\n", to_bytes));
+        let error = read_customers::<ReadError>(&file.input, |_, _| Ok(())).unwrap_err();
+        let expected = "UTF-16 without a byte order mark; save it as UTF-8";
+        assert!(error.to_string().ends_with(expected), "{error}");
+    }
+}
+
+#[test]
+fn a_damaged_byte_in_a_utf_8_table_affects_only_its_line() {
+    let mut content = "Kundin;day;Stadt\nann;2026-01-05;Köln\n"
+        .as_bytes()
+        .to_vec();
+    content.extend(b"ben;2026-01-05;M\xc3\n");
+    let problem = "3: not_utf8: the line is not UTF-8 text; convert the file (iconv -t UTF-8)";
+    assert_eq!(orders(&content), ["2 ann Köln", problem]);
+}
+
+#[test]
+fn a_document_is_utf_8_or_has_a_byte_order_mark() {
+    let marked = "\u{feff}title: café";
+    for content in [
+        "title: café".into(),
+        marked.into(),
+        utf_16(marked, u16::to_le_bytes),
+        utf_16(marked, u16::to_be_bytes),
+    ] {
+        assert_eq!(decode_text(&content).unwrap(), "title: café");
+    }
+    let error = decode_text(&encoded("title: café", WINDOWS_1252)).unwrap_err();
+    assert!(error.to_string().ends_with("save it as UTF-8"), "{error}");
 }
 
 #[test]

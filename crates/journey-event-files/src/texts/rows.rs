@@ -1,4 +1,4 @@
-//! Finds table rows and detects their encoding.
+//! Finds table rows.
 
 use std::borrow::Cow;
 
@@ -16,23 +16,16 @@ impl<R: Rows> Texts<R> {
     pub(super) fn find_row(&mut self) -> Result<Found, ReadError> {
         if !self.is_format_detected {
             self.is_format_detected = true;
-            self.window.fill(SAMPLE_SIZE_BYTES)?;
-            self.detect_encoding(self.window.bytes().len())?;
+            let declared = self.rows.as_ref().and_then(Rows::encoding);
+            self.window.allow_legacy_encoding(declared);
             self.window.fill(SAMPLE_SIZE_BYTES)?;
             if let Some(rows) = &mut self.rows {
                 rows.detect_format(valid_utf8_prefix(self.window.bytes()), self.window.line())?;
             }
         }
-        let Some(mut line_end) = self.line()? else {
+        let Some(line_end) = self.line()? else {
             return Ok(Found::TooLong);
         };
-        if !self.is_encoding_known {
-            self.detect_encoding(line_end)?;
-            line_end = match self.line()? {
-                Some(line_end) => line_end,
-                None => return Ok(Found::TooLong),
-            };
-        }
         if valid_utf8_prefix(&self.window.bytes()[..line_end]).len() < line_end {
             return Ok(Found::Text(Kind::Row, line_end));
         }
@@ -56,26 +49,6 @@ impl<R: Rows> Texts<R> {
             self.window.fill(reach * 2)?;
             reach = (reach * 2).min(self.window.bytes().len());
         }
-    }
-
-    /// Detects the encoding at the first non-ASCII bytes, because ASCII fits every encoding.
-    fn detect_encoding(&mut self, n_bytes: usize) -> Result<(), ReadError> {
-        let bytes = &self.window.bytes()[..n_bytes];
-        if bytes.is_ascii() {
-            return Ok(());
-        }
-        self.is_encoding_known = true;
-        let text = valid_utf8_prefix(bytes);
-        // A UTF-8 character has up to four bytes, and may be cut off here.
-        let is_utf_8 =
-            !text.is_ascii() || (bytes.len() - text.len() < 4 && !self.window.is_at_end());
-        if !is_utf_8 {
-            self.window.fill(SAMPLE_SIZE_BYTES)?;
-            let declared = self.rows.as_ref().and_then(Rows::encoding);
-            self.encoding = Some(self.window.decode(declared));
-            self.window.fill(1)?;
-        }
-        Ok(())
     }
 }
 

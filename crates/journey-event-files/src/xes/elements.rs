@@ -54,16 +54,16 @@ pub(super) struct Elements {
 }
 
 impl Elements {
-    pub(super) fn new(window: Window) -> Self {
-        let mut reader = Reader::from_reader(XmlText::new(window));
+    pub(super) fn new(window: Window) -> Result<Self, ReadError> {
+        let mut reader = Reader::from_reader(XmlText::new(window)?);
         reader.config_mut().expand_empty_elements = true;
-        Self {
+        Ok(Self {
             reader,
             buffer: Vec::new(),
             depth: 0,
             problem: None,
             has_skipped_nested: false,
-        }
+        })
     }
 
     /// Enters the next child of the current element. After the last one, leaves the current element
@@ -80,12 +80,6 @@ impl Elements {
                 Ok(Event::End(_)) => {
                     self.depth = self.depth.saturating_sub(1);
                     return None;
-                }
-                Ok(Event::Decl(declaration)) => {
-                    let label = declaration.encoding().and_then(Result::ok);
-                    let encoding = label.and_then(|it| Encoding::for_label(it.as_bytes()));
-                    self.reader.get_mut().declared = encoding;
-                    continue;
                 }
                 Ok(Event::Eof) if self.depth == 0 => return None,
                 Ok(Event::Eof) => "the file ends before `</log>`".to_owned(),
@@ -124,8 +118,8 @@ impl Elements {
     }
 
     /// The encoding, if the file is not UTF-8 and declares no other.
-    pub(super) const fn guessed_encoding(&self) -> Option<&'static Encoding> {
-        self.reader.get_ref().guessed
+    pub(super) fn guessed_encoding(&self) -> Option<&'static Encoding> {
+        self.reader.get_ref().guessed_encoding()
     }
 
     /// The problem that ended the read early, with its line.
