@@ -205,7 +205,7 @@ impl InboundWebhookConfig {
         let path = self.secret_file.as_ref();
         let path = path.ok_or("set `secret-file` to the path of the file with the secret")?;
         // The error omits the path, which can be a secret that was pasted by mistake.
-        let secrets = std::fs::read_to_string(path).map_err(|error| {
+        let secrets = journey_event_files::read_text(path).map_err(|error| {
             format!("`secret-file` cannot be read: {error}; set it to the path of a text file")
         })?;
         let verifier = Verifier::new(scheme, &secrets, tolerance.duration());

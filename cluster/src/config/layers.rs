@@ -48,10 +48,11 @@ pub(crate) fn load(layers: Layers) -> Result<Config, ConfigError> {
     // The file is checked alone first, so that its own mistakes are reported with their line.
     if let Some(path) = &layers.file {
         let origin = path.display().to_string();
-        let text = std::fs::read_to_string(path).map_err(|source| ConfigError::Unreadable {
-            path: path.clone(),
-            source,
-        })?;
+        let text =
+            journey_event_files::read_text(path).map_err(|source| ConfigError::Unreadable {
+                path: path.clone(),
+                source,
+            })?;
         toml::from_str::<Config>(&text).map_err(|error| malformed_file(&origin, &text, &error))?;
     }
     for (name, value) in layers.environment {
@@ -159,7 +160,7 @@ fn suggestion(message: &str) -> Option<&str> {
 }
 
 fn read(path: &Path) -> Result<Table, ConfigError> {
-    let text = std::fs::read_to_string(path).map_err(|source| ConfigError::Unreadable {
+    let text = journey_event_files::read_text(path).map_err(|source| ConfigError::Unreadable {
         path: path.to_path_buf(),
         source,
     })?;

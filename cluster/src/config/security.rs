@@ -120,7 +120,7 @@ impl AuthConfig {
         let Some(path) = &self.admin_token_file else {
             return Ok((AccessRules::default(), Vec::new()));
         };
-        let text = std::fs::read_to_string(path);
+        let text = journey_event_files::read_text(path);
         let text = text.map_err(|source| ConfigError::UnreadableToken {
             path: path.clone(),
             source,

@@ -100,7 +100,7 @@ async fn set(
             continue;
         }
         let value = match value.strip_prefix('@') {
-            Some(path) => std::fs::read_to_string(path)
+            Some(path) => journey_event_files::read_text(path.as_ref())
                 .with_context(|| format!("cannot read the file for `{key}`"))?,
             None => value.to_owned(),
         };

@@ -63,7 +63,7 @@ impl Contexts {
                 Err(_) => PathBuf::new(),
             },
         };
-        let text = match std::fs::read_to_string(&path) {
+        let text = match journey_event_files::read_text(&path) {
             Ok(text) => text,
             Err(error) if error.kind() == ErrorKind::NotFound => String::new(),
             // A service may run with the home directory of somebody else: it has no contexts there.

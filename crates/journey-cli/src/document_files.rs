@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use journey_client::wire::SourceFile;
+use journey_event_files::read_text;
 use journey_model::Source;
 
 /// Files of one directory tree that are read at most: more is a mistaken path, such as a home
@@ -24,30 +25,13 @@ pub(crate) fn read(paths: &[PathBuf]) -> anyhow::Result<Vec<SourceFile>> {
     files
         .into_iter()
         .map(|path| {
-            let bytes = std::fs::read(&path).map_err(anyhow::Error::from);
-            let text = bytes.and_then(text_of);
-            let text = text.with_context(|| format!("reading {}", path.display()))?;
+            let text = read_text(&path).with_context(|| format!("reading {}", path.display()))?;
             Ok(SourceFile {
                 name: path.display().to_string(),
                 text,
             })
         })
         .collect()
-}
-
-const NO_UTF8: &str = "stream did not contain valid UTF-8; save the file as UTF-8";
-
-/// The text of a file: UTF-8, or UTF-16 as some editors of Windows save it, with its mark in front.
-pub(crate) fn text_of(bytes: Vec<u8>) -> anyhow::Result<String> {
-    let to_unit: fn([u8; 2]) -> u16 = match bytes.get(..2) {
-        Some([0xff, 0xfe]) => u16::from_le_bytes,
-        Some([0xfe, 0xff]) => u16::from_be_bytes,
-        _ => return String::from_utf8(bytes).map_err(|_| anyhow::anyhow!(NO_UTF8)),
-    };
-    let (pairs, rest) = bytes[2..].as_chunks::<2>();
-    anyhow::ensure!(rest.is_empty(), NO_UTF8);
-    let units: Vec<u16> = pairs.iter().copied().map(to_unit).collect();
-    String::from_utf16(&units).map_err(|_| anyhow::anyhow!(NO_UTF8))
 }
 
 fn collect(path: &Path, named: bool, files: &mut Vec<PathBuf>) -> anyhow::Result<()> {

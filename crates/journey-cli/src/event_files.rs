@@ -22,7 +22,7 @@ pub(crate) fn line_format(map: Option<&Path>, workspace: &str) -> anyhow::Result
         return Ok(LineFormat::json(workspace));
     };
     let name = path.display().to_string();
-    let text = std::fs::read_to_string(path);
+    let text = journey_event_files::read_text(path);
     let text = text.with_context(|| format!("reading the map {name}"))?;
     let (format, warnings) = LineFormat::mapped(workspace, &Source { name, text })?;
     if !warnings.is_empty() {

@@ -9,6 +9,7 @@ use std::process::ExitCode;
 
 use anyhow::Context as _;
 use journey_client::wire;
+use journey_event_files::decode_text;
 use journey_migrate::limits::EXPORT_SIZE_BYTES_MAX;
 use journey_migrate::{Campaign, CampaignProblem, Dialect, Export, Problem, Translation};
 use journey_migrate::{detect, translate, translate_campaigns};
@@ -16,7 +17,6 @@ use journey_types::WorkspaceId;
 use serde_json::json;
 
 use crate::arguments::MigrateCommand;
-use crate::document_files::text_of;
 use crate::nodes::Nodes;
 use crate::output::{Output, counted, remark};
 
@@ -66,10 +66,10 @@ fn read(path: &Path) -> anyhow::Result<String> {
         if start.read_to_end(&mut bytes)? > EXPORT_SIZE_BYTES_MAX {
             anyhow::bail!("the file has more than {EXPORT_SIZE_BYTES_MAX} bytes; split it");
         }
-        text_of(bytes)
+        Ok(decode_text(&bytes)?)
     };
     let text = read().with_context(|| format!("reading {}", path.display()))?;
-    let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n");
+    let text = text.replace("\r\n", "\n");
     Ok(text.replace('\r', "\n"))
 }
 

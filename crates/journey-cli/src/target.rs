@@ -127,7 +127,7 @@ impl Credentials {
         let token = match (self.token, self.token_file) {
             (Some(token), _) => Some(token),
             (None, Some(path)) => {
-                let text = std::fs::read_to_string(&path);
+                let text = journey_event_files::read_text(&path);
                 let text = text.with_context(|| format!("reading {}", path.display()))?;
                 // A node's file may hold several, of which the first is shown.
                 let first = text.lines().map(str::trim).find(|line| !line.is_empty());

@@ -68,7 +68,8 @@ impl SourceConfig {
             return Some(LineFormat::json(workspace));
         };
         let name = path.display().to_string();
-        let text = std::fs::read_to_string(path).map_err(|it| format!("cannot read {name}: {it}"));
+        let text =
+            journey_event_files::read_text(path).map_err(|it| format!("cannot read {name}: {it}"));
         let map = Source::new(&name, noted(problems, "map-file", text)?);
         let (format, _) = noted(problems, "map-file", LineFormat::mapped(workspace, &map))?;
         if format.map().is_some_and(MapDocument::has_line_in_ids) {

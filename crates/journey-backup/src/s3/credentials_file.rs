@@ -11,7 +11,7 @@ use object_store::aws::AwsCredential;
 pub(super) fn parse(text: &str, profile: Option<&str>) -> Result<AwsCredential, String> {
     let mut profiles: BTreeMap<&str, BTreeMap<&str, &str>> = BTreeMap::new();
     let mut section = None;
-    for line in text.trim_start_matches('\u{feff}').lines().map(str::trim) {
+    for line in text.lines().map(str::trim) {
         if let Some((name, _)) = line.strip_prefix('[').and_then(|it| it.split_once(']')) {
             section = Some(name.trim().trim_start_matches("profile "));
         } else if let Some((key, value)) = line.split_once('=')

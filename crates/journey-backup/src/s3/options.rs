@@ -170,7 +170,7 @@ impl S3Options {
             )
         })?;
         let profile = (self.profile.as_deref()).or_else(|| self.variable("AWS_PROFILE"));
-        std::fs::read_to_string(&path)
+        journey_event_files::read_text(&path)
             .map_err(|error| format!("cannot be read: {error}"))
             .and_then(|text| super::credentials_file::parse(&text, profile))
             .map_err(|reason| format!("{} {reason}", path.display()))

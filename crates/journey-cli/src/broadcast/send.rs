@@ -146,12 +146,7 @@ async fn message(arguments: &SendArguments, client: &Client) -> anyhow::Result<V
                 "subject",
                 arguments.subject.clone().unwrap_or_default().into(),
             ),
-            (
-                format,
-                body.trim_start_matches('\u{feff}')
-                    .replace("\r\n", "\n")
-                    .into(),
-            ),
+            (format, body.replace("\r\n", "\n").into()),
         ]);
         return Ok(Value::map([("variants", vec![variant].into())]));
     }

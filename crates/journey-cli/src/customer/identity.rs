@@ -105,7 +105,6 @@ fn tell(person: &wire::Person, what: &str, output: Output) -> anyhow::Result<Exi
     Ok(ExitCode::SUCCESS)
 }
 
-/// Also as shells save it that write UTF-16.
 fn read(path: &Path) -> anyhow::Result<String> {
     let mut bytes = Vec::new();
     std::fs::File::open(path)?
@@ -115,14 +114,13 @@ fn read(path: &Path) -> anyhow::Result<String> {
         bytes.len() as u64 <= EXPORT_SIZE_BYTES_MAX,
         "the export exceeds the limit of {EXPORT_SIZE_BYTES_MAX} bytes"
     );
-    let (text, _, is_damaged) = encoding_rs::UTF_8.decode(&bytes);
-    anyhow::ensure!(!is_damaged, "the file is not UTF-8 or UTF-16 text");
+    let text = journey_event_files::decode_text(&bytes)?;
     anyhow::ensure!(
         text.trim_start().starts_with('{'),
         "the file is not an export from `journeyctl customer export`; to import a list of \
          customers, such as a CSV file, use `journeyctl customer import-list`"
     );
-    Ok(text.into_owned())
+    Ok(text)
 }
 
 pub(super) async fn export(

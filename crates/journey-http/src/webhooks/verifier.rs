@@ -100,10 +100,7 @@ impl Verifier {
         secrets: &str,
         tolerance: Duration,
     ) -> Result<Self, String> {
-        let lines = secrets
-            .trim_start_matches('\u{feff}')
-            .lines()
-            .map(str::trim);
+        let lines = secrets.lines().map(str::trim);
         let secrets: Vec<&str> = lines.filter(|line| !line.is_empty()).collect();
         if !(1..=WEBHOOK_SECRETS_MAX).contains(&secrets.len()) {
             return Err(format!(
