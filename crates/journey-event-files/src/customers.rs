@@ -79,7 +79,8 @@ pub fn read_import_list(
     Ok((plan.map_err(|it| no_table(it.to_string()))?, remarks))
 }
 
-fn remarks(file: &InputFile, guessed: Option<&'static Encoding>) -> Vec<Remark> {
+/// The warning about a list in a legacy encoding.
+pub(crate) fn remarks(file: &InputFile, guessed: Option<&'static Encoding>) -> Vec<Remark> {
     let remedy = "the encoding to UTF-8 where the list is saved";
     let remark = guessed.map(|encoding| Remark::encoding_guessed(file.name(), encoding, remedy));
     remark.into_iter().collect()

@@ -9,8 +9,8 @@
 //!                                └► XML elements ────────► traces ─────────────────────► events
 //! ```
 //!
-//! Entry points: [`read_events`], [`read_customers`], [`read_import_list`] and [`read_send_log`].
-//! [`read_text`] reads any other text file, such as a document.
+//! Entry points: [`read_events`], [`read_customers`], [`read_import_list`], [`read_send_log`] and
+//! [`read_table`]. [`read_text`] reads any other text file, such as a document.
 
 mod encoding;
 mod input_file;
@@ -20,6 +20,7 @@ mod format;
 
 mod customers;
 mod send_logs;
+mod table_rows;
 
 mod error;
 mod remark;
@@ -43,8 +44,9 @@ pub use send_logs::read_send_log;
 pub use sorter::{Sortable, Sorted, Sorter};
 pub use table::{
     CustomerListReader, ImportColumn, ImportDoubt, ImportKind, ImportMapping, ImportOptions,
-    ImportPlan, ImportRole, ImportScope, ImportTable, LoggedSend, MapReader, RowPlace,
+    ImportPlan, ImportRole, ImportScope, ImportTable, LoggedSend, MapReader, RowPlace, RowTest,
 };
+pub use table_rows::{TableRow, read_table};
 
 #[cfg(test)]
 mod tests;

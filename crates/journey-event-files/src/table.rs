@@ -10,6 +10,7 @@ mod layout;
 mod map_reader;
 mod row;
 mod send_log;
+mod start;
 
 pub use self::customer_list::CustomerListReader;
 pub use self::import::{
@@ -20,6 +21,8 @@ pub use self::map_reader::MapReader;
 pub use self::row::RowPlace;
 pub use self::send_log::LoggedSend;
 pub(crate) use self::send_log::SendLogReader;
+pub use self::start::RowTest;
+pub(crate) use self::start::TableStart;
 
 #[cfg(test)]
 mod tests;

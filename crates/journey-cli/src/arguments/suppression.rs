@@ -57,9 +57,12 @@ pub enum SuppressionCommand {
     },
     /// Add the addresses in a file, such as an export from an email provider.
     ///
-    /// The file has one address per line, or is CSV with a header. The address column is named
+    /// The file has one address per line, or is CSV. In a header, the address column is named
     /// `email`, `address`, `recipient` or `phone`. The columns `reason`, `channel` and `created_at`
     /// are optional, and override the flags. Times without an offset are read as UTC.
+    ///
+    /// Without a header, only each row's email address is read, or else its phone number that starts
+    /// with `+`. Wildcards such as `*@example.com` are rejected.
     ///
     /// Invalid lines are reported by number and skipped; the exit code is then 1. It is safe to
     /// repeat an import.

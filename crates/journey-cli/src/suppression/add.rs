@@ -6,6 +6,7 @@ use std::process::ExitCode;
 use anyhow::Context as _;
 use futures::{StreamExt as _, stream};
 use journey_client::{timestamp_to_wire, wire};
+use journey_event_files::InputFile;
 use serde_json::json;
 
 use super::calls::{BATCH_SIZE, BATCHES_AT_ONCE, Calls};
@@ -35,8 +36,11 @@ pub(super) async fn import(
     defaults: &SuppressionDefaults,
     output: Output,
 ) -> anyhow::Result<ExitCode> {
-    let (name, text) = list_file::read(path)?;
-    let list = list_file::parse(&text);
+    let file = InputFile::at(path);
+    let (name, list) = (file.name(), list_file::read(&file)?);
+    for warning in &list.remarks {
+        remark(warning);
+    }
     for (line, message) in list.warnings.iter().chain(&list.errors) {
         remark(format_args!("{name}:{line}: {message}"));
     }

@@ -3,20 +3,25 @@
 //! An unreadable reason or time is a warning and not an error, because the address must be
 //! suppressed anyway.
 
-mod rows;
-mod text;
 mod values;
 
 use journey_customer::Address;
+use journey_event_files::{InputFile, Remark, RowTest, TableRow, read_table};
 use journey_types::Timestamp;
 
-use self::rows::{Row, rows};
-pub(super) use self::text::read;
 use crate::arguments::SuppressionReason;
 
-/// Rows that are searched for the header. A title and a few notes may precede it.
-const ROWS_ABOVE_HEADER_MAX: usize = 50;
-const DELIMITERS: [char; 4] = [',', ';', '\t', '|'];
+/// The largest list, after decompression: several million addresses, held in memory.
+const LIST_SIZE_BYTES_MAX: usize = 256 * 1024 * 1024;
+/// Characters that separate values. No single address contains one.
+const SEPARATORS: [char; 5] = [',', ';', '|', '\t', ' '];
+
+/// Rows above a header are skipped, so a row that starts with an address ends the search for one. An
+/// address in a later column counts only without a header, because a title can name its author.
+const FIRST_ROW_TESTS: [RowTest; 2] = [
+    |cells| is_header(cells) || cells.first().is_some_and(|cell| is_address(cell)),
+    |cells| cells.iter().any(|cell| is_address(cell)),
+];
 
 /// Column names, as [`values::word`] writes them. An earlier name takes precedence.
 const ADDRESS_COLUMNS: [&str; 9] = [
@@ -60,95 +65,160 @@ pub(super) struct List {
     /// Lines that were skipped.
     pub(super) errors: Vec<(u64, String)>,
     pub(super) warnings: Vec<(u64, String)>,
+    /// Warnings about the whole file.
+    pub(super) remarks: Vec<Remark>,
 }
 
-pub(super) fn parse(text: &str) -> List {
-    match DELIMITERS.into_iter().find_map(|it| Header::find(text, it)) {
-        Some(header) if header.names.len() > 1 => parse_table(text, &header),
-        header => parse_lines(text, header.map_or(0, |it| it.line)),
-    }
-}
-
-struct Header {
-    line: u64,
-    delimiter: char,
-    names: Vec<String>,
-}
-
-impl Header {
-    fn find(text: &str, delimiter: char) -> Option<Self> {
-        // Rows above the header are skipped, so none of them may be an address.
-        let is_data = |row: &Row| {
-            let address = row.cells.first().and_then(|it| Address::new(it));
-            address.is_some_and(|it| it.is_email() && !it.as_str().contains(' '))
-        };
-        let rows = rows(text, delimiter).take(ROWS_ABOVE_HEADER_MAX);
-        let mut headers = rows.take_while(|row| !is_data(row)).map(|row| Self {
-            line: row.line,
-            delimiter,
-            names: row.cells.iter().map(|it| values::word(it)).collect(),
-        });
-        headers.find(|it| it.columns(&ADDRESS_COLUMNS).next().is_some())
-    }
-
-    /// The positions of the columns that have one of the names.
-    fn columns(&self, names: &[&str]) -> impl Iterator<Item = usize> {
-        let position = |name: &&str| self.names.iter().position(|it| it == name);
-        names.iter().filter_map(position)
-    }
-}
-
-fn parse_lines(text: &str, header_line: u64) -> List {
-    let lines = (1..).zip(text.lines()).filter(|(it, _)| *it > header_line);
-    let entries = lines.filter_map(|(line, text)| {
-        // Spreadsheets add quotes and empty columns.
-        let text = text.trim_matches(|it: char| it.is_whitespace() || DELIMITERS.contains(&it));
-        let unquoted = text.strip_prefix('"').and_then(|it| it.strip_suffix('"'));
-        let address = unquoted.unwrap_or(text).trim();
-        let is_comment = address.starts_with("```") || address.starts_with("# ");
-        (!address.is_empty() && !is_comment).then(|| Entry {
-            line,
-            address: address.to_owned(),
-            ..Entry::default()
-        })
-    });
-    List {
-        entries: entries.collect(),
-        ..List::default()
-    }
-}
-
-fn parse_table(text: &str, header: &Header) -> List {
+pub(super) fn read(file: &InputFile) -> anyhow::Result<List> {
     let mut list = List::default();
-    let mut address_columns = header.columns(&ADDRESS_COLUMNS);
-    let address = address_columns.next();
-    for ignored in address_columns {
-        let (number, name) = (ignored + 1, &header.names[ignored]);
-        let message = format!("warning: column {number} ({name}) is not imported");
-        list.warnings.push((header.line, message));
+    let mut columns: Option<Columns> = None;
+    let mut size_bytes = 0;
+    let remarks = read_table::<anyhow::Error>(file, &FIRST_ROW_TESTS, |line, row| {
+        size_bytes += row.as_ref().map_or(0, |row| row.text.len());
+        anyhow::ensure!(
+            size_bytes <= LIST_SIZE_BYTES_MAX,
+            "{} is larger than {} MiB; split it into several files",
+            file.name(),
+            LIST_SIZE_BYTES_MAX >> 20
+        );
+        match (row, &mut columns) {
+            (Err(problem), _) => list.errors.push((line, problem.to_string())),
+            (Ok(row), Some(columns)) => columns.read(line, &row, &mut list),
+            (Ok(header), None) if header.is_first && is_header(&header.cells) => {
+                // The rows so far were titles.
+                list = List::default();
+                columns = Columns::of(line, &header, &mut list);
+            }
+            (Ok(row), None) => read_without_header(line, &row, &mut list),
+        }
+        Ok(())
+    })?;
+    if let Some(columns) = columns {
+        let unknown = "is not bounced, complained or manual; the value of --reason is used";
+        list.warnings.extend(columns.reasons.warning(unknown));
+        let unknown =
+            "is not an unambiguous time such as 2026-01-05 09:30; the current time is used";
+        list.warnings.extend(columns.times.warning(unknown));
     }
-    let channel = header.columns(&["channel"]).next();
-    let mut reasons = OptionalColumn::new(header.columns(&REASON_COLUMNS).next());
-    let mut times = OptionalColumn::new(header.columns(&TIME_COLUMNS).next());
-    for row in rows(text, header.delimiter).filter(|it| it.line > header.line) {
-        let Some(address) = row.cell(address) else {
-            let message = "the address column is empty".to_owned();
-            list.errors.push((row.line, message));
-            continue;
+    Ok(List { remarks, ..list })
+}
+
+fn is_header(cells: &[String]) -> bool {
+    let names_addresses = |cell: &String| ADDRESS_COLUMNS.contains(&&*values::word(unquoted(cell)));
+    cells.iter().any(names_addresses) && !cells.iter().any(|cell| is_address(cell))
+}
+
+fn is_address(text: &str) -> bool {
+    is_email(text) || is_international_phone(text)
+}
+
+fn is_email(text: &str) -> bool {
+    Address::new(unquoted(text))
+        .is_some_and(|address| address.is_email() && !address.as_str().contains(SEPARATORS))
+}
+
+/// Without the `+`, a phone number cannot be told from an ID or a date.
+fn is_international_phone(text: &str) -> bool {
+    let text = unquoted(text);
+    text.starts_with('+') && Address::new(text).is_some_and(|address| address.is_phone())
+}
+
+/// Removes the quotes that remain around a value after a space, or around a whole line.
+fn unquoted(text: &str) -> &str {
+    let text = text.trim();
+    let inner = text
+        .strip_prefix('"')
+        .and_then(|rest| rest.strip_suffix('"'));
+    inner.unwrap_or(text).trim()
+}
+
+/// Reads a line that is an address, or a row that has exactly one. The node rejects any other line.
+fn read_without_header(line: u64, row: &TableRow<'_>, list: &mut List) {
+    // Spreadsheets add quotes and empty columns.
+    let mut address = unquoted(row.text.trim_matches(SEPARATORS));
+    if address.is_empty() || address.starts_with("```") || address.starts_with("# ") {
+        return;
+    }
+    if row.cells.len() > 1
+        && !is_address(address)
+        && let Some(cell) = only_address(&row.cells)
+    {
+        address = unquoted(cell);
+        if list.warnings.is_empty() {
+            let message = "warning: the file has no header, so only the addresses are imported";
+            list.warnings.push((line, message.to_owned()));
+        }
+    }
+    list.entries.push(Entry {
+        line,
+        address: address.to_owned(),
+        ..Entry::default()
+    });
+}
+
+/// The only email address of a row. If it has none, its only phone number.
+fn only_address(cells: &[String]) -> Option<&str> {
+    let mut found: Vec<&String> = cells.iter().filter(|cell| is_email(cell)).collect();
+    if found.is_empty() {
+        found.extend(cells.iter().filter(|cell| is_international_phone(cell)));
+    }
+    match found[..] {
+        [only] => Some(only),
+        _ => None,
+    }
+}
+
+/// The positions of the columns that a header names.
+struct Columns {
+    address: Option<usize>,
+    channel: Option<usize>,
+    reasons: OptionalColumn,
+    times: OptionalColumn,
+}
+
+impl Columns {
+    /// Returns `None` for a single column, whose lines need no splitting.
+    fn of(line: u64, header: &TableRow<'_>, list: &mut List) -> Option<Self> {
+        let names: Vec<String> = header
+            .cells
+            .iter()
+            .map(|cell| values::word(unquoted(cell)))
+            .collect();
+        let position = |wanted: &&str| names.iter().position(|name| name == wanted);
+        let mut address_columns = ADDRESS_COLUMNS.iter().filter_map(position);
+        let address = address_columns.next();
+        for ignored in address_columns {
+            let (number, name) = (ignored + 1, &names[ignored]);
+            let message = format!("warning: column {number} ({name}) is not imported");
+            list.warnings.push((line, message));
+        }
+        (names.len() > 1).then(|| Self {
+            address,
+            channel: position(&"channel"),
+            reasons: OptionalColumn::new(REASON_COLUMNS.iter().find_map(position)),
+            times: OptionalColumn::new(TIME_COLUMNS.iter().find_map(position)),
+        })
+    }
+
+    fn read(&mut self, line: u64, row: &TableRow<'_>, list: &mut List) {
+        let Some(address) = cell(row, self.address) else {
+            list.errors
+                .push((line, "the address column is empty".to_owned()));
+            return;
         };
         list.entries.push(Entry {
-            line: row.line,
+            line,
             address: address.to_owned(),
-            channel: row.cell(channel).map(str::to_owned),
-            reason: reasons.read(&row, values::reason),
-            since: times.read(&row, values::time),
+            channel: cell(row, self.channel).map(str::to_owned),
+            reason: self.reasons.read(line, row, values::reason),
+            since: self.times.read(line, row, values::time),
         });
     }
-    let unknown = "is not bounced, complained or manual; the value of --reason is used";
-    list.warnings.extend(reasons.warning(unknown));
-    let unknown = "is not an unambiguous time such as 2026-01-05 09:30; the current time is used";
-    list.warnings.extend(times.warning(unknown));
-    list
+}
+
+/// The value in a column, unless it is empty.
+fn cell<'r>(row: &'r TableRow<'_>, position: Option<usize>) -> Option<&'r str> {
+    Some(unquoted(row.cells.get(position?)?)).filter(|text| !text.is_empty())
 }
 
 /// A column whose unreadable values are summarized in one warning.
@@ -167,13 +237,18 @@ impl OptionalColumn {
         }
     }
 
-    fn read<T>(&mut self, row: &Row, parse: fn(&str) -> Option<T>) -> Option<T> {
-        let text = row.cell(self.position)?;
+    fn read<T>(
+        &mut self,
+        line: u64,
+        row: &TableRow<'_>,
+        parse: fn(&str) -> Option<T>,
+    ) -> Option<T> {
+        let text = cell(row, self.position)?;
         let value = parse(text);
         if value.is_none() {
             self.n_unreadable += 1;
             let first = &mut self.first_unreadable;
-            first.get_or_insert_with(|| (row.line, text.to_owned()));
+            first.get_or_insert_with(|| (line, text.to_owned()));
         }
         value
     }

@@ -10,9 +10,9 @@ use journey_model::map::{ColumnRef, DateOrder, DecimalMark, Delimiter, RowEnd, n
 use journey_types::nfc;
 
 /// Maximum rows to search for a header. Titles, dates and empty rows can precede a table.
-const ROWS_ABOVE_HEADER_MAX: usize = 50;
+pub(super) const ROWS_ABOVE_HEADER_MAX: usize = 50;
 /// Common column delimiters.
-const DELIMITERS: [char; 4] = [';', ',', '\t', '|'];
+pub(super) const DELIMITERS: [char; 4] = [';', ',', '\t', '|'];
 /// The prefix of Excel's delimiter declaration in the first line.
 const DELIMITER_LINE: &str = "sep=";
 
@@ -40,9 +40,9 @@ pub(super) struct Wanted<'w> {
 }
 
 /// A sample row for layout detection.
-struct Row {
-    line: u64,
-    columns: Vec<String>,
+pub(super) struct Row {
+    pub(super) line: u64,
+    pub(super) columns: Vec<String>,
 }
 
 impl Layout {
@@ -211,7 +211,7 @@ pub(super) fn loose(name: &str) -> String {
 }
 
 /// The delimiter that the first line declares, and the size of that line in bytes.
-fn named_delimiter(text: &str) -> (Option<Delimiter>, usize) {
+pub(super) fn named_delimiter(text: &str) -> (Option<Delimiter>, usize) {
     let line_end = journey_model::map::line_size_bytes(text.as_bytes()).unwrap_or(text.len());
     let line = text[..line_end].trim_end_matches(['\r', '\n']);
     let line = line.trim_matches('"');
@@ -228,7 +228,7 @@ fn named_delimiter(text: &str) -> (Option<Delimiter>, usize) {
 }
 
 /// The non-empty rows of a text that can be split into columns.
-fn rows(text: &str, first_line: u64, delimiter: Delimiter) -> impl Iterator<Item = Row> {
+pub(super) fn rows(text: &str, first_line: u64, delimiter: Delimiter) -> impl Iterator<Item = Row> {
     let (mut rest, mut line) = (text, first_line);
     std::iter::from_fn(move || {
         loop {

@@ -1,11 +1,12 @@
 //! Lists as providers and spreadsheets save them.
 
-use super::text::decode;
-use super::{parse, values};
+use journey_event_files::InputFile;
+
+use super::{read, values};
 
 /// One line for each entry, warning and error.
 fn check(bytes: impl Into<Vec<u8>>) -> Vec<String> {
-    let list = parse(&decode(bytes.into()).unwrap());
+    let list = read(&InputFile::in_memory("list.csv", bytes.into())).unwrap();
     let entries = list.entries.into_iter().map(|it| {
         let reason = it.reason.map(|it| format!("{it:?}"));
         let since = it.since.map(|it| it.to_string());
@@ -39,6 +40,39 @@ fn addresses_above_a_header_are_not_skipped() {
 }
 
 #[test]
+fn a_table_needs_no_header() {
+    let warning = "warning: the file has no header, so only the addresses are imported";
+    let text = "a@x.example,email,2026-01-05\n+14155550123,sms,\nb@x.example,c@x.example\n";
+    let expected = [
+        "1: a@x.example",
+        "2: +14155550123",
+        // The node rejects this line, so that no address is dropped unnoticed.
+        "3: b@x.example,c@x.example",
+        &format!("1: {warning}"),
+    ];
+    assert_eq!(check(text), expected);
+    let text = "sep=;\n4711;\"Lee; Ann\";a@x.example\n4712;Ben;b@x.example\n";
+    assert_eq!(
+        check(text),
+        ["2: a@x.example", "3: b@x.example", &format!("2: {warning}")]
+    );
+}
+
+#[test]
+fn an_address_in_a_title_is_not_imported() {
+    let text = "Exported by,me@x.example\nname,email\nAnn,a@x.example\n";
+    assert_eq!(check(text), ["3: a@x.example"]);
+}
+
+#[test]
+fn a_list_of_tokens_is_not_split() {
+    assert_eq!(
+        check("dGhl:APA91|b\r\"x7\"\r"),
+        ["1: dGhl:APA91|b", "2: x7"]
+    );
+}
+
+#[test]
 fn a_table_is_read_in_any_encoding_and_with_any_delimiter() {
     let text = "Export\n\nNote;Email Address;Reason;Channel\n\"two\nlines; \"\"ü\"\"\";a@bü.example;HardBounce;email\n;;;\n;b@x.example;Spam Complaint";
     let expected = ["4: a@bü.example email Bounced", "7: b@x.example Complained"];
@@ -46,7 +80,11 @@ fn a_table_is_read_in_any_encoding_and_with_any_delimiter() {
     let utf_16: Vec<u8> = utf_16.encode_utf16().flat_map(u16::to_le_bytes).collect();
     assert_eq!(check(text), expected);
     assert_eq!(check(utf_16), expected);
-    assert_eq!(check(encoding_rs::WINDOWS_1252.encode(text).0), expected);
+    let latin_1: Vec<u8> = text
+        .chars()
+        .map(|letter| u8::try_from(letter).unwrap())
+        .collect();
+    assert_eq!(check(latin_1), expected);
 }
 
 #[test]
