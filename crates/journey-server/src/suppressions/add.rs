@@ -105,6 +105,12 @@ fn address_on(text: &str, kind: Option<ChannelKind>) -> Result<Address, String> 
         ));
     }
     let address = Address::new(text).ok_or("the address is empty")?;
+    if address.as_str().starts_with("*@") {
+        return Err(format!(
+            "`{}` names a whole domain, which cannot be suppressed; list each address",
+            text.trim()
+        ));
+    }
     let is_separator = |it: char| it.is_whitespace() || it.is_control() || ",;|<>\"".contains(it);
     // In a list such as `Ann <a@example.com>, Ben <b@example.com>`, normalization keeps the last.
     let is_list = text.matches('<').count() > 1 || address.as_str().matches('@').count() > 1;

@@ -28,6 +28,7 @@ fn a_suppression_that_would_block_nothing_is_rejected() {
         ("a@example.com, b@example.com", "", "not an e-mail address"),
         ("A <a@example.com>, B <b@example.com>", "", "not an e-mail"),
         ("ann@example.com;bounced", "", "not an e-mail address"),
+        ("*@example.com", "email", "names a whole domain"),
         ("+14155550123", "email", "not an e-mail address"),
         ("ann@example.com", "sms", "not a phone number"),
         ("two words", "push", "without spaces"),
