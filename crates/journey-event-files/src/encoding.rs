@@ -61,15 +61,15 @@ impl TextReader {
     }
 
     /// From now on, text that is not UTF-8 is read in the declared encoding, or else in a detected
-    /// one. `unread` is earlier output, which is read again first. `failure` is the error that ended
-    /// it, if any.
+    /// one. `unread` is earlier output, which is read again first. `end` is how the source has
+    /// ended, if it has.
     pub(crate) fn allow_legacy_encoding(
         &mut self,
         declared: Option<&'static Encoding>,
         unread: Vec<u8>,
-        failure: Option<io::Error>,
+        end: Option<io::Result<()>>,
     ) {
-        self.source = self.take_source_after(unread, failure);
+        self.source = self.take_source_after(unread, end);
         self.is_undecided = true;
         self.declared = declared;
     }
@@ -88,12 +88,16 @@ impl TextReader {
             .by_ref()
             .take(SAMPLE_SIZE_BYTES)
             .read_to_end(&mut sample);
+        let end = match read {
+            Ok(n_bytes) if n_bytes as u64 == SAMPLE_SIZE_BYTES => None,
+            ended => Some(ended.map(drop)),
+        };
         // The detector would rule out UTF-8 for one damaged byte, and so garble all other rows.
         let is_utf_8 = Encoding::utf8_valid_up_to(&sample) > Encoding::ascii_valid_up_to(&sample);
         if !is_utf_8 {
             self.legacy_encoding = Some(self.declared.unwrap_or_else(|| detect(&sample)));
         }
-        self.source = self.take_source_after(sample, read.err());
+        self.source = self.take_source_after(sample, end);
         if self.legacy_encoding.is_some() {
             let source = std::mem::replace(&mut self.source, Box::new(io::empty()));
             let mut builder = DecodeReaderBytesBuilder::new();
@@ -101,10 +105,11 @@ impl TextReader {
         }
     }
 
-    /// Returns a reader of `unread`, followed by the failure if there was one, or else by the source.
-    fn take_source_after(&mut self, unread: Vec<u8>, failure: Option<io::Error>) -> Box<dyn Read> {
-        let rest = match failure {
-            Some(error) => Box::new(FailingReader(Some(error))),
+    /// Returns a reader of `unread`, followed by the rest of the source. A source that has ended
+    /// is not read again, because a terminal would wait for more input.
+    fn take_source_after(&mut self, unread: Vec<u8>, end: Option<io::Result<()>>) -> Box<dyn Read> {
+        let rest: Box<dyn Read> = match end {
+            Some(end) => Box::new(FailingReader(end.err())),
             None => std::mem::replace(&mut self.source, Box::new(io::empty())),
         };
         Box::new(Cursor::new(unread).chain(rest))
@@ -129,7 +134,7 @@ fn detect(sample: &[u8]) -> &'static Encoding {
     detector.guess(None, Utf8Detection::Deny)
 }
 
-/// A reader that fails once.
+/// An empty reader that fails once, if it has an error.
 pub(crate) struct FailingReader(pub(crate) Option<io::Error>);
 
 impl Read for FailingReader {

@@ -193,11 +193,11 @@ impl Window {
         let unread = self.bytes.split_off(self.start);
         self.bytes.clear();
         self.start = 0;
-        let failure = match self.end.take() {
-            Some(End::Damaged(error)) => Some(error),
-            Some(End::OfFile) | None => None,
-        };
-        self.reader.allow_legacy_encoding(declared, unread, failure);
+        let end = self.end.take().map(|end| match end {
+            End::OfFile => Ok(()),
+            End::Damaged(error) => Err(error),
+        });
+        self.reader.allow_legacy_encoding(declared, unread, end);
     }
 
     /// The encoding of the file, if it is not UTF-8 or UTF-16.
