@@ -13,8 +13,8 @@ use crate::arguments::SuppressionReason;
 
 /// The largest list, after decompression: several million addresses, held in memory.
 const LIST_SIZE_BYTES_MAX: usize = 256 * 1024 * 1024;
-/// Characters that separate values. No single address contains one.
-const SEPARATORS: [char; 5] = [',', ';', '|', '\t', ' '];
+/// Characters that separate columns. No single address contains one.
+const DELIMITERS: [char; 4] = [',', ';', '|', '\t'];
 
 /// Rows above a header are skipped, so a row that starts with an address ends the search for one. An
 /// address in a later column counts only without a header, because a title can name its author.
@@ -114,13 +114,19 @@ fn is_address(text: &str) -> bool {
 
 fn is_email(text: &str) -> bool {
     Address::new(unquoted(text))
-        .is_some_and(|address| address.is_email() && !address.as_str().contains(SEPARATORS))
+        .is_some_and(|address| address.is_email() && !address.as_str().contains(is_separator))
+}
+
+fn is_separator(letter: char) -> bool {
+    letter.is_whitespace() || DELIMITERS.contains(&letter)
 }
 
 /// Without the `+`, a phone number cannot be told from an ID or a date.
 fn is_international_phone(text: &str) -> bool {
     let text = unquoted(text);
-    text.starts_with('+') && Address::new(text).is_some_and(|address| address.is_phone())
+    text.starts_with('+')
+        && !text.contains(DELIMITERS)
+        && Address::new(text).is_some_and(|address| address.is_phone())
 }
 
 /// Removes the quotes that remain around a value after a space, or around a whole line.
@@ -135,7 +141,7 @@ fn unquoted(text: &str) -> &str {
 /// Reads a line that is an address, or a row that has exactly one. The node rejects any other line.
 fn read_without_header(line: u64, row: &TableRow<'_>, list: &mut List) {
     // Spreadsheets add quotes and empty columns.
-    let mut address = unquoted(row.text.trim_matches(SEPARATORS));
+    let mut address = unquoted(row.text.trim_matches(is_separator));
     if address.is_empty() || address.starts_with("```") || address.starts_with("# ") {
         return;
     }
