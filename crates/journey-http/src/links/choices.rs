@@ -103,7 +103,7 @@ impl<'c> Choices<'c> {
                 .flat_map(|it| grant_purpose(contact, it, [main, channel].into()))
                 .collect(),
             Action::Preferences => {
-                let pairs: Vec<_> = form_urlencoded::parse(form).collect();
+                let pairs: BTreeSet<_> = form_urlencoded::parse(form).collect();
                 let fields: BTreeSet<(&str, &str)> = pairs
                     .iter()
                     .map(|(name, value)| (&**name, &**value))
