@@ -24,7 +24,7 @@ use crate::config::stream::StreamWebhookConfig;
 /// The connectors by name.
 pub(crate) type ConnectorConfigs = BTreeMap<String, ConnectorConfig>;
 
-/// `[connectors.<name>]`, whose keys are described in `cluster/config/node.toml`.
+/// `[connectors.<name>]`, whose keys are declared in `journey-delivery`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ConnectorConfig {
     /// The message channels that it delivers. A channel can have only one connector.
@@ -39,6 +39,8 @@ pub struct ConnectorConfig {
     pub rate: Option<ConnectorRate>,
     /// CAs to trust in addition to the public ones.
     pub ca_file: Option<PathBuf>,
+    /// The same as PEM text, which a stored connector has in place of the file.
+    pub ca: Option<String>,
     /// What to do when the provider may have accepted an effect, but did not answer.
     pub lost_answer: LostAnswer,
     /// The retry policy.
@@ -49,8 +51,8 @@ pub struct ConnectorConfig {
     pub stream: Option<StreamWebhookConfig>,
     /// The kind and its settings.
     pub endpoint: EndpointConfig,
-    /// The secrets that a stored connector has in place of files. `None` for any other connector.
-    pub secrets: Option<BTreeMap<String, HiddenText>>,
+    /// Whether the connector is stored in the cluster.
+    pub is_stored: bool,
 }
 
 /// `[connectors.<name>.retry]` and `[channels.<name>.retry]`

@@ -3,6 +3,7 @@
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
+use journey_delivery::KINDS;
 use toml::{Table, Value};
 
 use crate::config::{Config, ConfigError, without_logins};
@@ -14,16 +15,7 @@ const PREFIX: &str = "JOURNEY__";
 const LIKENESS_MIN: f64 = 0.85;
 
 /// An error does not quote the value of a key that contains one of these words.
-const SECRET_KEY_PARTS: [&str; 8] = [
-    "pas",
-    "token",
-    "secret",
-    "header",
-    "authorization",
-    "api-key",
-    "service-account",
-    "vapid-key",
-];
+const SECRET_KEY_PARTS: [&str; 5] = ["pas", "token", "secret", "header", "authorization"];
 
 /// The sources that override the defaults.
 #[derive(Debug, Default)]
@@ -106,7 +98,7 @@ fn malformed(origin: &str, error: &toml::de::Error) -> ConfigError {
     redacted(origin, error, false)
 }
 
-/// In a table of headers, any key can have a secret value.
+/// In a table of headers or query parameters, any key can have a secret value.
 fn malformed_file(origin: &str, text: &str, error: &toml::de::Error) -> ConfigError {
     let before = error.span().and_then(|span| text.get(..span.start));
     let mut lines = before.unwrap_or_default().lines().map(str::trim);
@@ -114,7 +106,7 @@ fn malformed_file(origin: &str, text: &str, error: &toml::de::Error) -> ConfigEr
     redacted(
         origin,
         error,
-        table.is_some_and(|it| it.contains(".headers")),
+        table.is_some_and(|name| name.contains(".headers") || name.contains(".query")),
     )
 }
 
@@ -138,13 +130,21 @@ fn redacted(origin: &str, error: &toml::de::Error, hides_all_values: bool) -> Co
 fn without_secrets(line: &str, hides_all_values: bool) -> String {
     let is_secret = |key: &str| {
         let key = key.to_lowercase();
-        SECRET_KEY_PARTS.iter().any(|it| key.contains(it)) && !key.contains("file")
+        let mut parts = SECRET_KEY_PARTS.into_iter().chain(connector_secrets());
+        parts.any(|part| key.contains(part)) && !key.contains("file")
     };
     let quoted = line.split_once(" | ").and_then(|_| line.split_once('='));
     if let Some((key, _)) = quoted.filter(|(key, _)| hides_all_values || is_secret(key)) {
         return format!("{key}= …");
     }
     without_logins(line)
+}
+
+/// The keys of connectors' secrets. An error shows a `url`, without its login.
+fn connector_secrets() -> impl Iterator<Item = &'static str> {
+    let keys = KINDS.iter().flat_map(|kind| kind.keys());
+    let secrets = keys.filter(|key| key.is_secret() && !key.is_destination);
+    secrets.map(|key| key.name)
 }
 
 /// Finds the known key that is most similar to the unknown key in serde's error message.

@@ -63,7 +63,7 @@ impl Opener {
             .find(|(_, webhook)| provider.is_some_and(|it| webhook.receives(it, &workspace)));
         Ok(ConfiguredConnector {
             kind: config.endpoint.kind.name,
-            is_stored: config.secrets.is_some(),
+            is_stored: config.is_stored,
             status: SharedStatus::new(name),
             endpoint: Arc::new(endpoint),
             channels: channels.map_err(invalid)?,
@@ -97,7 +97,8 @@ impl ConnectorOpener for Opener {
     ) -> Result<ConfiguredConnector, Vec<Violation>> {
         let config = ConnectorConfig::of_stored(name, settings)?;
         let opened = self.open_config(name, &config, public_url);
-        let mut connector = opened.map_err(|problems| violations(&problems))?;
+        let mut connector =
+            opened.map_err(|problems| violations(config.endpoint.kind, &problems))?;
         for (key, is_of_ses) in [("receipts.secret", false), ("receipts.topic", true)] {
             let Some(credential) = settings.get(key) else {
                 continue;

@@ -54,6 +54,8 @@ pub struct ConnectorEndpoint {
     pub kind: &'static Kind,
     /// What to do after a lost answer.
     pub lost_answer: LostAnswer,
+    /// Whether the connector is stored in the cluster. Its errors then name no key of a file.
+    pub is_stored: bool,
     /// The provider's client.
     pub client: Box<dyn Endpoint>,
 }
@@ -93,7 +95,30 @@ impl ConnectorEndpoint {
         if assumes_sent && is_lost {
             attempt.verdict = assumed_verdict(delivery);
         }
+        if self.is_stored
+            && let Verdict::FailedForNow { reason, .. } | Verdict::FailedForGood { reason } =
+                &mut attempt.verdict
+        {
+            *reason = self.kind.stored_wording(reason);
+        }
         attempt
+    }
+
+    /// Tests the configuration on a new connection. `delivery` is sent only if `sends` is set.
+    pub async fn check(
+        &self,
+        delivery: &Delivery,
+        sends: bool,
+        now: Timestamp,
+    ) -> Vec<StageResult> {
+        let mut results = self.client.check(delivery, sends, now).await;
+        if self.is_stored {
+            for result in &mut results {
+                result.detail = self.kind.stored_wording(&result.detail);
+                result.fix = self.kind.stored_wording(&result.fix);
+            }
+        }
+        results
     }
 
     /// The provider's client, if it has this type.

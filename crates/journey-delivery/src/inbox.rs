@@ -3,19 +3,31 @@
 
 use async_trait::async_trait;
 use journey_types::Timestamp;
-use serde::Deserialize;
+use toml::Table;
 
 use crate::check::StageResult;
 use crate::delivery::{Delivery, Try};
 use crate::endpoint::{ConnectorEndpoint, Endpoint, LostAnswer};
+use crate::key::Key;
 use crate::kind::{Kind, Settings};
+use crate::settings::KeyGroup;
 use crate::setup::{Problems, Setup};
 use crate::verdict::{Attempt, AttemptClass};
 
-static KIND: Kind = Kind::new::<InAppInbox>("inbox");
+static KIND: Kind = Kind::new::<InAppInbox>("inbox", "The in-app inbox.", &[]);
 
-#[derive(Debug, PartialEq, Deserialize)]
+#[derive(Debug, PartialEq)]
 struct InAppInbox;
+
+impl KeyGroup for InAppInbox {
+    fn keys() -> Vec<Key> {
+        Vec::new()
+    }
+
+    fn read(_: &Table) -> Result<Self, String> {
+        Ok(Self)
+    }
+}
 
 impl Settings for InAppInbox {
     fn open(&self, _: &Setup, _: &mut Problems) -> Option<Box<dyn Endpoint>> {
@@ -40,6 +52,7 @@ impl ConnectorEndpoint {
     pub fn inbox() -> Self {
         Self {
             kind: &KIND,
+            is_stored: false,
             lost_answer: LostAnswer::Retry,
             client: Box::new(InAppInbox),
         }

@@ -1,22 +1,21 @@
-//! A kind of connector: its name, its defaults and the type of its settings.
+//! A kind of connector: its name, its defaults, its keys and the type of its settings.
 
 use std::any::Any;
-use std::fmt::Debug;
+use std::fmt::{self, Debug};
 use std::sync::Arc;
 use std::time::Duration;
 
-use serde::de::value::Error;
-use serde::de::{DeserializeOwned, Error as _, Visitor};
-use serde::{Deserializer, forward_to_deserialize_any};
-
+use crate::common_keys::{CHANNELS, COMMON, KIND, RECEIPTS, STREAM};
 use crate::endpoint::{ConnectorEndpoint, Endpoint, LostAnswer};
+use crate::key::Key;
 use crate::limits::{HTTP_TIMEOUT_DEFAULT, HTTP_TIMEOUT_MAX};
 use crate::mail::MailOptions;
+use crate::preset::Preset;
 use crate::provider::Provider;
+use crate::settings::KeyGroup;
 use crate::setup::{Problems, Setup};
 
-/// The keys of `[connectors.<name>]` that belong to one kind. Derive `Deserialize` with
-/// `rename_all = "kebab-case"` and without `flatten`, which hides the names of the keys.
+/// The values of the keys that belong to one kind. Define the type with `settings!`.
 pub(crate) trait Settings: Any + Debug + Send + Sync {
     /// Reads the secrets and creates the client, without sending a request. Adds every invalid
     /// setting to `problems`, and returns `None` only after adding one.
@@ -29,10 +28,15 @@ pub(crate) trait Settings: Any + Debug + Send + Sync {
 }
 
 /// A kind of connector, such as `smtp`.
-#[derive(Debug)]
 pub struct Kind {
     /// The value of the key `kind`.
     pub name: &'static str,
+    /// The connector's name in the configuration reference.
+    pub example_name: &'static str,
+    /// The introduction of its section in the configuration reference.
+    pub description: &'static str,
+    /// The providers that the console offers for this kind.
+    pub presets: &'static [Preset],
     /// The default of the key `channels`.
     pub channels: &'static [&'static str],
     /// Whether the connector can deliver the messages of a channel.
@@ -45,6 +49,10 @@ pub struct Kind {
     pub is_mail: bool,
     /// Whether it passes on the copies, headers and attachments of a transactional email.
     pub takes_extras: bool,
+    /// Whether it can receive the outbound stream.
+    pub takes_stream: bool,
+    /// The path below `/v1/connectors/NAME` that the operator enters at the provider, for replies.
+    pub reply_path: Option<&'static str>,
     /// The default of the key `timeout`.
     pub timeout: Duration,
     /// The largest `timeout`.
@@ -53,10 +61,9 @@ pub struct Kind {
 }
 
 /// The operations that need the concrete type of a kind's settings.
-#[derive(Debug)]
 pub(crate) struct SettingsType {
-    keys: fn() -> &'static [&'static str],
-    parse: fn(toml::Table) -> Result<Arc<dyn Settings>, toml::de::Error>,
+    keys: fn() -> Vec<Key>,
+    parse: fn(&toml::Table) -> Result<Arc<dyn Settings>, String>,
     are_equal: fn(&dyn Any, &dyn Any) -> bool,
 }
 
@@ -68,46 +75,107 @@ pub struct EndpointConfig {
     settings: Arc<dyn Settings>,
 }
 
+impl Debug for Kind {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "Kind({})", self.name)
+    }
+}
+
 impl Kind {
     /// A kind with the timeouts of an HTTP API. It takes no calls and has no default channel.
-    pub(crate) const fn new<S: Settings + DeserializeOwned + PartialEq>(
+    pub(crate) const fn new<S: Settings + KeyGroup + PartialEq>(
         name: &'static str,
+        description: &'static str,
+        presets: &'static [Preset],
     ) -> Self {
         Self {
             name,
+            example_name: name,
+            description,
+            presets,
             channels: &[],
             takes_messages: true,
             takes_calls: false,
             takes_requests: false,
             is_mail: false,
             takes_extras: false,
+            takes_stream: false,
+            reply_path: None,
             timeout: HTTP_TIMEOUT_DEFAULT,
             timeout_max: HTTP_TIMEOUT_MAX,
             settings: SettingsType {
-                keys: keys_of::<S>,
-                parse: |table| Ok(Arc::new(toml::Value::Table(table).try_into::<S>()?)),
+                keys: S::keys,
+                parse: |table| Ok(Arc::new(S::read(table)?)),
                 are_equal: |one, other| one.downcast_ref::<S>() == other.downcast_ref::<S>(),
             },
         }
     }
 
-    /// The keys that this kind has in addition to those of every connector.
+    /// All keys of a connector of this kind, in the order of the reference.
     #[must_use]
-    pub fn keys(&self) -> &'static [&'static str] {
-        (self.settings.keys)()
+    pub fn keys(&self) -> Vec<Key> {
+        let mut keys = vec![KIND];
+        keys.extend((self.settings.keys)());
+        if self.takes_messages {
+            keys.push(CHANNELS);
+        }
+        keys.extend(COMMON);
+        if self.takes_stream {
+            keys.extend(STREAM);
+        }
+        if self.is_mail {
+            keys.extend(RECEIPTS);
+        }
+        keys
     }
 
-    /// Parses the keys of this kind.
+    /// The keys and sections that `[connectors.<name>]` can contain, such as `from` and `oauth`.
+    #[must_use]
+    pub fn top_level_names(&self) -> Vec<&'static str> {
+        let mut names = Vec::new();
+        for name in self.keys().iter().flat_map(Key::configured_names) {
+            let outer = name.split_once('.').map_or(name, |(section, _)| section);
+            if !names.contains(&outer) {
+                names.push(outer);
+            }
+        }
+        names
+    }
+
+    /// Parses the keys that this kind has in addition to the common ones.
     ///
     /// # Errors
-    /// If a required key is missing, or a value has the wrong type.
-    pub fn parse(&'static self, table: toml::Table) -> Result<EndpointConfig, String> {
-        let settings = (self.settings.parse)(table);
-        let settings = settings.map_err(|error| error.to_string().trim_end().replace('\n', " "))?;
+    /// If a required key is missing, a value has the wrong type, or a section has an unknown key.
+    pub fn parse(&'static self, table: &toml::Table) -> Result<EndpointConfig, String> {
+        let keys = (self.settings.keys)();
+        for (name, value) in table {
+            check_section(name, value, &keys)?;
+        }
         Ok(EndpointConfig {
             kind: self,
-            settings,
+            settings: (self.settings.parse)(table)?,
         })
+    }
+}
+
+/// Rejects unknown keys if `section` is a section. The error has serde's words, from which the
+/// configuration's loader derives its suggestion.
+fn check_section(section: &str, value: &toml::Value, keys: &[Key]) -> Result<(), String> {
+    let names = keys.iter().flat_map(Key::configured_names);
+    let known: Vec<&str> = names
+        .filter_map(|name| name.strip_prefix(section)?.strip_prefix('.'))
+        .collect();
+    if known.is_empty() {
+        return Ok(());
+    }
+    let table = value.as_table();
+    let table = table.ok_or_else(|| format!("expected a table of its keys in `{section}`"))?;
+    match table.keys().find(|name| !known.contains(&name.as_str())) {
+        Some(name) => Err(format!(
+            "unknown field `{name}`, expected one of `{}` in `{section}`",
+            known.join("`, `")
+        )),
+        None => Ok(()),
     }
 }
 
@@ -129,6 +197,7 @@ impl EndpointConfig {
             (Some(client), problems) if problems.is_empty() => Ok(ConnectorEndpoint {
                 kind: self.kind,
                 lost_answer,
+                is_stored: setup.is_stored,
                 client,
             }),
             (_, problems) => Err(problems),
@@ -155,35 +224,3 @@ impl PartialEq for EndpointConfig {
 }
 
 impl Eq for EndpointConfig {}
-
-/// A derived `Deserialize` passes the names of its fields to the deserializer.
-fn keys_of<S: DeserializeOwned>() -> &'static [&'static str] {
-    let mut keys: &[&str] = &[];
-    drop(S::deserialize(KeyRecorder(&mut keys)));
-    keys
-}
-
-struct KeyRecorder<'k>(&'k mut &'static [&'static str]);
-
-impl<'de> Deserializer<'de> for KeyRecorder<'_> {
-    type Error = Error;
-
-    fn deserialize_any<V: Visitor<'de>>(self, _: V) -> Result<V::Value, Error> {
-        Err(Error::custom("only the keys are read"))
-    }
-
-    fn deserialize_struct<V: Visitor<'de>>(
-        self,
-        _: &'static str,
-        fields: &'static [&'static str],
-        visitor: V,
-    ) -> Result<V::Value, Error> {
-        *self.0 = fields;
-        self.deserialize_any(visitor)
-    }
-
-    forward_to_deserialize_any! {
-        bool i8 i16 i32 i64 u8 u16 u32 u64 f32 f64 char str string bytes byte_buf option unit
-        unit_struct newtype_struct seq tuple tuple_struct map enum identifier ignored_any
-    }
-}

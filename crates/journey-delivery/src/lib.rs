@@ -6,6 +6,7 @@
 //!
 //! ```text
 //!   configuration ──► Kind::parse ──► EndpointConfig::open ──► ConnectorEndpoint
+//!   stored connector ──► Kind::stored_table ──► configuration
 //!   Delivery ──► Endpoint::deliver: compose ─ check address ─ connect ─ send ──► Attempt
 //!   provider's callback ──► Endpoint::callback ──► CallbackItem ──► customer event
 //!   bounce or complaint ──► read_mail_report ──► MailReport ──► customer event
@@ -48,16 +49,21 @@ mod sns;
 
 mod callback;
 mod check;
+mod common_keys;
 mod endpoint;
 mod inbound;
 mod inbox;
+mod key;
 mod kind;
 mod message_event;
+mod preset;
 mod probe;
 mod providers;
 mod push;
 mod secrets;
+mod settings;
 mod setup;
+mod stored;
 
 pub use breaker::{Breaker, BreakerOptions, BreakerState};
 pub use callback::{Callback, CallbackError, CallbackItem, CallbackReply};
@@ -70,6 +76,7 @@ pub use http_client::HttpOptions;
 pub use inbound::{Inbound, Keyword, Medium};
 pub use journey_types::Rate;
 pub use json_request::PostedForm;
+pub use key::{Availability, FileKey, Key, Requirement, ValueType};
 pub use kind::{EndpointConfig, Kind};
 pub use mail::{
     Attachment, BounceCause, EmailExtras, MailOptions, MailReferences, MailReport, ReadReport,
@@ -77,6 +84,7 @@ pub use mail::{
 };
 pub use message_event::{CONNECTOR_SOURCE, MessageEvent};
 pub use oauth::OAuthOptions;
+pub use preset::{FormField, Preset};
 pub use provider::{Provider, ProviderOptions};
 pub use providers::KINDS;
 pub use providers::web_push::generate_vapid_key;
@@ -85,9 +93,10 @@ pub use retry_after::parse_retry_after;
 pub use secrets::{HiddenText, certificates_of_file, password_of_file};
 pub use sender_domain::check_sender_domain;
 pub use ses::{AwsSigner, Ses, SesOptions, SignedRequest};
-pub use setup::{AwsAccess, AwsCredentials, Setup};
+pub use setup::{AwsAccess, AwsAccessKey, AwsCredentials, Setup};
 pub use signature::{SIGNATURE_HEADER, Secret, SignatureScheme, sign};
 pub use smtp::{Credential, Login, Smtp, SmtpOptions, SmtpTls};
 pub use sns::{SnsError, SnsMessage, SnsTopic};
+pub use stored::InvalidSetting;
 pub use verdict::{Attempt, AttemptClass, Health, NO_ANSWER, Verdict};
 pub use webhook::{ATTEMPT_HEADER, IDEMPOTENCY_HEADER, Webhook, WebhookOptions};

@@ -1,6 +1,5 @@
 //! What a provider needs to create its client: the common settings, secrets and a list of problems.
 
-use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -11,6 +10,7 @@ use crate::error::EndpointError;
 use crate::http_client::HttpOptions;
 use crate::secrets::{HiddenText, secret_of_file, secret_of_text};
 use crate::ses::AwsSigner;
+use crate::settings::{SecretTable, SecretValue};
 use crate::signature::Secret;
 
 /// The settings that every connector has, and the services of the node.
@@ -18,28 +18,17 @@ use crate::signature::Secret;
 pub struct Setup {
     /// The timeout of one attempt.
     pub timeout: Duration,
-    /// The content of `ca-file`, the proxy and the size of the connection pool.
+    /// The certificates of `ca` or `ca-file`, the proxy and the size of the connection pool.
     pub http: HttpOptions,
     /// `PUBLIC_URL/v1/connectors/NAME`, without a slash at the end. `None` if the node has no public
     /// URL, and while the configuration is only validated.
     pub callback_url: Option<String>,
     /// The path of `ca-file`.
     pub ca_file: Option<PathBuf>,
-    /// The secrets of a stored connector, by the names that it has in place of files.
-    pub secrets: Option<BTreeMap<String, HiddenText>>,
+    /// Whether the connector is stored in the cluster.
+    pub is_stored: bool,
     /// Finds AWS credentials.
     pub aws_signer: fn(&AwsAccess<'_>) -> Result<AwsSigner, String>,
-}
-
-impl Setup {
-    /// Reads the secret that a `-file` key names. A stored connector never reads a file.
-    pub(crate) fn secret(&self, path: &Path) -> Result<Secret, String> {
-        let Some(secrets) = &self.secrets else {
-            return secret_of_file(path);
-        };
-        let text = path.to_str().and_then(|name| secrets.get(name));
-        secret_of_text(text.ok_or("is required")?.reveal())
-    }
 }
 
 /// The kind of credentials that sign requests to AWS.
@@ -68,8 +57,17 @@ pub struct AwsAccess<'a> {
     pub profile: Option<&'a str>,
     /// CAs to trust in addition to the public ones.
     pub ca_file: Option<&'a Path>,
-    /// The secrets of a stored connector, which replace the node's own credentials.
-    pub secrets: Option<&'a BTreeMap<String, HiddenText>>,
+    /// The connector's own key, which replaces the node's credentials.
+    pub access_key: Option<AwsAccessKey<'a>>,
+}
+
+/// An AWS access key.
+#[derive(Debug, Clone, Copy)]
+pub struct AwsAccessKey<'a> {
+    /// The access key ID.
+    pub id: &'a str,
+    /// The secret access key.
+    pub secret: &'a HiddenText,
 }
 
 /// Collects the invalid settings of a connector, so that all are reported at once.
@@ -96,29 +94,14 @@ impl Problems {
         self.0.extend(errors.into_iter().map(|it| it.with_key()));
     }
 
-    /// Reads a required secret from `KEY-file`, or from `KEY`, which is meant for the environment.
-    pub(crate) fn secret(
-        &mut self,
-        key: &str,
-        file: Option<&Path>,
-        text: Option<&HiddenText>,
-    ) -> Option<Secret> {
-        let file_key = format!("{key}-file");
-        match (file, text) {
-            (Some(path), None) => return self.note(&file_key, secret_of_file(path)),
-            (None, Some(text)) => return self.note(key, secret_of_text(text.reveal())),
-            (Some(_), Some(_)) => self.add(key, format!("`{file_key}` is also set; set only one")),
-            (None, None) => self.add(&file_key, "is required"),
-        }
-        None
+    /// Returns the secret, or adds the reason why it cannot be read.
+    pub(crate) fn secret(&mut self, value: &SecretValue) -> Option<Secret> {
+        self.check(value.load())
     }
 
     /// Reads the keys `headers` and `header-files`.
-    pub(crate) fn headers(
-        &mut self,
-        texts: &BTreeMap<String, HiddenText>,
-        files: &BTreeMap<String, PathBuf>,
-    ) -> Vec<(String, Secret)> {
+    pub(crate) fn headers(&mut self, table: &SecretTable) -> Vec<(String, Secret)> {
+        let SecretTable { texts, files } = table;
         let mut headers = Vec::new();
         for (name, text) in texts {
             let value = secret_of_text(text.reveal()).map_err(|it| format!("`{name}`: {it}"));

@@ -94,8 +94,10 @@ fn to_wire(node: &Node, name: &str, connector: &ConfiguredConnector) -> wire::Co
         Some(webhook) => (format!("{url}/v1/webhooks/{webhook}"), true),
         // A provider creates its signing key only after it has the URL.
         None if has_receipts => (format!("{url}/v1/webhooks/{name}"), false),
-        None if connector.kind == "twilio" => (format!("{url}/v1/connectors/{name}/inbound"), true),
-        None => (String::new(), false),
+        None => match connector.endpoint.kind.reply_path {
+            Some(path) => (format!("{url}/v1/connectors/{name}/{path}"), true),
+            None => (String::new(), false),
+        },
     };
     wire::Connector {
         name: name.to_owned(),

@@ -11,7 +11,6 @@ use journey_delivery::{
 use journey_transport::Proxy;
 
 use super::ConnectorConfig;
-use super::stored::AWS_KEYS;
 
 impl ConnectorConfig {
     /// Reads the files of secrets and certificates, and creates the client. It sends no request.
@@ -23,7 +22,11 @@ impl ConnectorConfig {
         callback_url: Option<String>,
     ) -> Result<ConnectorEndpoint, Vec<String>> {
         let connections_max = usize::try_from(self.concurrency).unwrap_or(usize::MAX);
-        let (http, unreadable) = match http_options(self.ca_file.as_deref(), connections_max) {
+        let http = match &self.ca {
+            Some(pem) => Ok(with_roots(Some(pem.clone().into_bytes()), connections_max)),
+            None => http_options(self.ca_file.as_deref(), connections_max),
+        };
+        let (http, unreadable) = match http {
             Ok(http) => (http, None),
             Err(problem) => (with_roots(None, connections_max), Some(problem)),
         };
@@ -32,7 +35,7 @@ impl ConnectorConfig {
             http,
             callback_url,
             ca_file: self.ca_file.clone().filter(|_| unreadable.is_none()),
-            secrets: self.secrets.clone(),
+            is_stored: self.is_stored,
             aws_signer,
         };
         let opened = self.endpoint.open(&setup, self.lost_answer);
@@ -62,15 +65,12 @@ fn with_roots(extra_roots: Option<Vec<u8>>, connections_max: usize) -> HttpOptio
 }
 
 fn aws_signer(access: &AwsAccess<'_>) -> Result<AwsSigner, String> {
-    let mut aws = match access.secrets {
+    let mut aws = match access.access_key {
         None => S3Options::from_environment(std::env::vars_os()),
-        Some(secrets) => {
-            let variables = ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"].into_iter();
-            let key = variables.zip(AWS_KEYS).filter_map(|(variable, key)| {
-                Some((variable.into(), secrets.get(key)?.reveal().into()))
-            });
-            S3Options::from_environment(key)
-        }
+        Some(key) => S3Options::from_environment([
+            ("AWS_ACCESS_KEY_ID".into(), key.id.into()),
+            ("AWS_SECRET_ACCESS_KEY".into(), key.secret.reveal().into()),
+        ]),
     };
     aws.credentials = match access.credentials {
         AwsCredentials::Static => S3Credentials::Static,

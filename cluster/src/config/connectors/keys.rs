@@ -17,22 +17,6 @@ use super::{BreakerConfig, ConnectorConfig, ConnectorRate, RetryConfig};
 use crate::config::Millis;
 use crate::config::stream::StreamWebhookConfig;
 
-/// The keys that [`ConnectorKeys`] reads itself. `cluster/config/node.toml` describes them.
-const COMMON_KEYS: [&str; 11] = [
-    "kind",
-    "channels",
-    "workspace",
-    "timeout",
-    "concurrency",
-    "rate",
-    "ca-file",
-    "lost-answer",
-    "retry",
-    "breaker",
-    "stream",
-];
-/// The only kind that can receive the outbound stream.
-const STREAM_KIND: &str = "webhook";
 const CONCURRENCY_DEFAULT: u32 = 16;
 
 #[derive(Default)]
@@ -99,7 +83,7 @@ impl ConnectorKeys {
         let channels = || kind.channels.iter().map(|it| (*it).to_owned()).collect();
         let workspace = || WorkspaceId::default_workspace().to_string();
         let timeout = Millis::new(u64::try_from(kind.timeout.as_millis()).unwrap_or(u64::MAX));
-        let endpoint = kind.parse(self.of_kind)?;
+        let endpoint = kind.parse(&self.of_kind)?;
         let provider = endpoint.provider();
         let concurrency = self.concurrency.or_else(|| provider?.connections_max());
         Ok(ConnectorConfig {
@@ -109,22 +93,24 @@ impl ConnectorKeys {
             concurrency: concurrency.unwrap_or(CONCURRENCY_DEFAULT),
             rate: self.rate.or_else(|| provider?.rate().map(ConnectorRate)),
             ca_file: self.ca_file,
+            ca: None,
             lost_answer: self.lost_answer,
             retry: self.retry,
             breaker: self.breaker,
             stream: self.stream,
             endpoint,
-            secrets: None,
+            is_stored: false,
         })
     }
 
     fn reject_keys_of_other_kinds(&self, kind: &Kind) -> Result<(), String> {
-        let is_foreign = |key: &&str| self.of_kind.contains_key(*key) && !kind.keys().contains(key);
+        let own = kind.top_level_names();
+        let is_set = |key: &str| {
+            self.of_kind.contains_key(key) || (key == "stream" && self.stream.is_some())
+        };
         for other in KINDS {
-            let mut keys: Vec<&str> = other.keys().iter().copied().filter(is_foreign).collect();
-            if self.stream.is_some() && other.name == STREAM_KIND && kind.name != STREAM_KIND {
-                keys.push("stream");
-            }
+            let mut keys = other.top_level_names();
+            keys.retain(|key| is_set(key) && !own.contains(key));
             if !keys.is_empty() {
                 return Err(format!(
                     "a connector of kind `{}` has no `{}`; that is for kind `{}`",
@@ -156,8 +142,7 @@ impl<'de> Deserialize<'de> for KnownKey {
 }
 
 fn known_keys() -> impl Iterator<Item = &'static str> {
-    let of_kinds = KINDS.iter().flat_map(|it| it.keys()).copied();
-    COMMON_KEYS.into_iter().chain(of_kinds)
+    KINDS.iter().flat_map(|kind| kind.top_level_names())
 }
 
 /// An error in serde's own words, from which the loader derives its suggestion.
@@ -172,15 +157,50 @@ fn unknown<E: Error>(what: &str, name: &str, known: impl Iterator<Item = &'stati
 
 #[cfg(test)]
 mod tests {
+    use journey_delivery::{Key, Requirement};
+    use toml::Value;
+
     use super::*;
 
-    /// A kind would never receive a key that every connector has.
+    /// A declared key that nothing reads would accept any value.
     #[test]
-    fn every_kind_has_keys_of_its_own() {
+    fn every_declared_key_is_read() {
         for kind in KINDS {
-            let is_common = |key: &&str| COMMON_KEYS.contains(key);
-            assert!(!kind.keys().is_empty(), "{}", kind.name);
-            assert!(!kind.keys().iter().any(is_common), "{}", kind.name);
+            let keys = kind.keys();
+            let mut required = format!("kind = '{}'\n", kind.name);
+            for key in &keys {
+                if let (Requirement::Always, Some(example)) = (key.requirement, key.example) {
+                    required.push_str(&format!("{} = {example}\n", key.name));
+                }
+            }
+            let required: Table = required.parse().unwrap();
+            required.clone().try_into::<ConnectorConfig>().unwrap();
+            for name in keys.iter().flat_map(Key::configured_names) {
+                let mut table = required.clone();
+                table.extend(format!("{name} = 0.5").parse::<Table>().unwrap());
+                if let Some(Value::Table(oauth)) = table.get_mut("oauth") {
+                    oauth.entry("client-id").or_insert("a".into());
+                }
+                let error = table.try_into::<ConnectorConfig>().unwrap_err().to_string();
+                // For an enum, `toml` does not quote the value.
+                let is_read = error.contains("0.5") || error.contains("expected string only");
+                assert!(is_read, "{name}: {error}");
+            }
+        }
+    }
+
+    /// The structs of the common sections have their own lists of fields.
+    #[test]
+    fn every_key_of_a_common_section_is_declared() {
+        for section in ["retry", "breaker", "stream"] {
+            let text = format!("{section}.unknown = 1");
+            let error = toml::from_str::<ConnectorConfig>(&text).unwrap_err();
+            let (_, fields) = error.message().split_once("expected").unwrap();
+            let fields = fields.split('`').skip(1).step_by(2);
+            let fields = Vec::from_iter(fields.map(|field| format!("{section}.{field}")));
+            let mut declared = KINDS[0].keys();
+            declared.retain(|key| key.section() == Some(section));
+            assert_eq!(fields, Vec::from_iter(declared.iter().map(|key| key.name)));
         }
     }
 }

@@ -1,17 +1,10 @@
 //! Converts the settings of a stored connector to the section that a configuration file would have.
 
-use std::collections::BTreeMap;
-
+use journey_delivery::Kind;
 use journey_node::connectors::ConnectorSettings;
 use journey_node::error::Violation;
-use toml::{Table, Value};
 
-use super::{ConnectorConfig, HiddenText};
-
-/// The secrets that a configuration file can only name a file for.
-const FILE_SECRETS: [&str; 3] = ["secret", "oauth.client-secret", "oauth.refresh-token"];
-/// The keys that replace the node's own AWS credentials.
-pub(super) const AWS_KEYS: [&str; 2] = ["access-key-id", "secret-access-key"];
+use super::ConnectorConfig;
 
 impl ConnectorConfig {
     /// Parses and validates the settings, except for `receipts.*`.
@@ -19,76 +12,44 @@ impl ConnectorConfig {
         name: &str,
         settings: &ConnectorSettings,
     ) -> Result<Self, Vec<Violation>> {
-        let (mut table, mut secrets) = (Table::new(), BTreeMap::new());
-        let is_ses = settings.get("kind") == Some("ses");
-        for (key, text) in settings.reveal() {
-            if AWS_KEYS.contains(&key.as_str()) {
-                if !is_ses {
-                    return Err(violation(key, "applies only to the kind `ses`; remove it"));
-                }
-                secrets.insert(key.clone(), HiddenText::from(text.clone()));
-            } else if FILE_SECRETS.contains(&key.as_str()) {
-                secrets.insert(key.clone(), HiddenText::from(text.clone()));
-                insert(&mut table, &format!("{key}-file"), key.as_str().into());
-            } else if !key.starts_with("receipts.") {
-                insert(&mut table, key, value_of(key, text)?);
-            }
-        }
-        if let Some(key) = (AWS_KEYS.iter()).find(|it| is_ses && !secrets.contains_key(**it)) {
-            return Err(violation(key, "is required"));
-        }
+        let kind =
+            Kind::of_stored(settings.reveal()).map_err(|invalid| vec![Violation::from(invalid)])?;
+        let table = kind
+            .stored_table(settings.reveal())
+            .map_err(|all| Vec::from_iter(all.into_iter().map(Violation::from)))?;
         let parsed: Result<Self, _> = table.try_into();
         let mut config = parsed.map_err(|error| {
             let reason = error.to_string().trim_end().replace('\n', " ");
             violation("settings", &reason)
         })?;
-        config.secrets = Some(secrets);
+        config.is_stored = true;
+        config.ca = settings.get("ca").map(str::to_owned);
         let problems = config.problems(name);
         if problems.is_empty() {
             Ok(config)
         } else {
-            Err(violations(&problems))
+            Err(violations(kind, &problems))
         }
     }
 }
 
-/// Inserts a value whose key may begin with the name of a table, as in `oauth.tenant`.
-fn insert(table: &mut Table, key: &str, value: Value) {
-    let Some((outer, inner)) = key.split_once('.') else {
-        table.insert(key.to_owned(), value);
-        return;
-    };
-    if let Value::Table(table) = table.entry(outer).or_insert_with(|| Table::new().into()) {
-        table.insert(inner.to_owned(), value);
-    }
-}
-
-fn value_of(key: &str, text: &str) -> Result<Value, Vec<Violation>> {
-    match key {
-        "channels" => Ok(text.split(',').map(str::trim).collect::<Vec<_>>().into()),
-        "allow-private" => (text.parse().map(Value::Boolean))
-            .map_err(|_| violation(key, "must be `true` or `false`")),
-        "concurrency" | "breaker.failures" => {
-            (text.parse().map(Value::Integer)).map_err(|_| violation(key, "must be a whole number"))
-        }
-        _ => Ok(text.into()),
-    }
-}
-
-/// Converts problems that begin with their key, as `KEY: REASON` or `KEY = VALUE REASON`.
-pub(crate) fn violations(problems: &[String]) -> Vec<Violation> {
-    let split = problems.iter().map(|problem| {
+/// Converts problems that begin with their key, as `KEY: REASON` or `KEY = VALUE REASON`. A stored
+/// connector has each value in place of its file, so the violations name the value's key.
+pub(crate) fn violations(kind: &Kind, problems: &[String]) -> Vec<Violation> {
+    let converted = problems.iter().map(|problem| {
         let (key, reason) = problem.split_once(' ').unwrap_or(("settings", problem));
-        violation(key.trim_end_matches(':'), reason.trim_start_matches("= "))
+        Violation {
+            field: kind.stored_name(key.trim_end_matches(':')).to_owned(),
+            description: kind.stored_wording(reason.trim_start_matches("= ")),
+        }
     });
-    split.flatten().collect()
+    converted.collect()
 }
 
-/// A stored connector has each secret in place of its file, so errors name the secret.
 pub(crate) fn violation(key: &str, reason: &str) -> Vec<Violation> {
     vec![Violation {
-        field: key.trim_end_matches("-file").to_owned(),
-        description: reason.replace("-file`", "`"),
+        field: key.to_owned(),
+        description: reason.to_owned(),
     }]
 }
 
@@ -113,6 +74,7 @@ mod tests {
             "kind=ses region=eu-west-1 from=a@shop.example access-key-id=A secret-access-key=hunter2",
             "kind=webhook url=https://crm.example secret=hunter2hunter2hunter2 headers.X-Key=hunter2",
             "kind=http url=http://127.0.0.1 allow-private=true secret=hunter2hunter2hunter2",
+            "kind=http url=https://api.example query.key=hunter2",
         ] {
             let config = parse(pairs).unwrap();
             assert!(!format!("{config:?}").contains("hunter2"), "{config:?}");
@@ -134,14 +96,17 @@ mod tests {
                 "kind=smtp concurrency=many",
                 "concurrency: must be a whole number",
             ),
-            ("kind=smtp access-key-id=A", "access-key-id: applies only"),
+            (
+                "kind=http url=https://ann:a@crm.example",
+                "url: the URL contains a user or password; send it in a header with `headers`",
+            ),
             (
                 "kind=ses region=eu-west-1 from=a@shop.example",
                 "access-key-id: is required",
             ),
             (
                 "kind=webhook url=https://crm.example",
-                "settings: missing field `secret`",
+                "secret: is required",
             ),
             ("kind=http url=http://127.0.0.1", "url: "),
         ] {

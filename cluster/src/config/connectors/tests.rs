@@ -3,7 +3,9 @@
 use std::io::Write as _;
 use std::path::Path;
 
-use crate::config::{Config, Layers, load};
+use journey_delivery::{KINDS, Requirement};
+
+use crate::config::{Config, ConnectorConfig, Layers, load};
 
 fn load_text(text: &str) -> Result<Config, String> {
     let mut file = tempfile::NamedTempFile::new().unwrap();
@@ -245,55 +247,44 @@ fn a_provider_needs_few_keys_and_each_mistake_names_its_key() {
     assert!(load(ses).unwrap_err().contains("lacks aws_access_key_id"));
     let error = load(&format!("{ses}; credentials = 'role'")).unwrap_err();
     assert!(error.contains("a role uses no access key"), "{error}");
+    let error = load(&format!("{ses}; access-key-id = 'A'")).unwrap_err();
+    assert!(
+        error.contains("access-key-id: cannot be combined"),
+        "{error}"
+    );
 }
 
-/// The commented-out connectors in the reference file are valid and show the defaults.
+/// The commented-out connectors in the reference file parse, and show the defaults. The file is
+/// generated from the declarations of the keys.
 #[test]
 fn the_documented_connectors_hold_every_key_with_its_default() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("config/node.toml");
     let text = std::fs::read_to_string(path).unwrap();
-    let (_, examples) = text.split_once("# [connectors.crm]").unwrap();
-    let keys: Vec<&str> = examples
-        .lines()
-        .map(|line| line.strip_prefix("# ").unwrap_or_default())
-        .collect();
-    let directory = tempfile::tempdir().unwrap();
-    let secret = write(directory.path(), "secret", "whsec_0123456789abcdef");
-    let documented = format!("[connectors.crm]\n{}\n", keys.join("\n"));
-    let documented = documented.replace("/etc/journeyd/crm.secret", &secret);
-    let plain = format!(
-        "[connectors.crm]\nkind = \"webhook\"\nurl = \"https://crm.example.com/hooks\"\nsecret-file = \"{secret}\"\n\
-         [connectors.mail]\nkind = \"smtp\"\nserver = \"smtp.example.com\"\nfrom = \"Corner shop <hello@shop.example>\"\n"
-    );
-    assert_eq!(load_text(&documented).unwrap(), load_text(&plain).unwrap());
-    let known = load_text(&plain.replace("server =", "serve =")).unwrap_err();
-    let (_, known) = known.split_once("expected one of ").unwrap();
-    let all: Vec<&str> = known.split('`').skip(1).step_by(2).collect();
-    // A secret that also has a key for its file belongs in the environment.
-    let is_secret = |key: &str| all.iter().any(|it| it.strip_suffix("-file") == Some(key));
-    let mut known = all.clone();
-    known.retain(|key| *key == "credentials" || !is_secret(key));
-    known.retain(|key| !["retry", "breaker", "oauth", "stream"].contains(key));
-    assert!(known.len() > 15, "{known:?}");
-    known.extend([
-        "attempts-max",
-        "pause-first",
-        "pause-max",
-        "failures",
-        "window",
-        "open-for",
-        "types",
-        "batch-size",
-        "lag-max",
-        "client-id",
-        "client-secret-file",
-        "refresh-token-file",
-        "tenant",
-        "token-url",
-        "scope",
-    ]);
-    for key in known {
-        assert!(examples.contains(&format!("# {key} = ")), "{key}");
+    let examples = &text[text.find("# [connectors.crm]").unwrap()..];
+    let lines = examples.lines().filter_map(|line| line.strip_prefix("# "));
+    // A section's introduction is neither a comment nor a key.
+    let is_setting = |line: &&str| {
+        let key = line.split_once(" = ").map(|(key, _)| key);
+        line.starts_with("[connectors.") || key.is_some_and(|key| !key.contains(' '))
+    };
+    let documented = Vec::from_iter(lines.filter(is_setting)).join("\n");
+    let documented: toml::Table = documented.parse().unwrap();
+    for kind in KINDS {
+        let full = documented["connectors"][kind.example_name].clone();
+        let mut required = toml::Table::new();
+        for key in kind.keys() {
+            let name = key.file.map_or(key.name, |file| file.name);
+            if key.requirement == Requirement::Always || name == "kind" {
+                required.insert(name.to_owned(), full[name].clone());
+            }
+            for name in key.configured_names() {
+                let name = name.rsplit('.').next().unwrap();
+                assert!(examples.contains(&format!("# {name} = ")), "{name}");
+            }
+        }
+        let full: ConnectorConfig = full.try_into().unwrap();
+        let required: ConnectorConfig = required.try_into().unwrap();
+        assert_eq!(full, required, "{}", kind.name);
     }
 }
 

@@ -1,6 +1,7 @@
 //! What `lost-answer` does with each kind of failure.
 
 use super::*;
+use crate::check::{CheckStage, TLS_FIX};
 use crate::providers::KINDS;
 use crate::webhook::tests::{call, message};
 
@@ -20,7 +21,7 @@ impl Endpoint for Failing {
     }
 
     async fn check(&self, _: &Delivery, _: bool, _: Timestamp) -> Vec<StageResult> {
-        Vec::new()
+        vec![CheckStage::Tls.warning(self.0, TLS_FIX)]
     }
 }
 
@@ -33,6 +34,7 @@ async fn attempt(
     let endpoint = ConnectorEndpoint {
         kind: KINDS[0],
         lost_answer,
+        is_stored: false,
         client: Box::new(Failing(reason)),
     };
     endpoint.deliver(delivery, this, Timestamp::EPOCH).await
@@ -82,6 +84,7 @@ async fn a_connector_that_cannot_send_copies_fails_the_message() {
         let endpoint = ConnectorEndpoint {
             kind,
             lost_answer: LostAnswer::Retry,
+            is_stored: false,
             client: Box::new(Failing("reached")),
         };
         let attempt = endpoint
@@ -93,5 +96,27 @@ async fn a_connector_that_cannot_send_copies_fails_the_message() {
             ["ses", "smtp", "webhook"].contains(&kind.name),
             "{attempt:?}"
         );
+    }
+}
+
+#[tokio::test]
+async fn advice_names_the_key_that_the_connector_can_have() {
+    for (is_stored, key) in [(false, "`ca-file`"), (true, "`ca`")] {
+        let endpoint = ConnectorEndpoint {
+            kind: KINDS[0],
+            lost_answer: LostAnswer::Retry,
+            is_stored,
+            client: Box::new(Failing("set `ca-file`")),
+        };
+        let (delivery, now) = (message(), Timestamp::EPOCH);
+        let attempt = endpoint.deliver(&delivery, Try::FIRST, now).await;
+        let stage = endpoint.check(&delivery, false, now).await.remove(0);
+        for text in [
+            attempt.verdict.failure().unwrap(),
+            &stage.detail,
+            &stage.fix,
+        ] {
+            assert!(text.contains(key), "{text}");
+        }
     }
 }

@@ -3,25 +3,67 @@
 use std::net::SocketAddr;
 
 use crate::error::{EndpointError, noted};
+use crate::key::{FORMAT_6, Key};
 use crate::mail::address::NamedAddress;
 use crate::mail::pattern::{ReturnPath, UnsubscribeLink};
 use crate::mail::writer::MailWriter;
+use crate::settings::settings;
 
-/// The sender and the headers that the operator sets.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct MailOptions {
-    /// The `From` address, with or without a name.
-    pub sender: String,
-    /// The address for bounces, in which `{effect}` names the message. Defaults to the sender.
-    pub return_path: Option<String>,
-    /// The operator's own unsubscribe URL.
-    pub unsubscribe: Option<String>,
-    /// The sender's id in the header `Feedback-ID`.
-    pub feedback_id: Option<String>,
-    /// The DKIM selector that a connector test looks up.
-    pub dkim_selector: Option<String>,
-    /// The name server of a connector test. Defaults to that of the system.
-    pub dns_server: Option<SocketAddr>,
+settings! {
+    /// The sender and the headers that the operator sets.
+    #[derive(Clone, Default, Eq)]
+    pub struct MailOptions {
+        /// The `From` address, with or without a name.
+        pub sender: String = Key::new(
+            "from",
+            "From address",
+            "The sender, such as Corner shop <hello@shop.example>. A brand or a message can \
+             override it.",
+        )
+        .example(r#""Corner shop <hello@shop.example>""#),
+        /// The address for bounces.
+        pub return_path: Option<String> = Key::new(
+            "return-path",
+            "Bounce address",
+            "The address that receives bounces. {effect} is replaced with a reference to the \
+             effect. Defaults to `from`.",
+        )
+        .example(r#""bounces+{effect}@shop.example""#),
+        /// The operator's own unsubscribe URL.
+        pub unsubscribe: Option<String> = Key::new(
+            "unsubscribe",
+            "Unsubscribe URL",
+            "The unsubscribe URL (https: or mailto:), with the placeholders {customer}, {effect} \
+             and {purpose}. If it is set, it is added to the headers of every email, except those \
+             with the purpose `service`. It replaces the hosted link of `public.url` in the header.",
+        )
+        .example(r#""https://shop.example/unsubscribe?customer={customer}""#),
+        /// The sender's id in the header `Feedback-ID`.
+        pub feedback_id: Option<String> = Key::new(
+            "feedback-id",
+            "Feedback ID",
+            "Your sender id for Gmail's Postmaster Tools, 5 to 15 letters and digits. If it is set, \
+             every email has the header `Feedback-ID: JOURNEY:PURPOSE:ID`.",
+        )
+        .example(r#""cornershop""#),
+        /// The DKIM selector that a connector test looks up.
+        pub dkim_selector: Option<String> = Key::new(
+            "dkim-selector",
+            "DKIM selector",
+            "The DKIM selector that the connector test looks up. By default, it tries the \
+             provider's usual ones.",
+        )
+        .example(r#""s1""#),
+        /// The name server of a connector test.
+        pub dns_server: Option<SocketAddr> = Key::new(
+            "dns-server",
+            "DNS server",
+            "The name server for the connector test, as address:port. Defaults to the first one in \
+             /etc/resolv.conf.",
+        )
+        .example(r#""192.0.2.53:53""#)
+        .stored_since(FORMAT_6),
+    }
 }
 
 impl MailOptions {

@@ -1,7 +1,6 @@
 //! `kind = "fcm"`: sends push notifications through the HTTP v1 API of Firebase Cloud Messaging.
 
 use std::fmt;
-use std::path::PathBuf;
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -18,24 +17,37 @@ use tokio_rustls::rustls::pki_types::PrivatePkcs8KeyDer;
 use tokio_rustls::rustls::pki_types::pem::PemObject as _;
 
 use crate::check::StageResult;
+use crate::common_keys::ENDPOINT;
 use crate::delivery::{Delivery, Try};
 use crate::endpoint::Endpoint;
 use crate::fault::Fault;
 use crate::http_client::{HttpClient, HttpFault, retry_after_of};
+use crate::key::Key;
 use crate::kind::{Kind, Settings};
 use crate::oauth::TokenEndpoint;
+use crate::preset::{Preset, field};
 use crate::probe::Probe;
 use crate::push::{DeadDevice, DeviceResult, Notification, json_web_token, send_to_devices};
 use crate::said::shortened;
 use crate::secrets::HiddenText;
+use crate::settings::{SecretValue, settings};
 use crate::setup::{Problems, Setup};
 use crate::signature::Secret;
 use crate::verdict::{Attempt, AttemptClass};
 
 pub(super) const KIND: Kind = Kind {
     channels: &["push"],
-    ..Kind::new::<FcmSettings>("fcm")
+    example_name: "push",
+    ..Kind::new::<FcmSettings>("fcm", DESCRIPTION, PRESETS)
 };
+
+const DESCRIPTION: &str = "An FCM connector sends push notifications through Firebase Cloud \
+    Messaging. See docs/channels/push.md.";
+
+const PRESETS: &[Preset] = &[
+    Preset::new("firebase", "Firebase", "Push notifications for mobile apps.")
+        .fields(&[field("service-account").help("Paste the content of the JSON key file.")]),
+];
 
 const API_URL: &str = "https://fcm.googleapis.com";
 const SCOPE: &str = "https://www.googleapis.com/auth/firebase.messaging";
@@ -57,14 +69,19 @@ const FAULTS: &[(Fault, &[&str])] = &[
 /// The longest lifetime that Google accepts for a signed token request.
 const ASSERTION_LIFETIME_SECS: i64 = 3_600;
 
-/// `cluster/config/node.toml` describes the keys.
-#[derive(Debug, PartialEq, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-struct FcmSettings {
-    service_account_file: Option<PathBuf>,
-    service_account: Option<HiddenText>,
-    project_id: Option<String>,
-    endpoint: Option<String>,
+settings! {
+    struct FcmSettings {
+        service_account: SecretValue =
+            Key::new("service-account", "Service account key", "The JSON key of a service account.")
+                .or_file(KEY_FILE, r#""/etc/journeyd/firebase.json""#),
+        project_id: Option<String> = Key::new(
+            "project-id",
+            "Project ID",
+            "The Firebase project. The default is the project of the service account.",
+        )
+        .example(r#""corner-shop""#),
+        endpoint: Option<String> = ENDPOINT.example(r#""https://fcm.googleapis.com""#),
+    }
 }
 
 /// The fields of a service account's JSON key.
@@ -97,8 +114,7 @@ impl Settings for FcmSettings {
     fn open(&self, setup: &Setup, problems: &mut Problems) -> Option<Box<dyn Endpoint>> {
         let url = self.endpoint.as_deref().unwrap_or(API_URL);
         let client = problems.check(HttpClient::new("endpoint", url, &setup.http));
-        let (file, text) = (&self.service_account_file, &self.service_account);
-        let json = problems.secret("service-account", file.as_deref(), text.as_ref())?;
+        let json = problems.secret(&self.service_account)?;
         // The parser's error is omitted, because it can quote the key.
         let reason = "is not the JSON key of a service account; create one in the Firebase console \
                       under Project settings, Service accounts";

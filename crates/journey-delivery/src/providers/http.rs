@@ -5,9 +5,7 @@
 
 mod response;
 
-use std::collections::BTreeMap;
 use std::fmt;
-use std::path::PathBuf;
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -21,16 +19,19 @@ use journey_types::http_request::{
 };
 use journey_types::{Timestamp, percent_decode, percent_encode};
 use ring::digest::{SHA256, digest};
-use serde::Deserialize;
 
 use self::response::{Classifier, ResponseRule};
 use crate::check::StageResult;
+use crate::common_keys::{ALLOW_PRIVATE, HEADERS as HEADERS_KEY, SIGNATURE};
 use crate::delivery::{Delivery, Try};
 use crate::endpoint::Endpoint;
 use crate::http_client::{HttpClient, HttpFault};
+use crate::key::{FORMAT_6, Key, ValueType};
 use crate::kind::{Kind, Settings};
+use crate::preset::{Preset, field};
 use crate::probe::Probe;
 use crate::secrets::{HiddenText, password_of_file, secret_of_text};
+use crate::settings::{PlainValue, SecretTable, SecretValue, settings};
 use crate::setup::{Problems, Setup};
 use crate::signature::{SignatureScheme, Signer};
 use crate::verdict::Attempt;
@@ -40,36 +41,90 @@ use crate::webhook::options::{check_header, check_url};
 pub(super) const KIND: Kind = Kind {
     takes_calls: true,
     takes_requests: true,
-    ..Kind::new::<HttpSettings>("http")
+    example_name: "api",
+    ..Kind::new::<HttpSettings>("http", DESCRIPTION, PRESETS)
 };
+
+const DESCRIPTION: &str = "An HTTP connector sends the requests that journeys and contents write as \
+    templates. See docs/channels/outbound-http.md.";
+
+const PRESETS: &[Preset] = &[
+    Preset::new("api", "HTTP API", "Sends the requests that journeys define.").fields(&[
+        field("url"),
+        field("token"),
+        field("allow-private"),
+    ]),
+];
 
 /// A value in `headers` counts as a secret if the header's name contains one of these.
 const SECRET_HEADER_WORDS: [&str; 5] = ["auth", "cookie", "key", "secret", "token"];
 
-/// `cluster/config/node.toml` describes the keys.
-#[derive(Debug, PartialEq, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-struct HttpSettings {
-    url: HiddenText,
-    #[serde(default)]
-    allow_private: bool,
-    token_file: Option<PathBuf>,
-    token: Option<HiddenText>,
-    username: Option<String>,
-    password_file: Option<PathBuf>,
-    password: Option<HiddenText>,
-    #[serde(default)]
-    headers: BTreeMap<String, HiddenText>,
-    #[serde(default)]
-    header_files: BTreeMap<String, PathBuf>,
-    #[serde(default)]
-    query_files: BTreeMap<String, PathBuf>,
-    idempotency_header: Option<String>,
-    secret_file: Option<PathBuf>,
-    signature: Option<SignatureScheme>,
-    test_path: Option<String>,
-    #[serde(default)]
-    responses: Vec<ResponseRule>,
+settings! {
+    struct HttpSettings {
+        url: HiddenText = Key::new(
+            "url",
+            "URL",
+            "The base URL. A request can only add to its path and its query. Only its host is ever \
+             shown.",
+        )
+        .example(r#""https://api.example.com/v1""#)
+        .destination(),
+        allow_private: bool = ALLOW_PRIVATE,
+        token: Option<SecretValue> = Key::new(
+            "token",
+            "Bearer token",
+            "A bearer token. Tokens that expire, such as those of OAuth, are not renewed.",
+        )
+        .or_file("token-file", r#""/etc/journeyd/api.token""#),
+        username: Option<String> = Key::new(
+            "username",
+            "User name",
+            "The user name for basic authentication, instead of a token.",
+        )
+        .example(r#""shop""#),
+        password: Option<SecretValue> =
+            Key::new("password", "Password", "The password for basic authentication.")
+                .or_file("password-file", r#""/etc/journeyd/api.password""#)
+                .keep_spaces(),
+        headers: SecretTable = HEADERS_KEY,
+        query: SecretTable =
+            Key::new("query", "Query parameters", "Query parameters with secret values.")
+                .or_file("query-files", "{}")
+                .with_default("{}")
+                .stored_since(FORMAT_6),
+        idempotency_header: Option<String> = Key::new(
+            "idempotency-header",
+            "Idempotency header",
+            "The header that carries the idempotency key. The default is Idempotency-Key.",
+        )
+        .example(r#""Idempotency-Key""#),
+        secret: Option<SecretValue> = Key::new(
+            "secret",
+            "Signing secret",
+            "The secret that signs requests, at least 16 bytes. Without it, they are not signed.",
+        )
+        .or_file("secret-file", r#""/etc/journeyd/api.secret""#),
+        signature: Option<SignatureScheme> = SIGNATURE.example(r#""journeyd""#),
+        test_path: Option<String> = Key::new(
+            "test-path",
+            "Test path",
+            "A path that the connector test requests with GET to check the credentials.",
+        )
+        .example(r#""/me""#),
+        responses: Option<Vec<ResponseRule>> = Key::new(
+            "responses",
+            "Response rules",
+            "Rules that classify responses by `status`, `field`, `values` and `contains`. The \
+             outcomes are \"success\", \"sent\", \"retry\", \"account-trouble\", \"bad-message\" \
+             and \"dead-address\".",
+        )
+        .example(r#"[{ field = "ok", values = [false], outcome = "bad-message" }]"#)
+        .stored_since(FORMAT_6),
+    }
+}
+
+impl PlainValue for Vec<ResponseRule> {
+    const TYPE: ValueType = ValueType::Toml;
 }
 
 impl Settings for HttpSettings {
@@ -79,12 +134,10 @@ impl Settings for HttpSettings {
         let headers = self.headers(&mut secrets, problems);
         let of_url = uri.as_ref().and_then(http::Uri::query);
         let mut query: Vec<String> = of_url.map(str::to_owned).into_iter().collect();
-        for (name, path) in &self.query_files {
-            if let Some(value) = problems.note("query-files", password_of_file(path)) {
-                let encoded = percent_encode(&value);
-                query.push(format!("{}={encoded}", percent_encode(name)));
-                secrets.extend([value, encoded]);
-            }
+        for (name, value) in self.query_parameters(problems) {
+            let encoded = percent_encode(&value);
+            query.push(format!("{}={encoded}", percent_encode(name)));
+            secrets.extend([value, encoded]);
         }
         let name = self.idempotency_header.as_deref();
         let name = name.unwrap_or(IDEMPOTENCY_HEADER).parse::<HeaderName>();
@@ -92,13 +145,14 @@ impl Settings for HttpSettings {
         if let Some(path) = &self.test_path {
             problems.note("test-path", check_path(path));
         }
-        for (rule, number) in self.responses.iter().zip(1..) {
+        let rules = self.responses.clone().unwrap_or_default();
+        for (rule, number) in rules.iter().zip(1..) {
             let checked = rule.check().map_err(|it| format!("rule {number} {it}"));
             problems.note("responses", checked);
         }
-        let signer = self.signer(setup, problems);
+        let signer = self.signer(problems);
         let uri = uri?;
-        let classifier = Classifier::new(self.responses.clone(), secrets, uri.path());
+        let classifier = Classifier::new(rules, secrets, uri.path());
         let client = HttpClient::guarded(uri, self.allow_private, &setup.http);
         Some(Box::new(Http {
             client: problems.check(client)?,
@@ -114,9 +168,21 @@ impl Settings for HttpSettings {
 }
 
 impl HttpSettings {
+    fn query_parameters(&self, problems: &mut Problems) -> Vec<(&str, String)> {
+        let mut parameters = Vec::new();
+        for (name, text) in &self.query.texts {
+            parameters.push((name.as_str(), text.reveal().to_owned()));
+        }
+        for (name, path) in &self.query.files {
+            let value = problems.note("query-files", password_of_file(path));
+            parameters.extend(value.map(|value| (name.as_str(), value)));
+        }
+        parameters
+    }
+
     /// Returns the connector's headers, and adds their secret parts to `secrets`.
     fn headers(&self, secrets: &mut Vec<String>, problems: &mut Problems) -> HeaderMap {
-        let mut listed = problems.headers(&self.headers, &self.header_files);
+        let mut listed = problems.headers(&self.headers);
         if let Some(value) = self.authorization(secrets, problems) {
             let name = AUTHORIZATION.to_string();
             if listed.iter().any(|(it, _)| it.eq_ignore_ascii_case(&name)) {
@@ -134,7 +200,7 @@ impl HttpSettings {
                 continue;
             };
             let mut words = SECRET_HEADER_WORDS.iter();
-            if self.header_files.contains_key(written) || words.any(|it| name.as_str().contains(it))
+            if self.headers.files.contains_key(written) || words.any(|it| name.as_str().contains(it))
             {
                 // An echo may lack the scheme, such as `Bearer`.
                 let text = String::from_utf8_lossy(secret.bytes());
@@ -146,22 +212,20 @@ impl HttpSettings {
     }
 
     fn authorization(&self, secrets: &mut Vec<String>, problems: &mut Problems) -> Option<String> {
-        let has_token = self.token_file.is_some() || self.token.is_some();
-        let has_password = self.password_file.is_some() || self.password.is_some();
-        if has_token && (has_password || self.username.is_some()) {
-            problems.add("token-file", "set a token or a password, not both");
-            return None;
-        }
-        let (key, file, text) = match has_token {
-            true => ("token", &self.token_file, &self.token),
-            false if has_password || self.username.is_some() => {
-                ("password", &self.password_file, &self.password)
+        let secret = match (&self.token, &self.password, &self.username) {
+            (None, None, None) => return None,
+            (Some(secret), None, None) | (None, Some(secret), _) => problems.secret(secret)?,
+            (Some(token), ..) => {
+                problems.add(token.key(), "set a token or a password, not both");
+                return None;
             }
-            false => return None,
+            (None, None, Some(_)) => {
+                problems.add("password-file", "is required");
+                return None;
+            }
         };
-        let secret = problems.secret(key, file.as_deref(), text.as_ref())?;
         let secret = String::from_utf8_lossy(secret.bytes()).into_owned();
-        if has_token {
+        if self.token.is_some() {
             return Some(format!("Bearer {}", secret.trim()));
         }
         let username = self.username.as_ref().ok_or("is required with a password");
@@ -170,11 +234,11 @@ impl HttpSettings {
         Some(format!("Basic {}", STANDARD.encode(login)))
     }
 
-    fn signer(&self, setup: &Setup, problems: &mut Problems) -> Option<Signer> {
-        if self.signature.is_some() && self.secret_file.is_none() {
+    fn signer(&self, problems: &mut Problems) -> Option<Signer> {
+        if self.signature.is_some() && self.secret.is_none() {
             problems.add("secret-file", "is required with `signature`");
         }
-        let secret = problems.note("secret-file", setup.secret(self.secret_file.as_ref()?))?;
+        let secret = problems.secret(self.secret.as_ref()?)?;
         problems.check(Signer::new(self.signature.unwrap_or_default(), &secret))
     }
 }
@@ -183,7 +247,7 @@ struct Http {
     client: HttpClient,
     timeout: Duration,
     headers: HeaderMap,
-    /// The encoded query of `url` and `query-files`.
+    /// The encoded query of `url`, `query` and `query-files`.
     query: String,
     idempotency_header: HeaderName,
     signer: Option<Signer>,

@@ -5,7 +5,6 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::path::PathBuf;
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -13,17 +12,20 @@ use bytes::Bytes;
 use http::header::{AUTHORIZATION, CONTENT_TYPE, HeaderValue};
 use http::{Request, Response};
 use journey_types::{Timestamp, Value};
-use serde::Deserialize;
 use serde_json::{Map, Value as Json, json};
 
 use crate::check::{CheckStage, StageResult};
+use crate::common_keys::ALLOW_PRIVATE;
 use crate::delivery::{Delivery, Try};
 use crate::endpoint::Endpoint;
 use crate::fault::Fault;
 use crate::http_client::{HttpClient, HttpFault};
+use crate::key::{FORMAT_6, Key};
 use crate::kind::{Kind, Settings};
+use crate::preset::{Preset, field};
 use crate::probe::Probe;
 use crate::secrets::HiddenText;
+use crate::settings::{SecretValue, settings};
 use crate::setup::{Problems, Setup};
 use crate::verdict::{Attempt, AttemptClass};
 use crate::webhook::options::check_url;
@@ -31,8 +33,21 @@ use crate::webhook::options::check_url;
 pub(super) const KIND: Kind = Kind {
     takes_calls: true,
     takes_messages: false,
-    ..Kind::new::<OpenAiSettings>("openai")
+    example_name: "llm",
+    ..Kind::new::<OpenAiSettings>("openai", DESCRIPTION, PRESETS)
 };
+
+const DESCRIPTION: &str = "An OpenAI connector scores texts for a policy with \
+    `sentiment: { connector: NAME }`. See docs/analytics/struggle-detection.md.";
+
+const PRESETS: &[Preset] = &[
+    Preset::new("llm", "OpenAI-compatible API", "Scores the sentiment of texts.").fields(&[
+        field("url"),
+        field("model"),
+        field("api-key"),
+        field("allow-private"),
+    ]),
+];
 
 const INSTRUCTIONS: &str = "You rate messages that customers wrote to a company, in any language. \
     The user message is a JSON object whose field `text` is one such message. \
@@ -48,18 +63,31 @@ const RESERVED_PARAMETERS: [&str; 3] = ["model", "messages", "stream"];
 /// The longest error code that is kept. Anything longer is not a code, and may quote the request.
 const ERROR_CODE_SIZE_BYTES_MAX: usize = 40;
 
-/// `cluster/config/node.toml` describes the keys.
-#[derive(Debug, PartialEq, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-struct OpenAiSettings {
-    url: HiddenText,
-    model: String,
-    api_key_file: Option<PathBuf>,
-    api_key: Option<HiddenText>,
-    #[serde(default)]
-    allow_private: bool,
-    #[serde(default)]
-    parameters: toml::Table,
+settings! {
+    struct OpenAiSettings {
+        url: HiddenText = Key::new(
+            "url",
+            "URL",
+            "The base URL of an OpenAI-compatible API, without /chat/completions. Only its host is \
+             ever shown.",
+        )
+        .example(r#""https://llm.example.com/v1""#)
+        .destination(),
+        model: String =
+            Key::new("model", "Model", "The name of the model.").example(r#""gpt-4o-mini""#),
+        api_key: Option<SecretValue> =
+            Key::new("api-key", "API key", "The API key, if the server needs one.")
+                .or_file("api-key-file", r#""/etc/journeyd/llm.key""#),
+        allow_private: bool = ALLOW_PRIVATE,
+        parameters: Option<toml::Table> = Key::new(
+            "parameters",
+            "Parameters",
+            "Additional fields of each request, such as `temperature`. They can also replace \
+             `response_format`.",
+        )
+        .example("{ temperature = 0 }")
+        .stored_since(FORMAT_6),
+    }
 }
 
 impl Settings for OpenAiSettings {
@@ -72,7 +100,7 @@ impl Settings for OpenAiSettings {
             problems.add("model", "must not be empty");
         }
         let mut parameters = Map::new();
-        for (name, value) in &self.parameters {
+        for (name, value) in self.parameters.iter().flatten() {
             if RESERVED_PARAMETERS.contains(&name.as_str()) {
                 problems.add("parameters", format!("`{name}` is set by the connector"));
             }
@@ -94,11 +122,7 @@ impl Settings for OpenAiSettings {
 impl OpenAiSettings {
     /// A local server needs no key.
     fn authorization(&self, problems: &mut Problems) -> Option<HeaderValue> {
-        let (file, text) = (self.api_key_file.as_deref(), self.api_key.as_ref());
-        if file.is_none() && text.is_none() {
-            return None;
-        }
-        let key = problems.secret("api-key", file, text)?;
+        let key = problems.secret(self.api_key.as_ref()?)?;
         let value = HeaderValue::from_bytes(&[&b"Bearer "[..], key.bytes().trim_ascii()].concat());
         let value = value.map_err(|_| "must be a single line of text");
         let mut value = problems.note("api-key", value)?;

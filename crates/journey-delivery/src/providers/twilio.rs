@@ -1,7 +1,6 @@
 //! `kind = "twilio"`: sends SMS and WhatsApp messages, and reads status callbacks and replies.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::PathBuf;
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -13,28 +12,42 @@ use http::{Method, Request, Response, Uri};
 use journey_types::sms::{self, TEMPLATE_ID, TEXT_LENGTH_MAX, VARIABLE_PREFIX};
 use journey_types::{Timestamp, Value, percent_encode, phone};
 use ring::hmac;
-use serde::Deserialize;
 
 use crate::callback::{Callback, CallbackError, CallbackItem, CallbackReply};
 use crate::check::StageResult;
+use crate::common_keys::ENDPOINT;
 use crate::delivery::{Delivery, Try};
 use crate::endpoint::Endpoint;
 use crate::fault::Fault;
 use crate::http_client::{HttpClient, HttpFault, protected_uri, retry_after_of};
 use crate::inbound::{Inbound, Keyword, Medium};
+use crate::key::{FORMAT_6, Key, ValueType};
 use crate::kind::{Kind, Settings};
 use crate::message_event::MessageEvent;
+use crate::preset::{self, Preset};
 use crate::probe::Probe;
 use crate::said::shortened;
-use crate::secrets::HiddenText;
+use crate::settings::{PlainValue, SecretValue, settings};
 use crate::setup::{Problems, Setup};
 use crate::signature::Secret;
 use crate::verdict::{Attempt, AttemptClass};
 
 pub(super) const KIND: Kind = Kind {
     channels: &["sms"],
-    ..Kind::new::<TwilioSettings>("twilio")
+    reply_path: Some("inbound"),
+    ..Kind::new::<TwilioSettings>("twilio", DESCRIPTION, PRESETS)
 };
+
+const DESCRIPTION: &str = "A Twilio connector sends SMS, and WhatsApp messages on channels of the \
+    kind \"whatsapp\". Point Twilio's webhook for incoming messages to \
+    PUBLIC_URL/v1/connectors/NAME/inbound.";
+
+const PRESETS: &[Preset] = &[Preset::new("twilio", "Twilio", "SMS and WhatsApp.").fields(&[
+    preset::field("account-sid"),
+    preset::field("auth-token"),
+    preset::field("from"),
+    preset::field("messaging-service-sid"),
+])];
 
 const API: &str = "https://api.twilio.com";
 const WHATSAPP: &str = "whatsapp:";
@@ -67,18 +80,43 @@ const FAULTS: &[(Fault, &[&str])] = &[
     (Fault::Speed, &["20429", "21611", "30001", "63018"]),
 ];
 
-/// `cluster/config/node.toml` describes the keys.
-#[derive(Debug, PartialEq, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-struct TwilioSettings {
-    account_sid: String,
-    auth_token_file: Option<PathBuf>,
-    auth_token: Option<HiddenText>,
-    from: Option<String>,
-    messaging_service_sid: Option<String>,
-    #[serde(default)]
-    whatsapp_replies: BTreeMap<Keyword, String>,
-    endpoint: Option<String>,
+settings! {
+    struct TwilioSettings {
+        account_sid: String = Key::new("account-sid", "Account SID", "The account's SID.")
+            .example(r#""AC0123456789abcdef0123456789abcdef""#),
+        auth_token: SecretValue = Key::new(
+            "auth-token",
+            "Auth token",
+            "The account's auth token, which also verifies Twilio's callbacks.",
+        )
+        .or_file("auth-token-file", r#""/etc/journeyd/twilio.token""#),
+        from: Option<String> = Key::new(
+            "from",
+            "Sender",
+            "The sender: a phone number, a short code or an alphanumeric id. Required without a \
+             messaging service.",
+        )
+        .example(r#""+14155550100""#),
+        messaging_service_sid: Option<String> = Key::new(
+            "messaging-service-sid",
+            "Messaging service SID",
+            "A messaging service, which chooses the sender from its pool.",
+        )
+        .example(r#""MG0123456789abcdef0123456789abcdef""#),
+        whatsapp_replies: Option<BTreeMap<Keyword, String>> = Key::new(
+            "whatsapp-replies",
+            "WhatsApp replies",
+            "The answers to the keywords `stop`, `start` and `help` on WhatsApp, where Twilio does \
+             not answer them itself.",
+        )
+        .example(r#"{ help = "Corner shop. Reply STOP to opt out." }"#)
+        .stored_since(FORMAT_6),
+        endpoint: Option<String> = ENDPOINT.example(r#""https://api.twilio.com""#),
+    }
+}
+
+impl PlainValue for BTreeMap<Keyword, String> {
+    const TYPE: ValueType = ValueType::Toml;
 }
 
 impl Settings for TwilioSettings {
@@ -89,8 +127,7 @@ impl Settings for TwilioSettings {
         } else if self.from.as_ref().is_none_or(|it| it.trim().is_empty()) {
             problems.add("from", "is required without `messaging-service-sid`");
         }
-        let (file, text) = (self.auth_token_file.as_deref(), self.auth_token.as_ref());
-        let auth_token = problems.secret("auth-token", file, text);
+        let auth_token = problems.secret(&self.auth_token);
         let endpoint = self.endpoint.as_deref().unwrap_or(API);
         let client = problems.check(HttpClient::new("endpoint", endpoint, &setup.http))?;
         // Twilio rejects a message whose callback URL is on a loopback address, as in `journeyd dev`.
@@ -103,7 +140,7 @@ impl Settings for TwilioSettings {
             auth_token: auth_token?,
             from: self.from.clone(),
             messaging_service_sid: self.messaging_service_sid.clone(),
-            whatsapp_replies: self.whatsapp_replies.clone(),
+            whatsapp_replies: self.whatsapp_replies.clone().unwrap_or_default(),
             callback_url: callback_url.filter(|url| !is_local(url) || is_local(endpoint)),
         }))
     }

@@ -6,7 +6,6 @@ mod failed_customers;
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::path::PathBuf;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
@@ -21,25 +20,40 @@ use ring::error::Unspecified;
 use ring::rand::{SecureRandom as _, SystemRandom};
 use ring::signature::{ECDSA_P256_SHA256_FIXED_SIGNING as ES256, EcdsaKeyPair, KeyPair as _};
 use ring::{aead, agreement, hmac};
-use serde::Deserialize;
 use serde_json::{Value, json};
 
 use self::failed_customers::FailedCustomers;
 use crate::check::{CheckStage, StageFailure, StagePlan, StageResult};
+use crate::common_keys::ALLOW_PRIVATE;
 use crate::delivery::{Delivery, Try};
 use crate::endpoint::{ConnectorEndpoint, Endpoint};
 use crate::http_client::{HttpClient, HttpFault, protected_uri};
+use crate::key::Key;
 use crate::kind::{Kind, Settings};
+use crate::preset::{Preset, field};
 use crate::push::{DeadDevice, DeviceResult, Notification, json_web_token, send_to_devices};
 use crate::said::shortened;
-use crate::secrets::HiddenText;
+use crate::settings::{SecretValue, settings};
 use crate::setup::{Problems, Setup};
 use crate::verdict::{Attempt, AttemptClass, Health};
 
 pub(super) const KIND: Kind = Kind {
     channels: &["web_push"],
-    ..Kind::new::<WebPushSettings>("web-push")
+    example_name: "browsers",
+    ..Kind::new::<WebPushSettings>("web-push", DESCRIPTION, PRESETS)
 };
+
+const DESCRIPTION: &str = "A Web Push connector sends notifications to browsers.";
+
+const PRESETS: &[Preset] = &[
+    Preset::new("web_push", "Web Push", "Push notifications for browsers.").fields(&[
+        field("subject"),
+        field("vapid-key").help(
+            "The JSON of a key pair. Without one, a key is generated. A new key ends all \
+             subscriptions.",
+        ),
+    ]),
+];
 
 /// The largest body that every push service accepts (RFC 8030), and the size of its one record.
 const BODY_SIZE_BYTES_MAX: u32 = 4_096;
@@ -61,15 +75,24 @@ const PRIVATE_KEY_IN_PKCS8: std::ops::Range<usize> = 36..68;
 
 const SUBSCRIPTION_FIX: &str = "pass the JSON of a browser's subscription to --to";
 
-/// `cluster/config/node.toml` describes the keys.
-#[derive(Debug, PartialEq, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-struct WebPushSettings {
-    vapid_key_file: Option<PathBuf>,
-    vapid_key: Option<HiddenText>,
-    subject: String,
-    #[serde(default)]
-    allow_private: bool,
+settings! {
+    struct WebPushSettings {
+        vapid_key: SecretValue =
+            Key::new("vapid-key", "VAPID key", "The key pair from `journeyctl connector vapid-key`.")
+                .or_file("vapid-key-file", r#""/etc/journeyd/vapid.json""#)
+                .generated_by(|| generate_vapid_key().map(|(json, _)| json)),
+        subject: String = Key::new(
+            "subject",
+            "Contact URL",
+            "A mailto: or https:// URL at which the operators of push services can reach you.",
+        )
+        .example(r#""mailto:ops@shop.example""#),
+        allow_private: bool = Key {
+            help: "Allows subscriptions with private addresses. Use it only for tests: any \
+                   signed-in customer can choose the URL.",
+            ..ALLOW_PRIVATE
+        },
+    }
 }
 
 struct WebPush {
@@ -125,11 +148,10 @@ impl Settings for WebPushSettings {
         }
         let client = HttpClient::guarded(Uri::default(), self.allow_private, &setup.http);
         let client = problems.check(client);
-        let (file, text) = (self.vapid_key_file.as_deref(), self.vapid_key.as_ref());
-        let key = read_vapid_key(problems.secret("vapid-key", file, text)?.bytes());
+        let key = read_vapid_key(problems.secret(&self.vapid_key)?.bytes());
         let reason = "must be JSON with a matching `publicKey` and `privateKey`; create it with \
                       `journeyctl connector vapid-key FILE`";
-        let key = problems.note("vapid-key-file", key.ok_or(reason))?;
+        let key = problems.note(self.vapid_key.key(), key.ok_or(reason))?;
         Some(Box::new(WebPush {
             public_key: URL_SAFE_NO_PAD.encode(key.public_key()),
             key,

@@ -23,7 +23,7 @@ const ENCODED: &AsciiSet = &NON_ALPHANUMERIC
     .remove(b'_')
     .remove(b'~');
 
-const CREDENTIALS_FIX: &str = "check `credentials`, and the role of the pod, task or instance";
+const CREDENTIALS_FIX: &str = "check the access key, or the role of the pod, task or instance";
 const LOGIN_FIX: &str = "check the access key, `region` and the node's clock";
 const SENDER_FIX: &str = "verify the address or the domain of `from` in this SES region";
 const SEND_FIX: &str = "allow ses:SendEmail and ses:SendRawEmail, and check `configuration-set`; \

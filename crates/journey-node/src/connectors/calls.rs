@@ -156,11 +156,10 @@ impl Node {
             ("subject".to_owned(), "journeyd connector test".to_owned()),
             ("body".to_owned(), body),
         ]);
-        let client = &connector.endpoint.client;
         let domain = connector.mail.as_ref();
         let domain = domain.map(|it| Box::pin(check_sender_domain(it, connector.provider)));
         let (mut results, domain) = tokio::join!(
-            client.check(&delivery, to.is_some(), now),
+            connector.endpoint.check(&delivery, to.is_some(), now),
             OptionFuture::from(domain)
         );
         results.extend(domain.into_iter().flatten());

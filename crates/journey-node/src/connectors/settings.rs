@@ -1,77 +1,13 @@
-//! The settings of a stored connector: the allowed keys, and the rules for secrets.
+//! The settings of a stored connector: how an edit replaces them, and the rules for secrets.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use journey_types::WorkspaceId;
+use journey_delivery::{InvalidSetting, Key, Kind, ValueType};
+use journey_types::{StoredFormat, WorkspaceId};
 use serde::{Deserialize, Serialize};
 
 use crate::error::{ServerError, Violation};
-
-/// The keys that decide who receives the secrets, and how they travel. `url` is also a secret.
-const DESTINATION_KEYS: [&str; 9] = [
-    "kind",
-    "provider",
-    "server",
-    "tls",
-    "region",
-    "endpoint",
-    "url",
-    "oauth.tenant",
-    "oauth.token-url",
-];
-
-/// The write-only keys, in addition to `headers.NAME`.
-const SECRET_KEYS: [&str; 12] = [
-    "api-key",
-    "auth-token",
-    "oauth.client-secret",
-    "oauth.refresh-token",
-    "password",
-    "receipts.secret",
-    "secret",
-    "secret-access-key",
-    "service-account",
-    "token",
-    "url",
-    "vapid-key",
-];
-
-/// The other allowed keys. None reads a file, uses the node's own credentials, or names an address
-/// that the address guard does not check.
-const PLAIN_KEYS: [&str; 31] = [
-    "access-key-id",
-    "account-sid",
-    "allow-private",
-    "breaker.failures",
-    "breaker.open-for",
-    "breaker.window",
-    "channels",
-    "concurrency",
-    "configuration-set",
-    "dkim-selector",
-    "feedback-id",
-    "from",
-    "idempotency-header",
-    "lost-answer",
-    "message-stream",
-    "messaging-service-sid",
-    "model",
-    "oauth.client-id",
-    "oauth.scope",
-    "project-id",
-    "rate",
-    "receipts.topic",
-    "return-path",
-    "signature",
-    "subject",
-    "test-path",
-    "timeout",
-    "unsubscribe",
-    "user",
-    "username",
-    "workspace",
-];
 
 /// The values of a stored connector by their keys, including the secrets. No value is empty.
 #[derive(Clone, Default, Serialize, Deserialize)]
@@ -83,28 +19,44 @@ impl fmt::Debug for ConnectorSettings {
     }
 }
 
+impl From<InvalidSetting> for Violation {
+    fn from(invalid: InvalidSetting) -> Self {
+        Self {
+            field: invalid.key,
+            description: invalid.reason,
+        }
+    }
+}
+
 impl ConnectorSettings {
     /// The settings that `requested` replaces these with. An empty secret keeps its value.
     ///
     /// # Errors
     /// If a key is not allowed, or if a kept secret would go to another destination.
     pub fn replaced_by(&self, requested: &BTreeMap<String, String>) -> Result<Self, ServerError> {
+        let kind = Kind::of_stored(requested).map_err(|invalid| ServerError::Invalid {
+            violations: vec![invalid.into()],
+        })?;
         let (mut next, mut kept, mut violations) = (Self::default(), Vec::new(), Vec::new());
-        for (key, value) in requested {
-            if let Some(description) = key_problem(key) {
-                let field = key.clone();
-                violations.push(Violation { field, description });
-            } else if !value.trim().is_empty() {
-                next.0.insert(key.clone(), trimmed(key, value).to_owned());
-            } else if let Some(stored) = self.get(key).filter(|_| is_secret(key)) {
-                next.0.insert(key.clone(), stored.to_owned());
-                kept.push(key);
+        for (name, value) in requested {
+            if !value.trim().is_empty() {
+                match kind.stored_key(name) {
+                    Ok(key) => drop(next.0.insert(name.clone(), normalized(&key, value))),
+                    Err(description) => violations.push(Violation {
+                        field: name.clone(),
+                        description,
+                    }),
+                }
+            } else if let Some(stored) = self.get(name).filter(|_| self.is_secret(name)) {
+                next.0.insert(name.clone(), stored.to_owned());
+                kept.push(name);
             }
         }
-        let mut destination = DESTINATION_KEYS.into_iter();
-        if let Some(changed) = destination.find(|it| self.get(it) != next.get(it)) {
-            violations.extend(kept.into_iter().map(|key| Violation {
-                field: key.clone(),
+        let is_changed = |key: &Key| self.get(key.name) != next.get(key.name);
+        let mut destinations = kind.keys().into_iter().filter(|key| key.is_destination);
+        if let Some(Key { name: changed, .. }) = destinations.find(is_changed) {
+            violations.extend(kept.into_iter().map(|name| Violation {
+                field: name.clone(),
                 description: format!("enter it again or remove it, because `{changed}` changes"),
             }));
         }
@@ -115,14 +67,41 @@ impl ConnectorSettings {
         }
     }
 
-    /// Gives a Web Push connector a new key pair if it has none.
-    pub(super) fn generate_vapid_key(&mut self) {
-        if self.get("kind") == Some("web-push")
-            && self.get("vapid-key").is_none()
-            && let Some((key, _)) = journey_delivery::generate_vapid_key()
-        {
-            self.0.insert("vapid-key".to_owned(), key);
+    /// Creates the missing values that the kind can generate, such as a Web Push key pair.
+    pub(super) fn generate_missing(&mut self) {
+        let keys = Kind::of_stored(&self.0).map(Kind::keys).unwrap_or_default();
+        for key in keys {
+            if self.get(key.name).is_none()
+                && let Some(value) = key.generator.and_then(|generate| generate())
+            {
+                self.0.insert(key.name.to_owned(), value);
+            }
         }
+    }
+
+    /// Rejects a key that the nodes of the `active` format do not know. They would stop the connector.
+    pub(super) fn check_format(&self, active: StoredFormat) -> Result<(), ServerError> {
+        let is_too_new = |name: &&String| {
+            let since = self.declaration(name).and_then(|key| key.stored_since);
+            since.is_some_and(|since| active < since)
+        };
+        let Some(name) = self.0.keys().find(is_too_new) else {
+            return Ok(());
+        };
+        let reason = format!(
+            "nodes of the previous release cannot run a stored connector with the key `{name}`; once \
+             every node runs this release, finalize the upgrade with `journeyctl upgrade finalize`"
+        );
+        Err(ServerError::Precondition { reason })
+    }
+
+    fn declaration(&self, name: &str) -> Option<Key> {
+        Kind::of_stored(&self.0).ok()?.stored_key(name).ok()
+    }
+
+    /// A key that this release does not know may be a secret.
+    fn is_secret(&self, name: &str) -> bool {
+        name != "kind" && self.declaration(name).is_none_or(|key| key.is_secret())
     }
 
     /// The value of a key, which may be a secret.
@@ -141,7 +120,7 @@ impl ConnectorSettings {
     #[must_use]
     pub fn redacted(&self) -> BTreeMap<String, String> {
         let mut redacted = self.0.clone();
-        let secrets = redacted.iter_mut().filter(|(key, _)| is_secret(key));
+        let secrets = redacted.iter_mut().filter(|(name, _)| self.is_secret(name));
         secrets.for_each(|(_, value)| value.clear());
         redacted
     }
@@ -168,29 +147,15 @@ impl ConnectorSettings {
     }
 }
 
-fn is_secret(key: &str) -> bool {
-    SECRET_KEYS.contains(&key) || key.starts_with("headers.")
-}
-
-/// A password can begin or end with a space.
-fn trimmed<'v>(key: &str, value: &'v str) -> &'v str {
-    if key == "password" {
-        value.trim_end_matches(['\r', '\n'])
+fn normalized(key: &Key, value: &str) -> String {
+    if key.keeps_spaces {
+        value.trim_end_matches(['\r', '\n']).to_owned()
+    } else if matches!(key.value_type, ValueType::Certificates | ValueType::Toml) {
+        // A browser submits CR LF, which must not count as a change.
+        value.trim().replace("\r\n", "\n")
     } else {
-        value.trim()
+        value.trim().to_owned()
     }
-}
-
-fn key_problem(key: &str) -> Option<String> {
-    if is_secret(key) || PLAIN_KEYS.contains(&key) || DESTINATION_KEYS.contains(&key) {
-        return None;
-    }
-    Some(match key.strip_suffix("-file").filter(|it| is_secret(it)) {
-        Some(secret) => format!("a stored connector reads no files; set `{secret}` instead"),
-        None => "a stored connector has no such key; check the spelling, or use [connectors] in \
-                 the node's configuration"
-            .to_owned(),
-    })
 }
 
 #[cfg(test)]
@@ -210,26 +175,54 @@ mod tests {
 
     #[test]
     fn an_empty_secret_is_kept_and_an_omitted_one_is_removed() {
-        let stored = create("server=a user=ann password=hunter2\n token=");
-        let kept = edit(&stored, "server=a user= password=").unwrap();
+        let stored = create("kind=smtp server=a user=ann password=hunter2\n token=");
+        let kept = edit(&stored, "kind=smtp server=a user= password=").unwrap();
         assert_eq!(kept.get("password"), Some("hunter2"));
         assert_eq!(Vec::from_iter(stored.changed_keys(&kept)), ["user"]);
-        assert_eq!(edit(&stored, "server=b").unwrap().get("password"), None);
+        let omitted = edit(&stored, "kind=smtp server=b").unwrap();
+        assert_eq!(omitted.get("password"), None);
     }
 
     #[test]
     fn a_kept_secret_never_goes_to_another_destination() {
-        let stored = create("password=hunter2");
-        for key in DESTINATION_KEYS {
-            let error = edit(&stored, &format!("{key}=other password=")).unwrap_err();
+        let stored = create("kind=smtp password=hunter2");
+        for change in [
+            "kind=http",
+            "provider=a",
+            "server=a",
+            "tls=a",
+            "ca=a",
+            "region=a",
+            "oauth.tenant=a",
+            "oauth.token-url=a",
+        ] {
+            let error = edit(&stored, &format!("kind=smtp {change} password=")).unwrap_err();
             assert!(error.contains("password: enter it again"), "{error}");
-            edit(&stored, &format!("{key}=other password=new")).unwrap();
+            edit(&stored, &format!("kind=smtp {change} password=new")).unwrap();
+        }
+        for (secret, change) in [
+            ("kind=http token=", "url=a"),
+            ("kind=twilio auth-token=", "endpoint=a"),
+        ] {
+            let stored = create(&format!("{secret}hunter2"));
+            let error = edit(&stored, &format!("{secret} {change}")).unwrap_err();
+            assert!(error.contains("token: enter it again"), "{error}");
         }
     }
 
     #[test]
+    fn the_line_ends_of_a_certificate_are_not_a_change() {
+        let stored = create("kind=smtp ca=a\nb\n password=hunter2");
+        let kept = edit(&stored, "kind=smtp ca=a\r\nb password=").unwrap();
+        assert!(stored.changed_keys(&kept).is_empty());
+    }
+
+    #[test]
     fn secrets_are_not_shown() {
-        let stored = create("url=https://crm.example/hunter2 headers.X-Key=hunter2 user=ann");
+        let stored = create(
+            "kind=http url=https://crm.example/hunter2 headers.X-Key=hunter2 query.key=hunter2 \
+             username=ann",
+        );
         let shown = format!("{stored:?} {:?}", stored.redacted());
         assert!(shown.contains("ann") && !shown.contains("hunter2"));
         assert_eq!(stored.url_host().unwrap(), "crm.example");
@@ -237,11 +230,31 @@ mod tests {
 
     #[test]
     fn keys_that_use_the_files_or_credentials_of_the_node_are_rejected() {
-        let of_kinds = journey_delivery::KINDS.iter().flat_map(|it| it.keys());
-        let files = of_kinds.copied().filter(|it| it.contains("-file"));
-        let others = ["ca-file", "credentials", "profile", "dns-server", "oauth"];
-        for key in files.chain(others) {
-            assert!(key_problem(key).is_some(), "{key}");
+        for key in ["ca-file", "credentials", "credentials-file", "profile"] {
+            let error = edit(&ConnectorSettings::default(), &format!("kind=ses {key}=a"));
+            assert!(error.unwrap_err().contains(&format!("{key}: a stored")));
         }
+    }
+
+    #[test]
+    fn a_new_key_waits_for_its_format() {
+        let (before, after) = (StoredFormat::new(5), StoredFormat::new(6));
+        create("kind=http url=a").check_format(before).unwrap();
+        for key in ["ca", "query.key", "responses"] {
+            let settings = create(&format!("kind=http {key}=a"));
+            let error = settings.check_format(before).unwrap_err().to_string();
+            assert!(error.contains(key), "{error}");
+            assert!(error.contains("journeyctl upgrade finalize"), "{error}");
+            settings.check_format(after).unwrap();
+        }
+    }
+
+    #[test]
+    fn a_web_push_key_is_generated_once() {
+        let mut settings = create("kind=web-push");
+        settings.generate_missing();
+        let generated = settings.get("vapid-key").unwrap().to_owned();
+        settings.generate_missing();
+        assert_eq!(settings.get("vapid-key").unwrap(), generated);
     }
 }

@@ -56,7 +56,8 @@ impl ConnectorChange {
         let old = record.and_then(|it| decrypt(&latest, &name, it));
         let old = old.unwrap_or_default();
         let mut new = old.replaced_by(&request.settings)?;
-        new.generate_vapid_key();
+        new.generate_missing();
+        new.check_format(node.metadata().current().stored_format())?;
         let opened = node.open_connector(&name, &new)?;
         if let Some(reason) = node.connector_conflict(&name, &opened) {
             return Err(ServerError::Precondition { reason });

@@ -20,11 +20,11 @@ fn open(settings: &str) -> Result<ConnectorEndpoint, Vec<String>> {
         },
         callback_url: None,
         ca_file: None,
-        secrets: None,
+        is_stored: false,
         aws_signer: |_| Err(String::new()),
     };
     let kind: &'static Kind = &KIND;
-    let config = kind.parse(toml::from_str(&format!("{BASE}{settings}")).unwrap());
+    let config = kind.parse(&toml::from_str(&format!("{BASE}{settings}")).unwrap());
     config
         .map_err(|it| vec![it])?
         .open(&setup, LostAnswer::Retry)
