@@ -10,7 +10,7 @@ use axum::routing::post;
 use journey_client::{ClientError, wire};
 use maud::{Markup, html};
 
-use self::presets::{PRESETS, Preset};
+use self::presets::ProviderPreset;
 use super::PROVIDERS;
 use crate::address::with_query;
 use crate::app::App;
@@ -52,14 +52,14 @@ async fn find(app: &App, name: &str) -> Result<wire::Connector, Fault> {
     found.ok_or_else(|| missing().with_link("All providers", PROVIDERS))
 }
 
-fn find_preset(id: &str) -> Result<&'static Preset, Fault> {
-    let found = PRESETS.iter().find(|it| it.id == id);
+fn find_preset(id: &str) -> Result<ProviderPreset, Fault> {
+    let found = ProviderPreset::all().find(|provider| provider.preset.id == id);
     let missing = || Fault::not_found("There is no such kind of provider.");
     found.ok_or_else(|| missing().with_link("All providers", PROVIDERS))
 }
 
 fn title(connector: &wire::Connector) -> &'static str {
-    Preset::of(&connector.settings).map_or("Connector", |it| it.title)
+    ProviderPreset::of(&connector.settings).map_or("Connector", |provider| provider.preset.title)
 }
 
 fn address_of(name: &str) -> String {
@@ -92,7 +92,7 @@ async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
         @if visit.may_change() {
             @for (heading, is_email) in [("Add an email provider", true), ("Add another provider", false)] {
                 h2 { (heading) }
-                div.tiles { @for preset in PRESETS.iter().filter(|it| it.is_email() == is_email) {
+                div.tiles { @for preset in presets::listed(is_email) {
                     a.tile href=(with_query(NEW, &[("preset", preset.id)])) {
                         h3 { (preset.title) }
                         p { (preset.summary) }
@@ -119,15 +119,15 @@ fn row(connector: &wire::Connector) -> Markup {
 }
 
 async fn new(app: App, visit: Visit) -> Result<Page, Fault> {
-    let preset = find_preset(visit.asked("preset"))?;
+    let provider = find_preset(visit.asked("preset"))?;
     // Nobody should type credentials into a form that they cannot save.
     load(&app).await?;
     Ok(page(&html! { div.provider {
         p { a href=(PROVIDERS) { "All providers" } }
-        h2 { "Add " (preset.title) }
+        h2 { "Add " (provider.preset.title) }
         @if visit.may_change() {
             p.quiet { "Messages that are waiting for this provider are sent as soon as you save." }
-            (form::render(preset, &wire::Connector::default()))
+            (form::render(provider, &wire::Connector::default()))
         }
     } }))
 }
@@ -138,7 +138,7 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
 }
 
 async fn save(app: App, sent: Sent) -> Result<Done, Fault> {
-    let preset = find_preset(sent.field("preset"))?;
+    let provider = find_preset(sent.field("preset"))?;
     let name = sent.field("name").trim();
     let version = sent.field("version").parse().unwrap_or(0);
     let current = match version {
@@ -148,10 +148,10 @@ async fn save(app: App, sent: Sent) -> Result<Done, Fault> {
     let request = wire::SaveConnectorRequest {
         name: name.to_owned(),
         version,
-        settings: form::settings(preset, &sent, current.settings),
+        settings: form::settings(provider, &sent, current.settings),
     };
     let saved = app.client.save_connector(request).await;
-    saved.map_err(|error| form::fault(preset, error))?;
+    saved.map_err(|error| form::fault(provider, error))?;
     let text = format!("Provider {name} is saved. Run the test to check it.");
     Ok(Done::well(address_of(name), text))
 }

@@ -4,7 +4,7 @@ use journey_client::wire;
 use journey_client::wire::connector_test_stage::Outcome;
 use maud::{Markup, html};
 
-use super::presets::Preset;
+use super::presets::ProviderPreset;
 use super::{DELETE, TEST, form, title};
 use crate::links::PROVIDERS;
 use crate::page::Page;
@@ -17,7 +17,7 @@ pub(super) fn page(
     may_change: bool,
     (to, stages): (&str, &[wire::ConnectorTestStage]),
 ) -> Page {
-    let preset = Preset::of(&connector.settings);
+    let provider = ProviderPreset::of(&connector.settings);
     super::page(&html! { div.provider {
         p { a href=(PROVIDERS) { "All providers" } }
         h2 { (title(connector)) " " span.quiet { (connector.name) } }
@@ -31,7 +31,7 @@ pub(super) fn page(
         @if connector.version == 0 {
             p.callout { "This provider is read-only, because it is defined in the node's configuration file." }
         } @else if may_change {
-            @if let Some(preset) = preset { (form::render(preset, connector)) }
+            @if let Some(provider) = provider { (form::render(provider, connector)) }
             details.revoke {
                 summary { "Delete provider" }
                 form method="post" action=(DELETE) {
