@@ -1,6 +1,7 @@
 //! Generates the pages in `docs/reference` from the source, and checks that the committed pages are
 //! current. `UPDATE_DOCS=1` rewrites them.
 
+mod connector_keys;
 mod limits;
 pub(crate) mod templates;
 
@@ -176,10 +177,27 @@ fn the_cli_reference_is_current() -> anyhow::Result<()> {
     check("cli.md", "CLI reference", "the --help output", &body)
 }
 
+/// Reads `node.toml`, and checks or rewrites its generated sections.
+fn with_current_connectors(path: &Path) -> anyhow::Result<String> {
+    let text = std::fs::read_to_string(path)?;
+    let start = text.find(connector_keys::START);
+    let start = start.context("node.toml has no introduction of connectors")?;
+    let current = format!("{}{}", &text[..start], connector_keys::sections());
+    if std::env::var_os("UPDATE_DOCS").is_some() {
+        std::fs::write(path, &current)?;
+    } else {
+        anyhow::ensure!(
+            text == current,
+            "the connectors in node.toml are out of date; run this test with UPDATE_DOCS=1"
+        );
+    }
+    Ok(current)
+}
+
 #[test]
 fn the_configuration_reference_is_current() -> anyhow::Result<()> {
     const SOURCE: &str = "cluster/config/node.toml";
-    let text = std::fs::read_to_string(root().join(SOURCE))?;
+    let text = with_current_connectors(&root().join(SOURCE))?;
     let mut body = paragraphs(&[
         "These are the keys of the TOML file that you pass to `journeyd start` with `--config`.",
         "Environment variables and flags [override the file](../operations/deploy.md#configuration).",
