@@ -2,11 +2,13 @@
 
 use journey_client::{Client, wire};
 use journey_types::Value;
+use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair};
 use tests::{
     ClusterPlan, ClusterProcess, MailServer, free_address, http_request, metric, wait_until,
 };
 
 use crate::cluster_world::{accept_in_time, client_of, ctl_of};
+use crate::mail::real_server::RealServer;
 use crate::restore::Original;
 use crate::world::{World, accept, event_with, programs, publish, write_file};
 
@@ -173,5 +175,58 @@ async fn secrets_are_write_only_and_verify_receipts() -> anyhow::Result<()> {
     shown += &format!("{listed} {audit:?} {diagnosis:?}");
     assert!(shown.contains("mail (receipts.secret)"), "{audit:?}");
     assert!(!shown.contains("hunter2"));
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_relay_with_a_private_ca_is_trusted_as_the_error_advises() -> anyhow::Result<()> {
+    let mut authority = CertificateParams::default();
+    authority.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+    authority
+        .distinguished_name
+        .push(DnType::CommonName, "Company CA");
+    let authority = CertifiedIssuer::self_signed(authority, KeyPair::generate()?)?;
+    let key = KeyPair::generate()?;
+    let certificate = CertificateParams::new(["127.0.0.1".to_owned()])?;
+    let certificate = certificate.signed_by(&key, &authority)?;
+
+    let mut world = World::start().await?;
+    let directory = tempfile::tempdir()?;
+    let ca = write_file(directory.path(), "ca.pem", &authority.pem())?;
+    let certificate = write_file(directory.path(), "relay.pem", &certificate.pem())?;
+    let key = write_file(directory.path(), "relay.key", &key.serialize_pem())?;
+    let Some(relay) = RealServer::start(directory.path(), &[&certificate, &key])? else {
+        return Ok(());
+    };
+    let server = format!("server=127.0.0.1:{}", relay.port);
+    let from = "from=hello@shop.example";
+    world
+        .ctl
+        .json(&["connector", "set", "mail", "kind=smtp", &server, from])?;
+    let untrusted = world.ctl.run(&["connector", "test", "mail"])?;
+    assert_eq!(untrusted.code, 1, "{untrusted:?}");
+    assert!(untrusted.stdout.contains("set `ca`"), "{untrusted:?}");
+    assert!(!untrusted.stdout.contains("ca-file"), "{untrusted:?}");
+
+    for (setting, error) in [
+        (format!("ca-file={ca}"), "set `ca` instead"),
+        (format!("ca={ca}"), "not its path"),
+        (format!("ca=@{key}"), "contains a private key"),
+    ] {
+        let rejected = world.ctl.run(&["connector", "set", "mail", &setting])?;
+        assert!(rejected.stderr.contains(error), "{rejected:?}");
+    }
+    world
+        .ctl
+        .json(&["connector", "set", "mail", &format!("ca=@{ca}")])?;
+
+    // The certificate is stored in the cluster, so a restart does not need the file.
+    std::fs::remove_file(&ca)?;
+    world.crash().await?;
+    publish(&world.client, JOURNEY).await?;
+    accept(&world.client, identify("ann")).await?;
+    let mails = relay.received(1).await?;
+    assert_eq!(mails[0]["recipient"], "ann@shop.example");
+    assert_eq!(mails[0]["is_encrypted"], true);
     Ok(())
 }
