@@ -12,11 +12,13 @@ pub enum ConnectorCommand {
     /// Store a connector in the cluster, or change its settings.
     ///
     /// Every node applies the change without a restart. The keys are those of [connectors.NAME] in
-    /// the configuration, with each secret in place of its file. Other keys keep their values. If the
-    /// server or URL changes, set the secrets again. A new connector serves --workspace.
+    /// the configuration, with each secret or certificate in place of its file. Other keys keep their
+    /// values. If the server, URL or `ca` changes, set the secrets again. A new connector serves
+    /// --workspace.
     #[command(after_help = "Examples:
   journeyctl connector set mail kind=smtp provider=sendgrid from=hello@shop.example password=@sendgrid.key
-  journeyctl connector set mail rate=50/s receipts.secret=@verification.key")]
+  journeyctl connector set mail rate=50/s receipts.secret=@verification.key
+  journeyctl connector set relay kind=smtp server=mail.corp.example from=hello@shop.example ca=@company-ca.pem")]
     Set {
         /// The connector's name.
         name: String,
