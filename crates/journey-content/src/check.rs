@@ -105,7 +105,8 @@ const ROOTS: [(&str, &[&str]); 9] = [
 pub(crate) fn check(
     source: &str,
     is_request: bool,
-    (site, budget): (&ContentSite<'_>, &Budget),
+    site: &ContentSite<'_>,
+    budget: &Budget,
     reads: &mut Reads,
 ) -> Vec<Finding> {
     let (mut findings, mut paths) = parse(source, budget);

@@ -46,7 +46,7 @@ impl Content {
                     break;
                 }
                 let findings =
-                    with_parser_stack(|| templates.add((channel, position), variant, site, budget));
+                    with_parser_stack(|| templates.add(channel, position, variant, site, budget));
                 problems.extend(findings.into_iter().map(|(field, found)| {
                     let source = variant.fields.get(field).map_or("", String::as_str);
                     placed(channel, position, field, source, found)
@@ -148,7 +148,8 @@ impl Templates {
     /// Checks and adds one variant, and returns its problems with their fields.
     pub(crate) fn add<'v>(
         &mut self,
-        (channel, position): (&Channel, usize),
+        channel: &Channel,
+        position: usize,
         variant: &'v Variant,
         site: &ContentSite<'_>,
         budget: &Budget,
@@ -189,8 +190,10 @@ impl Templates {
             let is_html = reads.has_html_body;
             let mut findings = self.add_field(
                 name(is_html),
-                (field, &mut expanded),
-                (site, budget),
+                field,
+                &mut expanded,
+                site,
+                budget,
                 &mut reads,
             );
             // A policy can change the channel's kind, so the body is also compiled as text.
@@ -210,13 +213,15 @@ impl Templates {
     fn add_field(
         &mut self,
         name: String,
-        (field, expanded): (&str, &mut Expanded),
-        (site, budget): (&ContentSite<'_>, &Budget),
+        field: &str,
+        expanded: &mut Expanded,
+        site: &ContentSite<'_>,
+        budget: &Budget,
         reads: &mut Reads,
     ) -> Vec<Finding> {
         let source = expanded.text.as_str();
         self.partials.extend(expanded.partials.iter().cloned());
-        let mut findings = check::check(source, is_request_field(field), (site, budget), reads);
+        let mut findings = check::check(source, is_request_field(field), site, budget, reads);
         if !findings.is_empty() {
             return findings;
         }

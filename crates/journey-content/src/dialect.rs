@@ -25,12 +25,12 @@ pub(crate) fn for_parsing(source: &str, scan: &Scan<'_>) -> String {
 /// template's variables omits the value of a slice, but not that of a call.
 pub(crate) fn without_slices(parsed: &str, tags: &[Tag<'_>]) -> Option<String> {
     let mut edits = Edits::default();
-    slices_as_calls(tags, ("(", " "), &mut edits);
+    slices_as_calls(tags, "(", " ", &mut edits);
     (!edits.is_empty()).then(|| edits.apply(parsed))
 }
 
 /// Writes `opening` for the bracket of each slice, and `omitted` for a colon without a value before it.
-fn slices_as_calls(tags: &[Tag<'_>], (opening, omitted): (&str, &str), edits: &mut Edits) {
+fn slices_as_calls(tags: &[Tag<'_>], opening: &str, omitted: &str, edits: &mut Edits) {
     for tag in tags {
         // For each open bracket: its position, and whether it has a colon.
         let mut open: Vec<(&str, usize, bool)> = Vec::new();
@@ -59,7 +59,7 @@ fn slices_as_calls(tags: &[Tag<'_>], (opening, omitted): (&str, &str), edits: &m
 /// The source that is rendered. It must have passed the checks.
 pub(crate) fn for_rendering(source: &str) -> String {
     let (scan, mut edits) = (scan(source), Edits::default());
-    slices_as_calls(&scan.tags, (".slice(", "none,"), &mut edits);
+    slices_as_calls(&scan.tags, ".slice(", "none,", &mut edits);
     for start in scan.css_blocks {
         edits.replace(start..start + 2, "{% raw %}{#{% endraw %}");
     }

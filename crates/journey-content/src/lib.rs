@@ -398,7 +398,7 @@ impl Content {
             }
         }
         if variant.request.is_some() {
-            let request = render_request(&self.templates, (channel, position), variant, scope);
+            let request = render_request(&self.templates, channel, position, variant, scope);
             rendered.extend(request.map_err(at)?);
         }
         failure.map_or(Ok((rendered, has_html_body)), Err)

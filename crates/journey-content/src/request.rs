@@ -52,7 +52,7 @@ impl CallRequest {
         let channel = Channel::new("call").expect("a valid name");
         let mut templates = Templates::new();
         let findings = templates
-            .add((&channel, 0), &variant, site, budget)
+            .add(&channel, 0, &variant, site, budget)
             .into_iter();
         let findings = findings.map(|(field, it)| (field.to_owned(), it)).collect();
         let request = Self {
@@ -87,7 +87,7 @@ impl CallRequest {
     /// # Errors
     /// An undefined variable, an unsafe path, or a request that is too large.
     pub fn render(&self, scope: &Scope<'_>) -> Result<Rendered, EvaluationError> {
-        let rendered = render_request(&self.templates, (&self.channel, 0), &self.variant, scope);
+        let rendered = render_request(&self.templates, &self.channel, 0, &self.variant, scope);
         rendered.map_err(|reason| EvaluationError { reason })
     }
 

@@ -113,7 +113,8 @@ fn apply_step(bencher: Bencher<'_, '_>, kind: &str) {
 /// An event that no instance waits for, one that is counted, and one that advances one of many
 /// instances.
 #[divan::bench(args = [("other", 1), ("purchase", 1), ("step", 1), ("step", 10), ("step", 100)])]
-fn decide_event(bencher: Bencher<'_, '_>, (name, n_instances): (&str, i64)) {
+fn decide_event(bencher: Bencher<'_, '_>, case: (&str, i64)) {
+    let (name, n_instances) = case;
     let customer = Customer::new(&format!("{BUSY}{NOTE}"), n_instances);
     bencher
         .with_inputs(|| customer.event(name))
@@ -121,7 +122,8 @@ fn decide_event(bencher: Bencher<'_, '_>, (name, n_instances): (&str, i64)) {
 }
 
 #[divan::bench(args = [("other", 1), ("purchase", 1), ("step", 1), ("step", 10), ("step", 100)])]
-fn apply_event(bencher: Bencher<'_, '_>, (name, n_instances): (&str, i64)) {
+fn apply_event(bencher: Bencher<'_, '_>, case: (&str, i64)) {
+    let (name, n_instances) = case;
     let customer = Customer::new(&format!("{BUSY}{NOTE}"), n_instances);
     customer.bench_apply(bencher, name);
 }

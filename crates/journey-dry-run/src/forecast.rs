@@ -114,9 +114,9 @@ impl Forecaster<'_> {
         let shared = Arc::new(Mutex::new(MessageForecast::default()));
         let observed = Arc::clone(&shared);
         partition.observe(Box::new(move |_, fact| {
-            for setback in Setback::all_of(fact) {
+            for (journey, setback) in Setback::all_of(fact) {
                 let mut observed = observed.lock().unwrap_or_else(PoisonError::into_inner);
-                observed.add_setback(setback);
+                observed.add_setback(journey, setback);
             }
         }));
         partition.interrupt_when(Arc::clone(&self.is_over));
@@ -186,7 +186,7 @@ impl MessageForecast {
         }
     }
 
-    fn add_setback(&mut self, (journey, setback): (JourneyId, Setback)) {
+    fn add_setback(&mut self, journey: JourneyId, setback: Setback) {
         match setback {
             Setback::Deferred(why) => self.holds.entry((journey, why)).or_default().n_deferred += 1,
             Setback::Skipped(why) => self.holds.entry((journey, why)).or_default().n_skipped += 1,

@@ -162,9 +162,7 @@ impl PreviewReader {
                     |it: &&Rendered| kind == ChannelKind::Sms && !it.contains_key(TEMPLATE_ID);
                 let sms = stored.as_ref().filter(is_sms).map(|it| {
                     let (plan, url) = (sender.map(|it| it.plan), self.public_url.as_deref());
-                    catalog
-                        .within(workspace)
-                        .sms_length((channel, it), plan, url)
+                    catalog.within(workspace).sms_length(channel, it, plan, url)
                 });
                 previews.push(Preview {
                     sms,

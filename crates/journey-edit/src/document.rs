@@ -106,8 +106,8 @@ pub fn append(text: &str, value: &Value) -> Result<String, EditError> {
             "\n---\n"
         });
     }
-    for child in value.children() {
-        new.push_str(&Writer::DEFAULT.block_child(child, 0, None));
+    for (key, child) in value.children() {
+        new.push_str(&Writer::DEFAULT.block_child(key, child, 0, None));
         new.push('\n');
     }
     expected.push(value.clone());

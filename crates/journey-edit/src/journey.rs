@@ -81,12 +81,19 @@ pub fn apply_avoiding(
     let mut added = None;
     match gesture {
         Gesture::AddStep { from, port, kind } => {
-            let edge = (from.as_deref(), port.as_str());
+            let edge = gestures::EdgeId {
+                from: from.as_deref(),
+                port,
+            };
             added = Some(gestures::add(&mut new, edge, kind, &mut names)?);
         }
         Gesture::DeleteStep { step } => gestures::delete(&mut new, step)?,
         Gesture::Reconnect { from, port, to } => {
-            gestures::reconnect(&mut new, (from.as_deref(), port), to.as_deref())?;
+            let edge = gestures::EdgeId {
+                from: from.as_deref(),
+                port,
+            };
+            gestures::reconnect(&mut new, edge, to.as_deref())?;
         }
     }
     let mut text = replace(text, JOURNEY, journey, &new)?;

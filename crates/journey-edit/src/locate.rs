@@ -23,11 +23,11 @@ pub fn locate(text: &str, positions: &[(u32, u32)]) -> Vec<Option<Location>> {
     let documents = syntax::parse(text).unwrap_or_default();
     let positions = positions.iter();
     positions
-        .map(|it| location(&documents, offset(text, *it)?))
+        .map(|&(line, column)| location(&documents, offset(text, line, column)?))
         .collect()
 }
 
-fn offset(text: &str, (line, column): (u32, u32)) -> Option<usize> {
+fn offset(text: &str, line: u32, column: u32) -> Option<usize> {
     let n_before = |number: u32| usize::try_from(number.checked_sub(1)?).ok();
     let lines = text.split_inclusive('\n').take(n_before(line)?);
     let start: usize = lines.map(str::len).sum();

@@ -58,7 +58,8 @@ impl Writer {
     /// its first line. `is_flow` overrides the default style of a collection.
     pub(crate) fn block_child(
         self,
-        (key, value): (Option<&str>, &Value),
+        key: Option<&str>,
+        value: &Value,
         column: usize,
         is_flow: Option<bool>,
     ) -> String {
@@ -89,7 +90,9 @@ impl Writer {
         }
         let separator = format!("\n{}", " ".repeat(inner));
         let lines = children.into_iter();
-        let lines: Vec<_> = lines.map(|it| self.block_child(it, inner, None)).collect();
+        let lines: Vec<_> = lines
+            .map(|(key, child)| self.block_child(key, child, inner, None))
+            .collect();
         let first = if is_item { " " } else { &separator };
         format!("{first}{}", lines.join(&separator))
     }

@@ -81,7 +81,7 @@ impl Collection<'_> {
             && matches!(value, Value::Map(_))
             && self.tree.children.iter().all(|it| is_map(&it.tree));
         let is_flow = is_alike.then(|| neighbor.tree.style == Style::Flow && fits_line(value));
-        let new = self.writer.block_child((key, value), column, is_flow);
+        let new = self.writer.block_child(key, value, column, is_flow);
         let separator = format!("\n{}", " ".repeat(column));
         let after = match self.head_end {
             _ if idx > 0 => self.block_end(neighbor),

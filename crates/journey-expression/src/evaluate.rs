@@ -113,7 +113,7 @@ impl<'a> Evaluation<'a> {
                 operands,
             } => {
                 let (left, right) = self.both(operands)?;
-                self.record_change(*comparison, (&left, &right), operands);
+                self.record_change(*comparison, &left, &right, operands);
                 self.compare(*comparison, &left, &right, operands)
             }
             Node::Equal {

@@ -102,7 +102,8 @@ impl Operator {
             return;
         }
         let journey = JourneyId::new(EDITED_JOURNEY).expect("short and plain");
-        let old = (journey, DefinitionVersion::new(1));
+        let version = DefinitionVersion::new(1);
+        let old = (journey.clone(), version);
         let mut is_unused = true;
         let n_partitions = world.layout.slots.n_partitions() as usize;
         for partition in &mut world.partitions[..n_partitions] {
@@ -113,7 +114,7 @@ impl Operator {
         }
         for (_, state) in world.states() {
             assert!(
-                !has_instance(&state, &old),
+                !has_instance(&state, &journey, version),
                 "invariant retirement: {} still has an instance of the retired version",
                 state.key
             );
@@ -156,10 +157,7 @@ impl Operator {
 }
 
 /// Whether the customer has an instance of the version, or is sending one to another customer.
-fn has_instance(
-    state: &CustomerState,
-    (journey, version): &(JourneyId, DefinitionVersion),
-) -> bool {
+fn has_instance(state: &CustomerState, journey: &JourneyId, version: DefinitionVersion) -> bool {
     let transfers = state
         .identity
         .outgoing
@@ -171,5 +169,5 @@ fn has_instance(
         });
     let moving = transfers.flat_map(|it| &it.holdings.instances);
     let mut instances = state.instances.values().chain(moving);
-    instances.any(|it| it.journey == *journey && it.version == *version)
+    instances.any(|it| it.journey == *journey && it.version == version)
 }

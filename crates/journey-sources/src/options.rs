@@ -165,7 +165,8 @@ impl fmt::Display for SourceKind {
 }
 
 /// Formats `host:port`, with brackets for an IPv6 address.
-pub(crate) fn address_of((host, port): &(String, u16)) -> String {
+pub(crate) fn address_of(server: &(String, u16)) -> String {
+    let (host, port) = server;
     if host.contains(':') {
         format!("[{host}]:{port}")
     } else {

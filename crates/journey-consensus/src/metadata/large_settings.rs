@@ -11,10 +11,20 @@ use super::settings::Setting;
 use crate::limits::{DRAFTS_MAX, DRAFTS_SIZE_BYTES_MAX, IMAGES_MAX, IMAGES_SIZE_BYTES_MAX};
 
 /// The maximum number and the maximum total size of the settings of one kind.
-pub(super) type Capacity = (usize, usize);
+#[derive(Clone, Copy)]
+pub(super) struct Capacity {
+    n_max: usize,
+    size_bytes_max: usize,
+}
 
-pub(super) const DRAFTS: Capacity = (DRAFTS_MAX, DRAFTS_SIZE_BYTES_MAX);
-pub(super) const IMAGES: Capacity = (IMAGES_MAX, IMAGES_SIZE_BYTES_MAX);
+pub(super) const DRAFTS: Capacity = Capacity {
+    n_max: DRAFTS_MAX,
+    size_bytes_max: DRAFTS_SIZE_BYTES_MAX,
+};
+pub(super) const IMAGES: Capacity = Capacity {
+    n_max: IMAGES_MAX,
+    size_bytes_max: IMAGES_SIZE_BYTES_MAX,
+};
 
 /// All drafts, or all images. Cheap to clone.
 #[derive(Debug, Clone, Default)]
@@ -29,8 +39,9 @@ impl LargeSettings {
     /// within the capacity.
     pub(super) fn change(
         &mut self,
-        (n_max, size_bytes_max): Capacity,
-        (id, expected_version): (&str, u64),
+        capacity: Capacity,
+        id: &str,
+        expected_version: u64,
         index: u64,
         value: Option<&str>,
     ) -> bool {
@@ -40,7 +51,9 @@ impl LargeSettings {
         if let Some(value) = value {
             let others = || self.iter().filter(|(other, _)| *other != id);
             let size_bytes: usize = others().map(|(_, it)| it.value.len()).sum();
-            if others().count() >= n_max || size_bytes + value.len() > size_bytes_max {
+            if others().count() >= capacity.n_max
+                || size_bytes + value.len() > capacity.size_bytes_max
+            {
                 return false;
             }
             let (version, value) = (index, value.to_owned());

@@ -104,7 +104,7 @@ impl MetadataMachine {
                 } else {
                     (&mut state.images, IMAGES)
                 };
-                if !settings.change(capacity, (name, *expected_version), index, value.as_deref()) {
+                if !settings.change(capacity, name, *expected_version, index, value.as_deref()) {
                     return ApplyOutcome::Superseded;
                 }
                 // Readers see the new state, but no watcher needs to wake up for it.

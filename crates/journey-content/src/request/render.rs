@@ -19,7 +19,8 @@ use crate::{Rendered, Templates, Variant, VariantField};
 /// Renders the request of a variant. The result is empty if the variant has none.
 pub(crate) fn render_request(
     templates: &Templates,
-    (channel, position): (&Channel, usize),
+    channel: &Channel,
+    position: usize,
     variant: &Variant,
     scope: &Scope<'_>,
 ) -> Result<Rendered, String> {

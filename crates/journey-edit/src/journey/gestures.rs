@@ -4,8 +4,13 @@ use super::new_step::{Names, new_steps};
 use super::ports::{END, JOIN, NEXT, Port, Role, START, kind_of, ports, resolve, start, steps};
 use crate::{EditError, Value};
 
-/// The step that an edge leaves, or `None` for the start, and its port.
-type EdgeId<'a> = (Option<&'a str>, &'a str);
+/// Identifies an edge by its origin.
+#[derive(Clone, Copy)]
+pub(super) struct EdgeId<'a> {
+    /// The step that the edge leaves, or `None` for the start.
+    pub(super) from: Option<&'a str>,
+    pub(super) port: &'a str,
+}
 
 /// Inserts a step on an edge and returns its id.
 pub(super) fn add(
@@ -16,11 +21,11 @@ pub(super) fn add(
 ) -> Result<String, EditError> {
     let mut all = steps(journey).to_vec();
     let position = |id: &str| all.iter().position(|(known, _)| known == id);
-    let (target, idx) = match edge.0 {
+    let (target, idx) = match edge.from {
         Some(from) => {
             let step = step(journey, from)?;
             (
-                port(step, edge.1)?.target(step),
+                port(step, edge.port)?.target(step),
                 position(from).map(|idx| idx + 1),
             )
         }
@@ -40,17 +45,17 @@ pub(super) fn add(
 /// Changes the target of one edge, and of no other.
 pub(super) fn reconnect(
     journey: &mut Value,
-    (from, name): EdgeId<'_>,
+    edge: EdgeId<'_>,
     to: Option<&str>,
 ) -> Result<(), EditError> {
     to.map(|to| step(journey, to)).transpose()?;
-    let Some(from) = from else {
+    let Some(from) = edge.from else {
         let to = to.ok_or_else(|| invalid("A journey must start at a step. Choose a step."))?;
         set_start(journey, to);
         return Ok(());
     };
     let mut changed = step(journey, from)?.clone();
-    let port = port(&changed, name)?;
+    let port = port(&changed, edge.port)?;
     let old = port.target(&changed).to_owned();
     if resolve(journey, &old) == to {
         return Ok(());

@@ -312,12 +312,14 @@ impl ImportTable {
             column.kept_trait = (is_recognized && idx < n_in_file).then(|| column.trait_name());
             column.has_nested_answers = nested.iter().any(|it| it.column_idx == idx);
         }
-        let columns = (columns, nested, id_idx);
+
         Ok(ImportPlan::new(
             self.options,
             &layout,
             vendor,
             columns,
+            nested,
+            id_idx,
             rows,
         ))
     }

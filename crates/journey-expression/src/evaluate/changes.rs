@@ -23,7 +23,8 @@ impl<'a> Evaluation<'a> {
     pub(super) fn record_change(
         &mut self,
         comparison: Comparison,
-        (left, right): (&Operand<'a>, &Operand<'a>),
+        left: &Operand<'a>,
+        right: &Operand<'a>,
         sides: &[Node; 2],
     ) {
         let Some(earliest) = self.changes_at else {

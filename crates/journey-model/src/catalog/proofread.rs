@@ -32,20 +32,21 @@ impl Catalog {
     pub fn find_problem(
         &self,
         problem: CopyProblem,
-        (channel, stored): (&Channel, &Rendered),
+        channel: &Channel,
+        stored: &Rendered,
         plan: &Plan,
     ) -> Option<String> {
         match (problem, self.policies.kind_of(channel.as_str())) {
             (CopyProblem::EmptyLink, ChannelKind::Email) => empty_link(stored),
             (CopyProblem::Clipped, ChannelKind::Email) => {
-                let size_bytes = self.html_size_bytes((channel, stored), plan);
+                let size_bytes = self.html_size_bytes(channel, stored, plan);
                 (size_bytes > GMAIL_CLIP_SIZE_BYTES)
                     .then(|| format!("{} KB of HTML", size_bytes.div_ceil(1_000)))
             }
             (CopyProblem::SmsSegments, ChannelKind::Sms)
                 if !stored.contains_key(sms::TEMPLATE_ID) && !has_request(stored) =>
             {
-                let length = self.sms_length((channel, stored), Some(plan), None);
+                let length = self.sms_length(channel, stored, Some(plan), None);
                 (length.segments > 1).then(|| length.to_string())
             }
             _ => None,
@@ -56,7 +57,8 @@ impl Catalog {
     #[must_use]
     pub fn sms_length(
         &self,
-        (channel, stored): (&Channel, &Rendered),
+        channel: &Channel,
+        stored: &Rendered,
         plan: Option<&Plan>,
         public_url: Option<&str>,
     ) -> SmsLength {
@@ -69,7 +71,7 @@ impl Catalog {
     }
 
     /// The size of an email's HTML, with every link that the policy can track as a redirect.
-    fn html_size_bytes(&self, (channel, stored): (&Channel, &Rendered), plan: &Plan) -> usize {
+    fn html_size_bytes(&self, channel: &Channel, stored: &Rendered, plan: &Plan) -> usize {
         let mut stored = stored.clone();
         if stored.contains_key(HTML) || stored.contains_key(MJML) {
             // Generating the text part would take most of the time.

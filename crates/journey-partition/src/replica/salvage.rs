@@ -49,7 +49,7 @@ pub fn salvage(
         (old.tree().first_slot_from(next).unwrap_or(Some(next))).and_then(Slot::new)
     {
         next = slot.get() + 1;
-        if !copy_slot(from, (&old, &new), slot.get())? && is_own(slot) {
+        if !copy_slot(from, &old, &new, slot.get())? && is_own(slot) {
             let adjacent = lost.pop_if(|it: &mut SlotRange| it.end() == slot.get());
             lost.extend(SlotRange::new(
                 adjacent.map_or(slot.get(), SlotRange::first),
@@ -68,7 +68,8 @@ pub fn salvage(
 /// Returns whether every customer was readable.
 fn copy_slot(
     from: &ReplicaOptions,
-    (old, new): (&Rows, &Rows),
+    old: &Rows,
+    new: &Rows,
     slot: u16,
 ) -> Result<bool, PartitionError> {
     let all = unless_damaged(old.heads_in(slot))?;

@@ -238,7 +238,8 @@ impl Replica {
 }
 
 /// Adds an encoded day to the state hash of a partition.
-pub(super) fn push_day(hashes: &mut HashChain, (journey, day): &DayKey, bytes: &[u8]) {
+pub(super) fn push_day(hashes: &mut HashChain, key: &DayKey, bytes: &[u8]) {
+    let (journey, day) = key;
     hashes.push(xxh3_128(format!("{journey} day {}", day.0).as_bytes()));
     hashes.push(xxh3_128(bytes));
 }

@@ -49,12 +49,12 @@ async fn drafts_survive_checkpoints_and_wake_no_watcher() {
 fn a_full_store_rejects_growth_but_accepts_removals() {
     let mut drafts = LargeSettings::default();
     for index in 1..=DRAFTS_MAX as u64 {
-        assert!(drafts.change(DRAFTS, (&index.to_string(), 0), index, Some("")));
+        assert!(drafts.change(DRAFTS, &index.to_string(), 0, index, Some("")));
     }
-    assert!(!drafts.change(DRAFTS, ("one more", 0), 2_000, Some("")));
+    assert!(!drafts.change(DRAFTS, "one more", 0, 2_000, Some("")));
     let everything = "x".repeat(DRAFTS_SIZE_BYTES_MAX);
-    assert!(drafts.change(DRAFTS, ("1", 1), 2_001, Some(&everything)));
-    assert!(!drafts.change(DRAFTS, ("2", 2), 2_002, Some("x")));
-    assert!(drafts.change(DRAFTS, ("1", 2_001), 2_003, None));
-    assert!(drafts.change(DRAFTS, ("one more", 0), 2_004, Some("x")));
+    assert!(drafts.change(DRAFTS, "1", 1, 2_001, Some(&everything)));
+    assert!(!drafts.change(DRAFTS, "2", 2, 2_002, Some("x")));
+    assert!(drafts.change(DRAFTS, "1", 2_001, 2_003, None));
+    assert!(drafts.change(DRAFTS, "one more", 0, 2_004, Some("x")));
 }

@@ -215,12 +215,7 @@ impl<'a> Turn<'a> {
             let reached_by = PlacedMatch::of_goal(goal);
             if is_open && self.matches(reached_by, instance, plan, event) {
                 let subject = EvaluationSubject::of(instance, plan);
-                self.reach_goal(
-                    (instance.to_ref(), instance.entered_at),
-                    goal,
-                    subject,
-                    event,
-                );
+                self.reach_goal(instance.to_ref(), instance.entered_at, goal, subject, event);
                 if goal.exit && ending.is_none() {
                     ending = Some(goal.id.clone());
                 }
@@ -261,12 +256,7 @@ impl<'a> Turn<'a> {
                 version: watched.version,
             };
             let window = goal.within.unwrap_or(ATTRIBUTION_WINDOW);
-            self.reach_goal(
-                (instance, watched.until.minus(window)),
-                goal,
-                subject,
-                event,
-            );
+            self.reach_goal(instance, watched.until.minus(window), goal, subject, event);
         }
     }
 
@@ -415,7 +405,8 @@ impl<'a> Turn<'a> {
     /// A value that cannot be evaluated counts as 0 and is recorded as a failure reason.
     fn reach_goal(
         &mut self,
-        (instance, entered_at): (InstanceRef, Timestamp),
+        instance: InstanceRef,
+        entered_at: Timestamp,
         goal: &Goal,
         subject: EvaluationSubject<'_>,
         event: &CustomerEvent,

@@ -38,8 +38,11 @@ pub(crate) fn proofread<'a>(turn: &mut Turn<'a>, plan: &'a Plan) -> Option<Proof
         Err(reason) => (None, vec![(CopyProblem::RenderFailed, reason)]),
         Ok((_, message)) if message.rendered.contains_key(SKIP_REASON) => (None, Vec::new()),
         Ok((variant, message)) => {
-            let copy = (&variant, &message.rendered);
-            let find = |it| Some((it, turn.find_problem(it, &intent, &channel, copy)?));
+            let find = |problem| {
+                let description =
+                    turn.find_problem(problem, &intent, &channel, &variant, &message.rendered)?;
+                Some((problem, description))
+            };
             let problems: Vec<_> = CopyProblem::ALL.into_iter().filter_map(find).collect();
             (Some(message.rendered), problems)
         }

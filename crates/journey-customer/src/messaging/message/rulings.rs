@@ -394,8 +394,10 @@ impl<'a> Turn<'a> {
             let end = reason.floor_char_boundary(STATUS_REASON_SIZE_BYTES_MAX);
             return Err(SkipCause::ContentSkipped(reason[..end].to_owned()));
         }
-        let copy = (&variant, &message.rendered);
-        let has = |it: &&CopyProblem| self.find_problem(**it, intent, channel, copy).is_some();
+        let has = |problem: &&CopyProblem| {
+            self.find_problem(**problem, intent, channel, &variant, &message.rendered)
+                .is_some()
+        };
         match skip_if.iter().find(has) {
             Some(problem) => Err(excluded(*problem)),
             None => Ok((variant, message)),
@@ -408,11 +410,12 @@ impl<'a> Turn<'a> {
         problem: CopyProblem,
         intent: &Intent<'a>,
         channel: &Channel,
-        (variant, rendered): (&ChosenVariant, &Rendered),
+        variant: &ChosenVariant,
+        rendered: &Rendered,
     ) -> Option<String> {
         let (catalog, scope) = (self.context.catalog, &*intent.scope);
         if problem != CopyProblem::BlankValue {
-            return catalog.find_problem(problem, (channel, rendered), intent.plan);
+            return catalog.find_problem(problem, channel, rendered, intent.plan);
         }
         let mut versions = catalog.contents_for(&intent.message.content, scope.entered_at);
         let content = versions.find(|it| it.version == variant.version)?;

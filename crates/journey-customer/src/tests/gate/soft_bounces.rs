@@ -24,7 +24,7 @@ fn email(world: &mut World) -> Option<EffectKey> {
 }
 
 /// The number of emails, up to `n_max`, that go out while each draws this report twice.
-fn n_emails(world: &mut World, (name, properties): (&str, &str), n_max: usize) -> usize {
+fn n_emails(world: &mut World, name: &str, properties: &str, n_max: usize) -> usize {
     let sent = (0..n_max).map_while(|_| {
         let effect = email(world)?;
         report_on(world, effect, name, properties);
@@ -37,12 +37,12 @@ fn n_emails(world: &mut World, (name, properties): (&str, &str), n_max: usize) -
 }
 
 fn n_bounces(world: &mut World, properties: &str, n_max: usize) -> usize {
-    n_emails(world, ("message_bounced", properties), n_max)
+    n_emails(world, "message_bounced", properties, n_max)
 }
 
 #[test]
 fn reports_suppress_an_address_unless_the_policy_or_the_cause_rules_it_out() {
-    assert_eq!(n_emails(&mut shop(""), ("message_complained", ""), 20), 1);
+    assert_eq!(n_emails(&mut shop(""), "message_complained", "", 20), 1);
     for (rule, properties, expected) in [
         ("", "", 1),
         ("", FULL, 8),

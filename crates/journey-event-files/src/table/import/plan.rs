@@ -76,7 +76,9 @@ impl ImportPlan {
         options: ImportOptions,
         layout: &Layout,
         vendor: Option<&'static Vendor>,
-        (mut columns, nested, id_idx): (Vec<ImportColumn>, Vec<Nested>, usize),
+        mut columns: Vec<ImportColumn>,
+        nested: Vec<Nested>,
+        id_idx: usize,
         mut rows: Vec<(u64, Box<str>)>,
     ) -> Self {
         let delimiter = layout.delimiter;

@@ -96,7 +96,8 @@ impl Rows {
     }
 }
 
-fn row_key((journey, day): &DayKey) -> Vec<u8> {
+fn row_key(day_key: &DayKey) -> Vec<u8> {
+    let (journey, day) = day_key;
     let key = Table::Aggregate.key().u8(SERIES);
     key.text(journey.as_str()).u32(day.0).finish()
 }

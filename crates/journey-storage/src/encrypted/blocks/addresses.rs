@@ -31,7 +31,8 @@ impl BlockAddresses {
     pub(super) fn read(
         &self,
         store: SlotStore<'_>,
-        (first, n_blocks): (u64, u32),
+        first: u64,
+        n_blocks: u32,
         offset: u32,
     ) -> Result<Option<Vec<u8>>, StorageError> {
         if let Some(block) = self.known(offset).and_then(|it| store.tree.get_at(it)) {

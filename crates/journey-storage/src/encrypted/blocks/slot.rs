@@ -144,7 +144,7 @@ impl SlotIndex {
 
     fn read_block(&self, store: SlotStore<'_>, offset: u32) -> Result<Vec<u8>, StorageError> {
         let stored_key = store.stored_key(BLOCK, self.first + u64::from(offset));
-        let stored = (self.addresses).read(store, (self.first, self.n_blocks), offset)?;
+        let stored = (self.addresses).read(store, self.first, self.n_blocks, offset)?;
         let stored = stored.ok_or_else(|| store.damaged("a block is missing"))?;
         self.open_block(store, &stored_key, stored)
     }
