@@ -170,19 +170,18 @@ impl RunningNode {
         let (node, shared) = assembly.node(&partitions, routes, address, security)?;
         let inbox = inbox.map(|inbox| inbox.start(&jobs, &node));
         assembly.start_jobs(&node, &partitions, &shared);
-        observer.watch(ObservedNode {
-            node: Arc::clone(&node),
-            partitions: Arc::clone(&partitions),
-            metadata: context.metadata.clone(),
-            log: context.log.clone(),
-            proposal_us: Arc::clone(&context.proposal_us),
-            shared,
-            runtime: tokio::runtime::Handle::current(),
-        });
+        observer.watch(ObservedNode::new(&node, &partitions, &context, shared));
         let listener = unready.stop().await;
         health.set_phase(Phase::Serving);
-        let (served, port) = ((Arc::clone(&node), inbox), (listener, ports.api));
-        let api = Api::start(served, port, health.serving(), failed, test_hooks)?;
+        let api = Api::start(
+            Arc::clone(&node),
+            inbox,
+            listener,
+            ports.api,
+            health.serving(),
+            failed,
+            test_hooks,
+        )?;
         api.serve_http(&tracking, health.serving());
         Ok(Self {
             node,

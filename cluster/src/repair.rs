@@ -63,7 +63,7 @@ pub(crate) async fn run(
             ClusterKey::new(*cluster.key.bytes()),
         );
         let key = BackupKey::read(&key_file)?;
-        let (began_at, readers) = newest_intact(&store, &key, (id, cluster_key), &by_slot).await?;
+        let (began_at, readers) = newest_intact(&store, &key, id, cluster_key, &by_slot).await?;
         hold.data_up_to_ms = began_at.unix_ms();
         // The hold comes first, so that an interrupted repair sends nothing.
         hold.write(&node.state)?;
@@ -89,7 +89,8 @@ pub(crate) async fn run(
 async fn newest_intact(
     store: &Store,
     key: &BackupKey,
-    (cluster_id, cluster_key): (u64, ClusterKey),
+    cluster_id: u64,
+    cluster_key: ClusterKey,
     by_slot: &BTreeMap<Slot, &Repair>,
 ) -> anyhow::Result<(Timestamp, Vec<PartitionReader>)> {
     let mut all = store.list().await?;

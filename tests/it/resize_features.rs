@@ -215,7 +215,8 @@ async fn take(session: &mut WorkerSession, journey: &str) -> anyhow::Result<Vec<
 
 /// Settles the effects, and waits until all instances of their journey have completed.
 async fn settle(
-    (client, session): (&Client, &WorkerSession),
+    client: &Client,
+    session: &WorkerSession,
     journey: &str,
     outcomes: Vec<wire::Outcome>,
 ) -> anyhow::Result<()> {
@@ -305,7 +306,7 @@ async fn resize_with_callers(n_nodes: usize) -> anyhow::Result<()> {
         Box::pin(resized),
     )?;
 
-    settle((&first, &session), "hello", claimed).await?;
+    settle(&first, &session, "hello", claimed).await?;
     let request = wire::GetJourneyControlRequest {
         id: "paused".to_owned(),
         allow_partial: false,
@@ -317,6 +318,6 @@ async fn resize_with_callers(n_nodes: usize) -> anyhow::Result<()> {
     );
     ctl.json(&["journey", "resume", "paused"])?;
     let resumed = take(&mut session, "paused").await?;
-    settle((&second, &session), "paused", resumed).await?;
+    settle(&second, &session, "paused", resumed).await?;
     use_old_routes(&cluster, &third, &signups.results).await
 }

@@ -149,7 +149,8 @@ fn post(
 }
 
 /// The status with the reason code, if there is one, such as `403 token_required`.
-fn verdict((status, body): &(u16, Value)) -> String {
+fn verdict(response: &(u16, Value)) -> String {
+    let (status, body) = response;
     let code = body["code"].as_str().unwrap_or_default();
     format!("{status} {code}").trim_end().to_owned()
 }

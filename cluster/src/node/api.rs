@@ -38,8 +38,10 @@ pub(super) struct Api {
 impl Api {
     /// Serves until it is stopped. An earlier end is reported to `failed`.
     pub(super) fn start(
-        (node, inbox): (Arc<Node>, Option<Arc<Inbox>>),
-        (listener, connections): (TcpListener, Arc<Connections>),
+        node: Arc<Node>,
+        inbox: Option<Arc<Inbox>>,
+        listener: TcpListener,
+        connections: Arc<Connections>,
         serving: watch::Receiver<bool>,
         failed: Failed,
         test_hooks: &TestHooks,

@@ -125,7 +125,7 @@ impl Assembly<'_> {
         partitions: &Arc<LocalPartitions>,
         routes: watch::Receiver<Arc<RouteTable>>,
         address: SocketAddr,
-        mut security: Security,
+        security: Security,
     ) -> Result<(Arc<Node>, Shared), NodeError> {
         let Self {
             config,
@@ -133,8 +133,8 @@ impl Assembly<'_> {
             observer,
             ..
         } = self;
-        add_accounts(&mut security.console.1, &security.access, context);
-        let mode = (security.access.mode == AccessMode::Require, context.is_demo);
+        let (dialer, mut sign_in) = security.console;
+        add_accounts(&mut sign_in, &security.access, context);
         let backups = Arc::new(Backups::new(
             config.backup.options(),
             security.to_peers,
@@ -147,7 +147,14 @@ impl Assembly<'_> {
             .get_or_init(|| Arc::new(SharedBackups(Arc::clone(&backups))));
         let keys = context.data_directory.keys();
         let public_url = config.public.parsed_url().map(|url| url.to_string());
-        let addresses = (address, public_url.clone());
+        let console_settings = console::ConsoleSettings {
+            api: address,
+            public_url: public_url.clone(),
+            dialer,
+            sign_in,
+            asks_for_token: security.access.mode == AccessMode::Require,
+            is_demo: context.is_demo,
+        };
         let node = Node::new(NodeParts {
             clock: Arc::clone(&context.clock),
             hosted: partitions.hosted().clone(),
@@ -172,7 +179,7 @@ impl Assembly<'_> {
             rejected_events: Arc::new(RejectedStore::open(context.data_directory.path(), &keys)?),
             rebuild_files: RebuildFiles::of(&config.data_dir),
             backup_source: Arc::clone(backup_source),
-            console: console::start(observer, addresses, security.console, mode, &keys)?,
+            console: console::start(observer, console_settings, &keys)?,
             diagnostics: Arc::new(observer.diagnostics(config)),
             sources: sources::hosted(config)?,
             work_budget: partitions.work_budget().clone(),

@@ -11,25 +11,38 @@ use journey_transport::Dialer;
 
 use super::observer::Observer;
 
+/// The console's part of the node's configuration.
+pub(super) struct ConsoleSettings {
+    /// The address of the node's API.
+    pub(super) api: SocketAddr,
+    pub(super) public_url: Option<String>,
+    pub(super) dialer: Dialer,
+    pub(super) sign_in: SignInOptions,
+    pub(super) asks_for_token: bool,
+    pub(super) is_demo: bool,
+}
+
 /// Serves the console on the HTTP port. Returns `None` if that listener is off.
 pub(super) fn start(
     observer: &Observer,
-    (api, public_url): (SocketAddr, Option<String>),
-    (dialer, sign_in): (Dialer, SignInOptions),
-    (asks_for_token, is_demo): (bool, bool),
+    settings: ConsoleSettings,
     keys: &EncryptionKeys,
 ) -> Result<Option<Arc<dyn ConsoleLinks>>, NodeError> {
     let Some(http) = observer.address() else {
         return Ok(None);
     };
-    let scheme = if dialer.has_tls() { "https" } else { "http" };
+    let scheme = if settings.dialer.has_tls() {
+        "https"
+    } else {
+        "http"
+    };
     let options = ConsoleOptions {
-        api_address: format!("{scheme}://{}", reachable(api)),
-        dialer,
-        asks_for_token,
-        is_demo,
-        public_url,
-        sign_in,
+        api_address: format!("{scheme}://{}", reachable(settings.api)),
+        dialer: settings.dialer,
+        asks_for_token: settings.asks_for_token,
+        is_demo: settings.is_demo,
+        public_url: settings.public_url,
+        sign_in: settings.sign_in,
         session_key: keys.secret_for("console sessions"),
     };
     let console = observer

@@ -13,6 +13,7 @@ use journey_partition::{PartitionStatus, ReplicaStats};
 use journey_types::{Histogram, Timestamp};
 use tokio::runtime::Handle;
 
+use super::context::NodeContext;
 use super::leader_watch::LeaderChanges;
 use crate::files::Ports;
 
@@ -29,6 +30,24 @@ pub(crate) struct ObservedNode {
 }
 
 impl ObservedNode {
+    /// Must be called on the node's main runtime.
+    pub(super) fn new(
+        node: &Arc<Node>,
+        partitions: &Arc<LocalPartitions>,
+        context: &NodeContext,
+        shared: journey_jobs::Shared,
+    ) -> Self {
+        Self {
+            node: Arc::clone(node),
+            partitions: Arc::clone(partitions),
+            metadata: context.metadata.clone(),
+            log: context.log.clone(),
+            proposal_us: Arc::clone(&context.proposal_us),
+            shared,
+            runtime: Handle::current(),
+        }
+    }
+
     /// The last reported status of each partition.
     pub(crate) fn statuses(&self) -> Vec<PartitionStatus> {
         let all = self.partitions.all();

@@ -20,7 +20,8 @@ const EXACT_TIME_MAX: Duration = Duration::from_secs(30);
 pub(crate) fn ends_sample(
     elapsed: Duration,
     budget: Duration,
-    (n_customers, progress): (u64, f64),
+    n_customers: u64,
+    progress: f64,
 ) -> bool {
     let is_small_list = n_customers as f64 <= f64::from(EXACT_CUSTOMERS_MAX) * progress;
     let n_budgets = if n_customers < SMALL_SAMPLE_CUSTOMERS {
@@ -120,15 +121,16 @@ mod tests {
     #[test]
     fn a_small_sample_gets_more_time() {
         let second = Duration::from_secs(1);
-        assert!(ends_sample(second, second, (SMALL_SAMPLE_CUSTOMERS, 0.01)));
-        assert!(!ends_sample(second, second, (308, 0.01)));
+        assert!(ends_sample(second, second, SMALL_SAMPLE_CUSTOMERS, 0.01));
+        assert!(!ends_sample(second, second, 308, 0.01));
         assert!(ends_sample(
             second * SMALL_SAMPLE_BUDGETS_MAX,
             second,
-            (308, 0.01)
+            308,
+            0.01
         ));
-        assert!(!ends_sample(second * 20, second, (300, 0.97)));
-        assert!(ends_sample(EXACT_TIME_MAX, second, (300, 0.97)));
-        assert!(!ends_sample(second, Duration::MAX, (0, 0.5)));
+        assert!(!ends_sample(second * 20, second, 300, 0.97));
+        assert!(ends_sample(EXACT_TIME_MAX, second, 300, 0.97));
+        assert!(!ends_sample(second, Duration::MAX, 0, 0.5));
     }
 }

@@ -21,7 +21,10 @@ use crate::ui::{self, Icon, empty, heading, icon};
 use crate::visit::{Sent, Visit};
 
 const FORMS: &str = "/console/forms";
-const TAB: Tab = ("form", FORM_EDITOR);
+const TAB: Tab = Tab {
+    kind: "form",
+    address: FORM_EDITOR,
+};
 
 pub(crate) fn routes() -> Router<App> {
     let save = change(|app, sent| documents::save(TAB, app, sent));
@@ -37,7 +40,10 @@ async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
     let mut rows: Vec<_> = published.collect();
     for draft in drafts::all(&app).await? {
         let documents = journey_edit::documents(&draft.text).unwrap_or_default();
-        let form = documents.into_iter().next().filter(|it| it.kind == TAB.0);
+        let form = documents
+            .into_iter()
+            .next()
+            .filter(|it| it.kind == TAB.kind);
         let new = form.filter(|it| !catalog.forms.contains_key(&*it.id));
         rows.extend(new.map(|it| (it.id, drafts::name_of(&draft), "Draft")));
     }
@@ -67,7 +73,7 @@ async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
 /// Creates a draft with a form and its confirmation email.
 async fn create(app: App, sent: Sent) -> Result<Done, Fault> {
     let name = sent.field("name").trim();
-    let taken = drafts::taken_ids(&app, TAB.0).await?;
+    let taken = drafts::taken_ids(&app, TAB.kind).await?;
     let id = id_from_title(name, |it| taken.contains(it));
     let taken = drafts::taken_ids(&app, "content").await?;
     let content = id_from_title(&format!("confirm {id}"), |it| taken.contains(it));
@@ -81,7 +87,7 @@ async fn create(app: App, sent: Sent) -> Result<Done, Fault> {
 
 async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     let (id, edited) = (visit.asked("id"), Edited::read(TAB, &app, &visit).await?);
-    let form = journey_edit::document(&edited.text, TAB.0, id)?.value;
+    let form = journey_edit::document(&edited.text, TAB.kind, id)?.value;
     let text = |key| form.get(key).and_then(Value::as_text).unwrap_or_default();
     let workspace = WorkspaceId::new(text("workspace"));
     let workspace = workspace.unwrap_or_else(|_| WorkspaceId::default_workspace());
@@ -98,7 +104,7 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     let actions = html! {
         a.button href=(confirmation) { "Confirmation email" }
         @if live.is_some() && visit.may_change() {
-            a.button href=(crate::archive::address_of(TAB.0, id)) { "Archive · Delete" }
+            a.button href=(crate::archive::address_of(TAB.kind, id)) { "Archive · Delete" }
         }
     };
     let provider = provider_notice(&app, workspace.clone()).await;

@@ -119,7 +119,8 @@ fn messages(trends: &Trends, zone: &str) -> Markup {
         "Messages per day",
         &metrics,
         &trends.0,
-        (Interval::Day, &zone),
+        Interval::Day,
+        &zone,
     )
 }
 

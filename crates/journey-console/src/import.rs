@@ -171,7 +171,8 @@ async fn start(app: App, sent: Sent) -> Result<Done, Fault> {
         tokio::spawn(run::import(
             app.clone(),
             Arc::clone(&upload),
-            (file, options),
+            file,
+            options,
             permit,
         ));
     }

@@ -36,7 +36,7 @@ pub(crate) async fn receive(
     let connectors = backend.node.connectors();
     let found = rest.and_then(|rest| find(&connectors, rest));
     let (name, connector, path) = found.ok_or_else(not_found)?;
-    let result = apply(backend, request, body, (name, connector, path)).await;
+    let result = apply(backend, request, body, name, connector, path).await;
     // With a wrong secret or public URL, receipts and opt-outs would be lost unnoticed.
     if let Err(error) = &result
         && error.status != StatusCode::NOT_FOUND
@@ -63,7 +63,9 @@ async fn apply(
     backend: &Backend,
     request: &Parts,
     body: &mut Body,
-    (name, connector, path): (&str, &ConfiguredConnector, &str),
+    name: &str,
+    connector: &ConfiguredConnector,
+    path: &str,
 ) -> Result<Response, HttpError> {
     // Providers sign the URL that they call, and the `Host` header of a proxy may differ from it.
     let public_url = backend.url.as_ref().ok_or_else(|| {
@@ -87,13 +89,14 @@ async fn apply(
     // Until here the connection counted as idle, so slow clients are the first to be evicted.
     let connection = request.extensions.get::<CallConnection>();
     let _active = connection.map(CallConnection::begin_call);
-    store(backend, (name, connector), reply.items, reservation).await?;
+    store(backend, name, connector, reply.items, reservation).await?;
     Ok(([(CONTENT_TYPE, reply.content_type)], reply.body).into_response())
 }
 
 async fn store(
     backend: &Backend,
-    (name, connector): (&str, &ConfiguredConnector),
+    name: &str,
+    connector: &ConfiguredConnector,
     items: Vec<CallbackItem>,
     reservation: Reservation,
 ) -> Result<(), HttpError> {

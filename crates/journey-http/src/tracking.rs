@@ -53,7 +53,7 @@ pub(crate) async fn receive(
         Some(caller) => caller,
         None => Caller::authenticate(backend, port, request, payload.key_text.as_deref()).await?,
     };
-    ingest(backend, request, &caller, payload, (bytes, reservation)).await
+    ingest(backend, request, &caller, payload, bytes, reservation).await
 }
 
 /// Ingests the calls of an authenticated caller. `payload` was parsed from `bytes`.
@@ -62,7 +62,8 @@ async fn ingest(
     request: &Parts,
     caller: &Caller,
     payload: Payload,
-    (bytes, reservation): (Vec<u8>, Reservation),
+    bytes: Vec<u8>,
+    reservation: Reservation,
 ) -> Result<Response, HttpError> {
     let call_type = payload.call_type;
     caller.admit(backend, payload.calls.len().max(1))?;

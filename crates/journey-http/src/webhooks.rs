@@ -82,7 +82,7 @@ pub(crate) async fn receive(
             return Err(HttpError::new(status, "method_not_allowed", message));
         }
         WebhookEndpoint::Receipts(endpoint) => {
-            return Box::pin(endpoint.receive(backend, request, body, (name, url_secret))).await;
+            return Box::pin(endpoint.receive(backend, request, body, name, url_secret)).await;
         }
     };
     let proof = endpoint.verifier.proof_in(&request.headers, url_secret)?;

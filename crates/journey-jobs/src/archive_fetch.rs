@@ -91,7 +91,8 @@ impl Fetcher {
 
     async fn fill_gaps(&mut self, id: ArchiveId, archive: &Arc<Archive>) {
         let through = archive.end();
-        let patience = self.ask_replicas(id, archive).await;
+        let (kind, partition) = id;
+        let patience = self.ask_replicas(kind, partition, archive).await;
         let now = monotonic_now();
         if let Some(patience) = patience.filter(|_| !archive.wanted().is_empty()) {
             let since = self.unanswered.entry(id).or_insert(now);
@@ -108,7 +109,8 @@ impl Fetcher {
     /// Asks each for what is still missing; where some fail, says how long they are waited for.
     async fn ask_replicas(
         &mut self,
-        (kind, partition): ArchiveId,
+        kind: ArchiveKind,
+        partition: PartitionId,
         archive: &Arc<Archive>,
     ) -> Option<Duration> {
         let metadata = self.node.metadata().current();
@@ -119,7 +121,7 @@ impl Fetcher {
             };
             if !self.silent.contains(&peer.id) {
                 match self
-                    .ask(&peer.place.peer_address, (kind, partition), archive)
+                    .ask(&peer.place.peer_address, kind, partition, archive)
                     .await
                 {
                     Ok(()) => continue,
@@ -143,7 +145,8 @@ impl Fetcher {
     async fn ask(
         &self,
         address: &str,
-        (kind, partition): ArchiveId,
+        kind: ArchiveKind,
+        partition: PartitionId,
         archive: &Arc<Archive>,
     ) -> Result<(), Status> {
         for Gap { from, to } in archive.wanted() {

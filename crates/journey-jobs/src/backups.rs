@@ -228,7 +228,7 @@ impl Backups {
             };
             let full_reason = base.as_ref().err().copied().filter(|_| is_incremental);
             let at_mark = Arc::clone(&marked.metadata);
-            let written = self.write_marked(place, began_at, (marked, base.ok()), &progress);
+            let written = self.write_marked(place, began_at, marked, base.ok(), &progress);
             let fault = match written.await {
                 Ok(manifest) => return Ok((manifest, full_reason)),
                 Err(fault) => fault,
@@ -259,7 +259,8 @@ impl Backups {
         &self,
         place: &BackupPlace,
         began_at: Timestamp,
-        (marked, base): (Marked, Option<BackupName>),
+        marked: Marked,
+        base: Option<BackupName>,
         progress: &Progress,
     ) -> Result<Manifest, WriteFault> {
         let Marked {

@@ -113,12 +113,13 @@ impl UnservedEffects {
                     continue;
                 };
                 for (from, row) in state.offerable_effects(|it| catalog.is_paused(it)) {
-                    let place = (*id, self.node.n_partitions());
                     // A working connector has only been told to try this recipient later.
                     let is_deferred =
                         from > now && self.has_working_connector(&customer.workspace, row);
                     if !is_deferred {
-                        self.stalls.note(place, (&state, row), &catalog, now);
+                        let n_partitions = self.node.n_partitions();
+                        self.stalls
+                            .note(*id, n_partitions, &state, row, &catalog, now);
                     }
                     // Care agents complete tasks without a worker.
                     if from <= now && row.kind() != WorkKind::Task.as_str() {

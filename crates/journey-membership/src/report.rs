@@ -6,6 +6,7 @@ use std::sync::atomic::Ordering;
 use journey_consensus::{GroupHandle, ReplicaDirectory as _, ReplicaId};
 use journey_model::DocumentKind;
 use journey_node::clock::monotonic_now;
+use journey_node::health::Problem;
 use journey_node::local_partitions::DamagedReplica;
 use journey_partition::PartitionStatus;
 use journey_proto::internal as wire;
@@ -21,10 +22,7 @@ pub(crate) fn report(own: &LocalMember, with_replicas: bool) -> wire::NodeReport
     let problems: Vec<wire::NodeProblem> = problems
         .into_iter()
         .chain(own.health.tolerated_problems())
-        .map(|problem| wire::NodeProblem {
-            text: format!("{}: {}", problem.check, problem.reason),
-            partition: problem.partition.map(|partition| partition.get()),
-        })
+        .map(|problem| problem_to_wire(&problem))
         .collect();
     let mut groups = own.consensus.groups();
     let log_holds_unencrypted = groups.iter().any(|group| group.metrics().holds_unencrypted);
@@ -35,7 +33,9 @@ pub(crate) fn report(own: &LocalMember, with_replicas: bool) -> wire::NodeReport
     let damaged = partitions
         .iter()
         .flat_map(|partitions| partitions.damaged());
-    let damaged_replicas = damaged.map(damaged_to_wire).collect();
+    let damaged_replicas = damaged
+        .map(|(partition, replica)| damaged_to_wire(partition, replica))
+        .collect();
     let oldest_attempt =
         (partitions.as_ref()).and_then(|it| it.hosted().subscribers().oldest_attempt());
     let locals = partitions.map(|partitions| partitions.all());
@@ -89,7 +89,14 @@ pub(crate) fn report(own: &LocalMember, with_replicas: bool) -> wire::NodeReport
     }
 }
 
-fn damaged_to_wire((partition, damaged): (PartitionId, DamagedReplica)) -> wire::DamagedReplica {
+fn problem_to_wire(problem: &Problem) -> wire::NodeProblem {
+    wire::NodeProblem {
+        text: format!("{}: {}", problem.check, problem.reason),
+        partition: problem.partition.map(|partition| partition.get()),
+    }
+}
+
+fn damaged_to_wire(partition: PartitionId, damaged: DamagedReplica) -> wire::DamagedReplica {
     wire::DamagedReplica {
         partition: partition.get(),
         replica: damaged.replica.get(),

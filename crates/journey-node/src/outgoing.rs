@@ -118,7 +118,7 @@ impl Node {
             let confirmed = LinkScope::new(channel, [confirmed_purpose(row, catalog)]);
             let head = browser_view::payload_head(row, &confirmed);
             let mut links =
-                self.message_links(token, (&scope, &confirmed), &head, row.is_for_other())?;
+                self.message_links(token, &scope, &confirmed, &head, row.is_for_other())?;
             if let Some(signup) = signup_token(row) {
                 links.confirm = format!("{}{SIGNUP_PATH}{signup}", self.public_url()?);
             }
@@ -168,7 +168,8 @@ impl Node {
     fn message_links(
         &self,
         token: &str,
-        (scope, confirmed): (&LinkScope, &LinkScope),
+        scope: &LinkScope,
+        confirmed: &LinkScope,
         browser_head: &str,
         is_for_other: bool,
     ) -> Option<MessageLinks> {

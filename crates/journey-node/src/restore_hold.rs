@@ -123,7 +123,8 @@ impl RestoreHold {
     /// When the hold has changed since `known`, or the metadata group does not confirm the change.
     pub async fn note_applied(
         mut self,
-        (metadata, known): (&MetadataHandle, &MetadataState),
+        metadata: &MetadataHandle,
+        known: &MetadataState,
         applied: &[u32],
     ) -> Result<(), MetadataError> {
         self.unapplied.retain(|it| !applied.contains(it));

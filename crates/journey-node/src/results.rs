@@ -28,8 +28,14 @@ const CONTROL: &str = "control";
 /// Values are summed in millionths.
 const MICROS: f64 = 1e6;
 
-/// The ID of an experiment's step, and its phase.
-type PhaseKey = (String, u32);
+/// One phase of an experiment.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct PhaseKey {
+    /// The ID of the experiment's step.
+    step: String,
+    phase: u32,
+}
+
 /// The sums of each arm, by phase.
 type Sums = BTreeMap<PhaseKey, BTreeMap<String, wire::ArmResults>>;
 
@@ -63,7 +69,11 @@ pub async fn answer(
     };
     let elsewhere: Vec<wire::GetJourneyResultsResponse> = scatter.ask(node, &request, call).await?;
     for results in elsewhere.into_iter().flat_map(|answer| answer.experiments) {
-        let of_phase = sums.entry((results.step, results.phase)).or_default();
+        let key = PhaseKey {
+            step: results.step,
+            phase: results.phase,
+        };
+        let of_phase = sums.entry(key).or_default();
         for arm in results.arms {
             add(of_phase.entry(arm.arm.clone()).or_default(), &arm);
         }
@@ -91,7 +101,11 @@ fn sums_here(partitions: &[PartitionHandle], journey: &JourneyId) -> Sums {
             phase,
             arm,
         } = arm;
-        let of_phase = sums.entry((experiment, phase)).or_default();
+        let key = PhaseKey {
+            step: experiment,
+            phase,
+        };
+        let of_phase = sums.entry(key).or_default();
         let results = to_wire(arm.clone(), &results);
         add(of_phase.entry(arm).or_default(), &results);
     }
@@ -138,22 +152,28 @@ fn add(sum: &mut wire::ArmResults, other: &wire::ArmResults) {
 fn arranged(mut sums: Sums, plan: &Plan, catalog: &Catalog) -> Vec<wire::ExperimentResults> {
     let mut found = Vec::new();
     if plan.policy.holdout > 0 {
-        let key = (String::new(), u32::from(plan.policy.holdout));
+        let key = PhaseKey {
+            step: String::new(),
+            phase: u32::from(plan.policy.holdout),
+        };
         let arms = sums.remove(&key).unwrap_or_default();
         found.push(of_holdout(key, arms, plan));
     }
     for step in &plan.steps {
         if let StepKind::Experiment(experiment) = &step.kind {
-            let key = (step.id.to_string(), experiment.phase);
+            let key = PhaseKey {
+                step: step.id.to_string(),
+                phase: experiment.phase,
+            };
             let arms = sums.remove(&key).unwrap_or_default();
             found.push(of_experiment(key, arms, experiment, plan));
         }
     }
     let over = sums.into_iter().map(|(key, arms)| {
-        if key.0 == Canary::EXPERIMENT {
+        if key.step == Canary::EXPERIMENT {
             return of_canary(key, arms, plan, catalog);
         }
-        let results = if key.0.is_empty() {
+        let results = if key.step.is_empty() {
             of_holdout(key, arms, plan)
         } else {
             of_ended_experiment(key, arms, plan)
@@ -243,7 +263,7 @@ fn in_order<'n>(
 }
 
 fn results_of(
-    (step, phase): PhaseKey,
+    key: PhaseKey,
     mut arms: Vec<wire::ArmResults>,
     baseline: &str,
     plan: &Plan,
@@ -258,8 +278,8 @@ fn results_of(
     }
     let comparisons = comparison::of_arms(&arms, baseline, &goals);
     wire::ExperimentResults {
-        step,
-        phase,
+        step: key.step,
+        phase: key.phase,
         is_over: false,
         arms,
         comparisons,

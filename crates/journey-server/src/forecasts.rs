@@ -49,7 +49,7 @@ impl ForecastApi {
             Routed::Local(handle) => {
                 let (files, directives) = (&request.files, &request.directives);
                 let planned = Box::pin(planned_catalog(node, &scope.workspaces, files, directives));
-                let page = question.answer(node, request, planned, (&handle, &self.places));
+                let page = question.answer(node, request, planned, &handle, &self.places);
                 Ok(Box::pin(page).await?)
             }
             Routed::Forwarded(response) => Ok(response),

@@ -78,7 +78,8 @@ pub(crate) async fn page<S: Selection>(
     node: &Node,
     scope: &RequestScope,
     selection: &S,
-    (size, token): (u32, &str),
+    size: u32,
+    token: &str,
 ) -> Result<Found<S::Item>, Status> {
     let mut listing = Listing {
         node,

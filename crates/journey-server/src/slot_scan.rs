@@ -38,7 +38,8 @@ pub(crate) fn token_of_slot(slot: Slot) -> String {
 pub(crate) async fn count_page<T, F: Future<Output = Result<T, Status>>>(
     node: &Node,
     scope: &RequestScope,
-    (mut first, time_max): (Slot, Duration),
+    mut first: Slot,
+    time_max: Duration,
     count: impl Fn(Slot, Instant) -> F,
     mut add: impl FnMut(T) -> String,
 ) -> Result<(), Status> {

@@ -90,7 +90,8 @@ async fn words(tab: &Tab<'_>, selector: &str) -> anyhow::Result<String> {
 async fn expect_customers(
     world: &World,
     tab: &Tab<'_>,
-    (page, link): (&str, &str),
+    page: &str,
+    link: &str,
     name: &str,
     expected: &[&str],
 ) -> anyhow::Result<()> {
@@ -151,8 +152,15 @@ async fn each_number_leads_to_its_customers() -> anyhow::Result<()> {
     assert!(!words(&tab, ".funnel").await?.contains("Conversion"));
     tab.check_accessibility().await?;
 
-    let of_link = ("offer/report", "#links a");
-    expect_customers(&world, &tab, of_link, "sale", &["ann", "bob"]).await?;
-    let of_arm = ("offer", ".experiment a[href*=complained]");
-    expect_customers(&world, &tab, of_arm, "spam", &["dan"]).await
+    expect_customers(
+        &world,
+        &tab,
+        "offer/report",
+        "#links a",
+        "sale",
+        &["ann", "bob"],
+    )
+    .await?;
+    let complained = ".experiment a[href*=complained]";
+    expect_customers(&world, &tab, "offer", complained, "spam", &["dan"]).await
 }

@@ -68,7 +68,7 @@ impl Campaign {
 
     async fn offer(&self, nodes: &ClusterClient, ids: [&str; 2]) -> anyhow::Result<()> {
         for id in ids {
-            send_to_all(nodes, "capped", self.n_customers(), ("offered", id)).await?;
+            send_to_all(nodes, "capped", self.n_customers(), "offered", id).await?;
         }
         Ok(())
     }

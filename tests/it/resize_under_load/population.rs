@@ -23,7 +23,7 @@ pub(super) struct Population {
 impl Population {
     pub(super) async fn enroll(nodes: &ClusterClient, n_customers: u32) -> anyhow::Result<Self> {
         publish(&nodes.client().await?, JOURNEY).await?;
-        send_to_all(nodes, "resident", n_customers, ("signed_up", "1")).await?;
+        send_to_all(nodes, "resident", n_customers, "signed_up", "1").await?;
         Ok(Self { n_customers })
     }
 
@@ -31,7 +31,7 @@ impl Population {
     /// customers that are now in a new partition.
     pub(super) async fn check(self, nodes: &ClusterClient, n_before: u32) -> anyhow::Result<u32> {
         let mut n_moved = 0;
-        for result in send_to_all(nodes, "resident", self.n_customers, ("signed_up", "1")).await? {
+        for result in send_to_all(nodes, "resident", self.n_customers, "signed_up", "1").await? {
             ensure!(result.status() == Status::Duplicate, "lost: {result:?}");
             n_moved += u32::from(result.partition >= n_before);
         }
@@ -39,7 +39,7 @@ impl Population {
         let n = u64::from(self.n_customers);
         let waiting = counts(&nodes.client().await?, "onboarding").await?;
         ensure!((waiting.entered, waiting.active) == (n, n), "{waiting:?}");
-        send_to_all(nodes, "resident", self.n_customers, ("confirmed", "2")).await?;
+        send_to_all(nodes, "resident", self.n_customers, "confirmed", "2").await?;
         let done = wait_completed(nodes, "onboarding", n).await?;
         ensure!((done.active, done.timers_fired) == (0, 0), "{done:?}");
         Ok(n_moved)
@@ -51,7 +51,8 @@ pub(super) async fn send_to_all(
     nodes: &ClusterClient,
     prefix: &str,
     n_customers: u32,
-    (name, id): (&str, &str),
+    name: &str,
+    id: &str,
 ) -> anyhow::Result<Vec<wire::EventResult>> {
     let mut results = Vec::new();
     for first in (0..n_customers).step_by(BATCH) {

@@ -75,17 +75,16 @@ pub(super) const fn has_dead_address(number: u32) -> bool {
 /// The traits of a generated customer. No two have the same email address.
 pub(super) fn traits_of(number: u32) -> Value {
     let idx = number as usize;
-    let name = (
-        FIRST_NAMES[idx * 17 % FIRST_NAMES.len()],
-        LAST_NAMES[idx % LAST_NAMES.len()],
-    );
+    let first_name = FIRST_NAMES[idx * 17 % FIRST_NAMES.len()];
+    let last_name = LAST_NAMES[idx % LAST_NAMES.len()];
     let suffix = match idx / (FIRST_NAMES.len() * LAST_NAMES.len()) {
         0 => String::new(),
         round => (round + 1).to_string(),
     };
     let domain = if idx % 3 == 1 { "org" } else { "com" };
     let mut traits = profile(
-        name,
+        first_name,
+        last_name,
         &format!("{suffix}@example.{domain}"),
         HOMES[idx % HOMES.len()],
     );
@@ -94,7 +93,7 @@ pub(super) fn traits_of(number: u32) -> Value {
 }
 
 /// The traits of a customer whose email address is the name followed by `ending`.
-pub(super) fn profile((first_name, last_name): (&str, &str), ending: &str, home: Home) -> Value {
+pub(super) fn profile(first_name: &str, last_name: &str, ending: &str, home: Home) -> Value {
     json!({
         "first_name": first_name,
         "last_name": last_name,

@@ -24,13 +24,13 @@ impl Shop {
         self.plan_struggle(&ago, home_in_daytime(end));
 
         // Tom has unsubscribed, so his cart reminder is skipped.
-        self.join(ago(4 * DAY), ("Tom", "Becker"), home_in_daytime(ago(DAY)));
+        self.join(ago(4 * DAY), "Tom", "Becker", home_in_daytime(ago(DAY)));
         let opt_out = json!({ "purpose": "marketing" });
         self.plan(ago(2 * DAY), "tom", "unsubscribed", &opt_out);
         let cart = self.new_cart().properties();
         self.plan(ago(DAY), "tom", "cart_added", &cart);
 
-        self.join(ago(6 * DAY), ("Priya", "Nair"), HOMES[0]);
+        self.join(ago(6 * DAY), "Priya", "Nair", HOMES[0]);
         self.book_appointment(ago(2 * DAY), UNREACHABLE_BY_SMS);
 
         // The journey needs two failures within an hour, which a long step can hide.
@@ -54,7 +54,7 @@ impl Shop {
 
     /// Maria's payment fails twice. Her cart reminder is held back, and an agent is asked to call.
     fn plan_struggle(&mut self, ago: &impl Fn(i64) -> Timestamp, home: Home) {
-        self.join(ago(5 * DAY), ("Maria", "Lopez"), home);
+        self.join(ago(5 * DAY), "Maria", "Lopez", home);
         let praise = json!({ "score": 5 });
         self.plan(ago(3 * DAY), "maria", "csat", &praise);
         let cart = self.new_cart().properties();
@@ -70,11 +70,12 @@ impl Shop {
     }
 
     /// Signs up a customer whose id is the first name, and who opts in to marketing.
-    fn join(&mut self, at: Timestamp, name: (&str, &str), home: Home) {
-        let customer = name.0.to_lowercase();
-        let mut traits = profile(name, "@example.com", home);
+    fn join(&mut self, at: Timestamp, first_name: &str, last_name: &str, home: Home) {
+        let customer = first_name.to_lowercase();
+        let mut traits = profile(first_name, last_name, "@example.com", home);
         // 555-0100 to 555-0199 are reserved for fiction.
-        traits["phone"] = format!("+120255501{:02}", name.0.len() + name.1.len() * 10).into();
+        traits["phone"] =
+            format!("+120255501{:02}", first_name.len() + last_name.len() * 10).into();
         self.plan(at, &customer, IDENTIFY, &traits);
         let opt_in = json!({ "purpose": "marketing", "granted": true });
         self.plan(at, &customer, "consent", &opt_in);

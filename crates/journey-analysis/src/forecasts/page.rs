@@ -127,7 +127,8 @@ impl Question {
         node: &Node,
         request: &wire::ForecastRequest,
         planned: BoxFuture<'_, Result<Catalog, ServerError>>,
-        (handle, places): (&PartitionHandle, &Arc<Semaphore>),
+        handle: &PartitionHandle,
+        places: &Arc<Semaphore>,
     ) -> Result<wire::ForecastResponse, ServerError> {
         let partition = handle.partition();
         let (_, live) = catalogs::current(node).await?;
@@ -250,11 +251,14 @@ impl Task {
         let run = |catalog: &Arc<Catalog>| match forecaster.run(catalog) {
             Ok(forecast) => {
                 let policies = &catalog.within(&question.workspace).policies;
-                let today = (&*self.metadata, question.token.start, &states[..]);
-                Ok((
-                    response::message_forecast(&forecast, policies, today),
-                    forecast,
-                ))
+                let messages = response::message_forecast(
+                    &forecast,
+                    policies,
+                    &self.metadata,
+                    question.token.start,
+                    &states,
+                );
+                Ok((messages, forecast))
             }
             Err(PartitionError::Interrupted { .. }) => Err(too_slow()),
             Err(error) => Err(internal(error)),

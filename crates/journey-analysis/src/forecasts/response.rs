@@ -17,7 +17,9 @@ use super::limits::TOP_CUSTOMERS_MAX;
 pub(super) fn message_forecast(
     forecast: &MessageForecast,
     policies: &Policies,
-    (metadata, now, states): (&MetadataState, Timestamp, &[Arc<CustomerState>]),
+    metadata: &MetadataState,
+    now: Timestamp,
+    states: &[Arc<CustomerState>],
 ) -> wire::MessageForecast {
     let messages = forecast
         .messages

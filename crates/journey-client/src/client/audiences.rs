@@ -59,7 +59,7 @@ impl Client {
             total.address_hashes.extend(page.address_hashes);
             total.progress = page.progress;
             if !page.next_page_token.is_empty()
-                && ends_sample(started.elapsed(), budget, (total.scanned, total.progress))
+                && ends_sample(started.elapsed(), budget, total.scanned, total.progress)
             {
                 break;
             }

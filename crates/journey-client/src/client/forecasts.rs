@@ -52,7 +52,7 @@ impl Client {
             let progress = page.progress;
             pages.push(page);
             let n_customers = pages.iter().map(|it| it.customers).sum();
-            if progress > 0.0 && ends_sample(started.elapsed(), budget, (n_customers, progress)) {
+            if progress > 0.0 && ends_sample(started.elapsed(), budget, n_customers, progress) {
                 break;
             }
         }

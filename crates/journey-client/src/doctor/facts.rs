@@ -127,7 +127,8 @@ async fn nodes(
             sender: sender(
                 client,
                 node,
-                (workspace.as_str(), policies),
+                workspace.as_str(),
+                policies,
                 delivery,
                 runs_tests,
             )
@@ -147,7 +148,8 @@ async fn settings(client: &Client, node: u64) -> Fact<wire::NodeSettings> {
 async fn sender(
     client: &Client,
     node: u64,
-    (workspace, policies): (&str, &Policies),
+    workspace: &str,
+    policies: &Policies,
     delivery: &Fact<wire::DeliveryStatus>,
     runs_tests: bool,
 ) -> Fact<EmailSender> {

@@ -10,39 +10,43 @@ use crate::app::App;
 use crate::limits::CHECKLIST_TIME_MAX;
 use crate::links::{PROVIDERS, RULES, SENDER, TEAM};
 
-/// The title, the description and the address of a step.
-type Task = (&'static str, &'static str, &'static str);
+/// A step of the checklist.
+struct Task {
+    title: &'static str,
+    text: &'static str,
+    address: &'static str,
+}
 
-const PROVIDER: Task = (
-    "Add an email provider",
-    "Connect the service that delivers your emails.",
-    PROVIDERS,
-);
-const BRAND: Task = (
-    "Set your sender and brand",
-    "Marketing email needs your postal address.",
-    SENDER,
-);
-const PUBLIC_URL: Task = (
-    "Set the public URL",
-    "Unsubscribe links need an https:// address that your customers can reach.",
-    SENDER,
-);
-const TRACKING: Task = (
-    "Turn on tracking",
-    "Count opens and clicks in your reports.",
-    RULES,
-);
-const REPUTATION: Task = (
-    "Protect your reputation",
-    "Suppression and the safety brake stop email that bounces or is reported as spam.",
-    RULES,
-);
-const LOGIN: Task = (
-    "Require a login",
-    "Only your team can then open the console.",
-    TEAM,
-);
+const PROVIDER: Task = Task {
+    title: "Add an email provider",
+    text: "Connect the service that delivers your emails.",
+    address: PROVIDERS,
+};
+const BRAND: Task = Task {
+    title: "Set your sender and brand",
+    text: "Marketing email needs your postal address.",
+    address: SENDER,
+};
+const PUBLIC_URL: Task = Task {
+    title: "Set the public URL",
+    text: "Unsubscribe links need an https:// address that your customers can reach.",
+    address: SENDER,
+};
+const TRACKING: Task = Task {
+    title: "Turn on tracking",
+    text: "Count opens and clicks in your reports.",
+    address: RULES,
+};
+const REPUTATION: Task = Task {
+    title: "Protect your reputation",
+    text: "Suppression and the safety brake stop email that bounces or is reported as spam.",
+    address: RULES,
+};
+const LOGIN: Task = Task {
+    title: "Require a login",
+    text: "Only your team can then open the console.",
+    address: TEAM,
+};
 
 /// The checklist of the caller's workspace. Empty once the setup is complete.
 pub(super) async fn panel(app: &App) -> Markup {
@@ -86,16 +90,16 @@ fn list(checks: &[Check], catalog: Option<&Catalog>, has_login: bool) -> Markup 
         section.panel aria-labelledby="checklist" {
             h2 #checklist { "Setup checklist" }
             ol.attention.checklist {
-                @for (task, is_done) in required { (item(task, is_done, "To do")) }
-                @for (task, is_done) in recommended { (item(task, is_done, "Recommended")) }
+                @for (task, is_done) in required { (item(&task, is_done, "To do")) }
+                @for (task, is_done) in recommended { (item(&task, is_done, "Recommended")) }
             }
         }
     } }
 }
 
-fn item((title, text, address): Task, is_done: Option<bool>, pending: &str) -> Markup {
+fn item(task: &Task, is_done: Option<bool>, pending: &str) -> Markup {
     html! { @if let Some(is_done) = is_done { li {
-        div { a href=(address) { (title) } span.quiet { (text) } }
+        div { a href=(task.address) { (task.title) } span.quiet { (task.text) } }
         @if is_done { span.tag.good { "Done" } } @else { span.tag.warn { (pending) } }
     } } }
 }

@@ -115,7 +115,8 @@ pub(super) async fn check(
 pub(super) async fn import(
     app: App,
     upload: Arc<Upload>,
-    (file, options): (InputFile, ImportOptions),
+    file: InputFile,
+    options: ImportOptions,
     permit: OwnedSemaphorePermit,
 ) {
     let suppression = upload.state.lock().choices.suppression;

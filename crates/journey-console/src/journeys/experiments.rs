@@ -24,7 +24,7 @@ pub(super) fn section(experiments: &[ExperimentResults], arm_rates: &Rates) -> M
                 @let rates = arm_rates.select(Dimension::Experiment, &experiment.step);
                 @if !rates.is_empty() {
                     h3 { "Message rates" }
-                    (rates.table((Dimension::Arm, "Variant"), &|arm| html! { (arm.replace('_', " ")) }))
+                    (rates.table(Dimension::Arm, "Variant", &|arm| html! { (arm.replace('_', " ")) }))
                     p.hint { "Shares of the messages that were sent after the split, in all phases of the test." }
                 }
             }

@@ -134,7 +134,7 @@ async fn results(app: &App, journey: &str, choice: &Choice) -> Result<Markup, Fa
                 h2 { "Messages" }
                 (rates.cards(&html! {}))
                 @if rates.labels(Dimension::Step).len() > 1 || rates.labels(Dimension::Channel).len() > 1 {
-                    (rates.table((Dimension::Step, "Step"), &|step| html! {
+                    (rates.table(Dimension::Step, "Step", &|step| html! {
                         a href=(choice.address(&[("step", step)])) { (names.step(journey, step)) }
                     }))
                 }
@@ -170,7 +170,7 @@ fn cards(report: &Report) -> Markup {
 
 fn charts(report: &Report, layout: &ReportLayout) -> Markup {
     html! { div.columns { @for (title, metrics) in CHARTS {
-        (chart(title, metrics, report, (layout.interval, &layout.zone)))
+        (chart(title, metrics, report, layout.interval, &layout.zone))
     } } }
 }
 
@@ -179,7 +179,8 @@ pub(crate) fn chart(
     title: &'static str,
     metrics: &[Metric],
     report: &Report,
-    (interval, zone): (Interval, &TimeZone),
+    interval: Interval,
+    zone: &TimeZone,
 ) -> Markup {
     let starts = report.buckets.starts().iter();
     let times = starts.map(|at| tables::short_time(&bucket_name(*at, interval, zone)));

@@ -10,7 +10,7 @@ pub(super) const EMPTY_DOCUMENT: &str = include_str!("../assets/scripts/email/em
 const SLOT: &str = "zqtag";
 
 /// Converts between two fields of a variant. `None` if the result would be another email.
-pub(super) fn convert(body: &str, (from, to): (&str, &str), brand: &Brand) -> Option<String> {
+pub(super) fn convert(body: &str, from: &str, to: &str, brand: &Brand) -> Option<String> {
     let pasted = document_format(body);
     if body.trim().is_empty() || pasted == Some(to) {
         return Some(body.to_owned());

@@ -50,7 +50,7 @@ impl Format {
         if old_key == self.key {
             return true;
         }
-        let converted = convert(&text_of(variant, old_key), (old_key, self.key), brand);
+        let converted = convert(&text_of(variant, old_key), old_key, self.key, brand);
         let Some(body) = converted.or_else(|| may_clear.then(String::new)) else {
             return false;
         };

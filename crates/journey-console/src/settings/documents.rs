@@ -23,16 +23,29 @@ use crate::visit::{Sent, Visit};
 use crate::write::draft::files_of;
 use crate::{ui, write};
 
-/// The kind of a tab's documents, and the tab's address.
-pub(crate) type Tab = (&'static str, &'static str);
+/// A tab that edits the documents of one kind.
+#[derive(Clone, Copy)]
+pub(crate) struct Tab {
+    pub(crate) kind: &'static str,
+    pub(crate) address: &'static str,
+}
 
-const TABS: [Tab; 2] = [("brand", SENDER), ("policy", RULES)];
+const TABS: [Tab; 2] = [
+    Tab {
+        kind: "brand",
+        address: SENDER,
+    },
+    Tab {
+        kind: "policy",
+        address: RULES,
+    },
+];
 
 pub(super) fn routes() -> Router<App> {
     TABS.into_iter().fold(Router::new(), |routes, tab| {
         let show = view(move |app, visit| show(tab, app, visit));
         routes.route(
-            tab.1,
+            tab.address,
             show.merge(change(move |app, sent| save(tab, app, sent))),
         )
     })
@@ -53,11 +66,8 @@ pub(crate) struct Edited {
 }
 
 impl Edited {
-    pub(crate) async fn read(
-        (kind, address): Tab,
-        app: &App,
-        visit: &Visit,
-    ) -> Result<Self, Fault> {
+    pub(crate) async fn read(tab: Tab, app: &App, visit: &Visit) -> Result<Self, Fault> {
+        let Tab { kind, address } = tab;
         let client = &app.client;
         let caller = client.get_caller(wire::GetCallerRequest {}).await?;
         let request = wire::ListDocumentsRequest {
@@ -186,7 +196,7 @@ fn new_text(kind: &str, new: &wire::Document, is_first: bool) -> Result<String, 
 
 async fn show(tab: Tab, app: App, visit: Visit) -> Result<Page, Fault> {
     let edited = Edited::read(tab, &app, &visit).await?;
-    Ok(super::page(tab.1, &editor(&edited, &app, &visit)?))
+    Ok(super::page(tab.address, &editor(&edited, &app, &visit)?))
 }
 
 /// The form that edits the document.

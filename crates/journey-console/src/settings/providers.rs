@@ -134,7 +134,7 @@ async fn new(app: App, visit: Visit) -> Result<Page, Fault> {
 
 async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     let connector = find(&app, visit.asked("name")).await?;
-    Ok(details::page(&connector, visit.may_change(), ("", &[])))
+    Ok(details::page(&connector, visit.may_change(), "", &[]))
 }
 
 async fn save(app: App, sent: Sent) -> Result<Done, Fault> {
@@ -165,7 +165,7 @@ async fn test(State(app): State<App>, sent: Sent) -> Result<Markup, Fault> {
         node: 0,
     };
     let stages = app.client.test_connector(request).await?.stages;
-    let page = details::page(&connector, true, (to, &stages));
+    let page = details::page(&connector, true, to, &stages);
     Ok(page.for_user(sent.visit.user()).into_html(None, true))
 }
 

@@ -65,7 +65,7 @@ pub(crate) async fn receive(
     call.retain(|_, value| *value != Value::Null);
     let bytes = json_of_map(&call).into_bytes();
     let payload = Payload::parse(bytes.clone(), Some(call_type), &mut reservation)?;
-    super::ingest(backend, request, &caller, payload, (bytes, reservation)).await
+    super::ingest(backend, request, &caller, payload, bytes, reservation).await
 }
 
 /// Converts seconds since 1970 to RFC 3339 text. The reader of the call rejects other numbers.

@@ -60,20 +60,21 @@ impl ReceiptWebhook {
         })
     }
 
-    /// Answers a request. `path` has the endpoint's name and the secret after it.
+    /// Answers a request. `url_secret` is the part of the path after the endpoint's name.
     pub(super) async fn receive(
         &self,
         backend: &Backend,
         request: &Parts,
         body: &mut Body,
-        path: (&str, Option<&str>),
+        name: &str,
+        url_secret: Option<&str>,
     ) -> Result<Response, HttpError> {
-        let result = self.apply(backend, request, body, path).await;
+        let result = self.apply(backend, request, body, name, url_secret).await;
         // With a wrong secret, bounces would be lost unnoticed.
         if let Err(error) = &result
             && self.warnings.opens(backend.node.now())
         {
-            let (webhook, reason) = (path.0, &error.code);
+            let (webhook, reason) = (name, &error.code);
             tracing::warn!(webhook, reason, "receipt request rejected");
         }
         result
@@ -84,7 +85,8 @@ impl ReceiptWebhook {
         backend: &Backend,
         request: &Parts,
         body: &mut Body,
-        (name, url_secret): (&str, Option<&str>),
+        name: &str,
+        url_secret: Option<&str>,
     ) -> Result<Response, HttpError> {
         let proof = match &self.verifier {
             ReceiptVerifier::Key(verifier) => verifier.proof_in(&request.headers, url_secret)?,

@@ -233,7 +233,7 @@ impl RestoreLogWriter {
                         changes,
                         ..PartitionLog::default()
                     };
-                    let logged = led.write(node, log, handle, (file, expired_before)).await?;
+                    let logged = led.write(node, log, handle, file, expired_before).await?;
                     backups.logged.lock().insert(*partition, logged);
                 }
                 Ok::<(), ServerError>(())
@@ -459,7 +459,8 @@ impl LedPartition {
         node: &Node,
         log: &RestoreLog,
         handle: &PartitionHandle,
-        (mut file, expired_before): (PartitionLog, Timestamp),
+        mut file: PartitionLog,
+        expired_before: Timestamp,
     ) -> Result<Logged, ServerError> {
         let (layout, partition) = (node.layout(), handle.partition());
         let served = self.opt_outs.slots();

@@ -58,8 +58,10 @@ impl Stalls {
     /// Notes a message that no rule holds back, unless a limit of its channel explains its wait.
     pub(super) fn note(
         &mut self,
-        (partition, n_partitions): (PartitionId, u32),
-        (state, row): (&CustomerState, &OutboxRow),
+        partition: PartitionId,
+        n_partitions: u32,
+        state: &CustomerState,
+        row: &OutboxRow,
         catalog: &Catalog,
         now: Timestamp,
     ) {

@@ -120,7 +120,7 @@ impl Batch {
                     events: positions.iter().map(|at| kept[*at].clone()).collect(),
                 };
                 let noted = positions.iter().map(|at| results[*at].clone()).collect();
-                let answers = lanes.submit_resendable(partition, commands, (share, noted), mode);
+                let answers = lanes.submit_resendable(partition, commands, share, noted, mode);
                 under_way.sent_on(positions, answers);
                 continue;
             }

@@ -257,7 +257,8 @@ impl StreamLanes {
         &mut self,
         partition: PartitionId,
         commands: Commands,
-        (events, mut noted): (ForwardedEvents, Vec<wire::EventResult>),
+        events: ForwardedEvents,
+        mut noted: Vec<wire::EventResult>,
         mode: IngestMode,
     ) -> BoxFuture<'static, Result<Vec<wire::EventResult>, Status>> {
         let order = self.orders.entry(partition).or_default();

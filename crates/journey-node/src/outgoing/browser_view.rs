@@ -56,18 +56,18 @@ impl Node {
         let stored = match entry.filter(|it| it.until >= self.now() && !it.rendered.is_empty()) {
             Some(entry) => entry.rendered.clone(),
             None => {
-                let original = (ContentId::new(content).ok()?, version, created_at, journey);
-                render_again(catalog, state, &scope, original)?
+                let original = OriginalMessage {
+                    content: ContentId::new(content).ok()?,
+                    version,
+                    created_at,
+                    journey,
+                };
+                render_again(catalog, state, &scope, &original)?
             }
         };
         let confirmed = LinkScope::new(&scope.channel, Some(confirmed).filter(|it| !it.is_empty()));
         let head = &link.payload[..link.payload.len() - payload.len()];
-        let links = self.message_links(
-            &link.message_token,
-            (&scope, &confirmed),
-            head,
-            is_for_other,
-        );
+        let links = self.message_links(&link.message_token, &scope, &confirmed, head, is_for_other);
         Some(catalog.compose(Composition {
             channel: &scope.channel,
             rendered: &stored,
@@ -77,14 +77,29 @@ impl Node {
     }
 }
 
+/// The message that a link refers to.
+struct OriginalMessage<'a> {
+    content: ContentId,
+    version: &'a str,
+    created_at: Timestamp,
+    journey: &'a str,
+}
+
 /// Renders the version that was sent, while the catalog has it.
 fn render_again(
     catalog: &Catalog,
     state: &CustomerState,
     scope: &LinkScope,
-    (id, version, created_at, journey): (ContentId, &str, Timestamp, &str),
+    original: &OriginalMessage<'_>,
 ) -> Option<Rendered> {
-    let sent = (catalog.contents_for(&id, created_at)).find(|it| it.version.to_string() == version);
+    let OriginalMessage {
+        content: id,
+        version,
+        created_at,
+        journey,
+    } = original;
+    let sent =
+        (catalog.contents_for(id, *created_at)).find(|it| it.version.to_string() == *version);
     let content = sent.filter(|it| it.is_reproducible())?;
     let plan = journey.parse().ok().and_then(|it| catalog.newest_plan(&it));
     let traits = &state.profile.traits;
@@ -110,7 +125,7 @@ fn render_again(
             history: &NoHistory,
             journeys: &NoHistory,
             derived: Derived::nothing(),
-            now: created_at,
+            now: *created_at,
         },
     );
     rendered.ok().filter(|it| !it.contains_key(SKIP_REASON))

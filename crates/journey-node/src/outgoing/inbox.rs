@@ -131,7 +131,7 @@ impl Node {
         let purpose = message.purpose.as_str();
         let scope = LinkScope::new(channel, [purpose]);
         let confirmed = LinkScope::new(channel, [confirms.unwrap_or(purpose)]);
-        self.message_links(&token, (&scope, &confirmed), "", false)
+        self.message_links(&token, &scope, &confirmed, "", false)
     }
 }
 

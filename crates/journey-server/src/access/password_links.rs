@@ -38,7 +38,7 @@ pub(super) async fn create(
     lifetime: TimeSpan,
 ) -> Result<wire::PasswordLink, ServerError> {
     let tokens = node.access().tokens();
-    let token = tokens.issue(user, Purpose::PasswordLink, (node.now(), lifetime));
+    let token = tokens.issue(user, Purpose::PasswordLink, node.now(), lifetime);
     let token = token.await?;
     Ok(wire::PasswordLink {
         user: Some(user.to_wire()),

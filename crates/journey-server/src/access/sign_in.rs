@@ -82,7 +82,7 @@ impl SignIns {
     ) -> Result<wire::UserSession, ServerError> {
         self.attempts.clear(&user.email);
         let (tokens, now) = (self.node.access().tokens(), self.node.now());
-        let token = tokens.issue(user, Purpose::Session, (now, SESSION_LIFETIME));
+        let token = tokens.issue(user, Purpose::Session, now, SESSION_LIFETIME);
         Ok(wire::UserSession {
             token: token.await?,
             user: Some(user.to_wire()),

@@ -75,10 +75,12 @@ pub(super) async fn page(
         add_proofreading(&mut page, more);
         page.next_page_token.clone()
     };
+    let (first, time_max) = call.start()?;
     count_page(
         node,
         scope,
-        call.start()?,
+        first,
+        time_max,
         |at, end| call.scan(at, end),
         add,
     )

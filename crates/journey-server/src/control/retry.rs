@@ -38,15 +38,14 @@ pub(crate) async fn retry(
     if request.dry_run
         && let Some(first) = first_slot(node, &request.page_token)?
     {
-        let count =
-            |first, deadline| count_slots(node, scope, &request, &parked, (first, deadline));
+        let count = |first, deadline| count_slots(node, scope, &request, &parked, first, deadline);
         let add = |more: wire::RetryJourneyResponse| {
             page.people += more.people;
             page.instances += more.instances;
             page.next_page_token = more.next_page_token;
             page.next_page_token.clone()
         };
-        count_page(node, scope, (first, RETRY_PAGE_MAX), count, add).await?;
+        count_page(node, scope, first, RETRY_PAGE_MAX, count, add).await?;
         return Ok(page);
     }
     let (first, mut after) = token_parts(&request.page_token)?.unwrap_or_default();
@@ -90,7 +89,8 @@ async fn count_slots(
     scope: &RequestScope,
     request: &wire::RetryJourneyRequest,
     parked: &ParkedInstances,
-    (first, deadline): (Slot, Instant),
+    first: Slot,
+    deadline: Instant,
 ) -> Result<wire::RetryJourneyResponse, Status> {
     let partition = node.partition_of_slot(first);
     let message = || with_token(request, token_of_slot(first));

@@ -39,8 +39,14 @@ pub(super) async fn list(
         },
         place: inside::place_of(&catalog, request)?,
     };
-    let page = (request.page_size, request.page_token.as_str());
-    let (customers, next_page_token) = pages::page(node, scope, &selection, page).await?;
+    let (customers, next_page_token) = pages::page(
+        node,
+        scope,
+        &selection,
+        request.page_size,
+        &request.page_token,
+    )
+    .await?;
     Ok(wire::ListCustomersResponse {
         customers,
         next_page_token,

@@ -63,8 +63,14 @@ pub(super) async fn of_journey(
         workspace,
         now: node.now(),
     };
-    let page = (request.page_size, request.page_token.as_str());
-    let (groups, next_page_token) = pages::page(node, scope, &selection, page).await?;
+    let (groups, next_page_token) = pages::page(
+        node,
+        scope,
+        &selection,
+        request.page_size,
+        &request.page_token,
+    )
+    .await?;
     Ok(wire::ListMessagesResponse {
         messages: groups.into_iter().flat_map(|it| it.messages).collect(),
         next_page_token,

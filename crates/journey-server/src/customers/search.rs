@@ -49,8 +49,14 @@ pub(super) async fn search(
         condition,
         condition_error: OnceLock::new(),
     };
-    let page = (request.page_size, request.page_token.as_str());
-    let (customers, next_page_token) = pages::page(node, scope, &selection, page).await?;
+    let (customers, next_page_token) = pages::page(
+        node,
+        scope,
+        &selection,
+        request.page_size,
+        &request.page_token,
+    )
+    .await?;
     Ok(wire::SearchCustomersResponse {
         customers,
         next_page_token,

@@ -80,12 +80,12 @@ where
     }
     let catalog = Arc::new(draft.active_catalog());
     if let Some(first) = first_slot(node, token)? {
-        let count = |first, deadline| count_slots(node, scope, &catalog, (first, deadline), &call);
+        let count = |first, deadline| count_slots(node, scope, &catalog, first, deadline, &call);
         let add = |more: wire::OperationEffect| {
             add_effect(&mut page, more);
             page.next_page_token.clone()
         };
-        count_page(node, scope, (first, RETRY_PAGE_MAX), count, add).await?;
+        count_page(node, scope, first, RETRY_PAGE_MAX, count, add).await?;
         return Ok(page);
     }
     let (first, mut after) = token_parts(token)?.unwrap_or_default();
@@ -123,7 +123,8 @@ async fn count_slots<F>(
     node: &Node,
     scope: &RequestScope,
     catalog: &Arc<Catalog>,
-    (first, deadline): (Slot, Instant),
+    first: Slot,
+    deadline: Instant,
     call: &impl Fn(CallChannel, Request<String>) -> F,
 ) -> Result<wire::OperationEffect, Status>
 where

@@ -55,8 +55,14 @@ pub(super) async fn page(
         records: AddressId::new(Default::default()).record_key().workspace,
         n_scanned: AtomicU32::new(0),
     };
-    let page = (request.page_size, request.page_token.as_str());
-    let (entries, next_page_token) = pages::page(node, scope, &selection, page).await?;
+    let (entries, next_page_token) = pages::page(
+        node,
+        scope,
+        &selection,
+        request.page_size,
+        &request.page_token,
+    )
+    .await?;
     Ok(wire::ListSuppressionsResponse {
         entries,
         next_page_token,

@@ -103,7 +103,8 @@ impl Replay {
     /// As [`Self::simulate`].
     fn follow(
         &self,
-        (plan, n_examples): &(Arc<Plan>, usize),
+        plan: &Arc<Plan>,
+        n_examples: usize,
         events: RecordedEvents,
         options: &SimulationOptions,
     ) -> Result<(Vec<u8>, bool), Status> {
@@ -117,7 +118,7 @@ impl Replay {
         );
         let (lines, mut totals) = (
             lines.map_err(failed)?,
-            conformance.lock().totals(*n_examples),
+            conformance.lock().totals(n_examples),
         );
         totals.n_rejected = lines.rejected;
         let part = serde_json::to_vec(&totals).map_err(internal)?;
@@ -182,9 +183,9 @@ impl PartitionTask for Task {
         let mut options =
             options.ok_or_else(|| ServerError::invalid("question", "invalid answers"))?;
         let (part, links_customers) = match &replay.followed {
-            Some(followed) => {
+            Some((plan, n_examples)) => {
                 options.until = Some(last);
-                replay.follow(followed, events, &options)?
+                replay.follow(plan, *n_examples, events, &options)?
             }
             None => replay.simulate(events, &options)?,
         };

@@ -60,7 +60,8 @@ impl Rates {
     /// One row for each label of a dimension and channel. Empty without messages.
     pub(crate) fn table(
         &self,
-        (dimension, heading): (Dimension, &str),
+        dimension: Dimension,
+        heading: &str,
         name_of: &dyn Fn(&str) -> Markup,
     ) -> Markup {
         let has_channels = self.labels(Dimension::Channel).len() > 1;

@@ -15,7 +15,8 @@ use crate::ui;
 pub(super) fn page(
     connector: &wire::Connector,
     may_change: bool,
-    (to, stages): (&str, &[wire::ConnectorTestStage]),
+    to: &str,
+    stages: &[wire::ConnectorTestStage],
 ) -> Page {
     let provider = ProviderPreset::of(&connector.settings);
     super::page(&html! { div.provider {

@@ -310,7 +310,7 @@ impl RecoveryReplay {
             .map(|it| it.get())
             .chain([RestoreHold::METADATA])
             .collect();
-        let noted = hold.note_applied((self.node.metadata(), known), &applied);
+        let noted = hold.note_applied(self.node.metadata(), known, &applied);
         Ok(noted.await.map_err(ServerError::from)?)
     }
 

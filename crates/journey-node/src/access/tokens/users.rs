@@ -62,7 +62,8 @@ impl Tokens {
         &self,
         user: &User,
         purpose: Purpose,
-        (now, lifetime): (Timestamp, TimeSpan),
+        now: Timestamp,
+        lifetime: TimeSpan,
     ) -> Result<String, ServerError> {
         let login = Login {
             email: user.email.clone(),
