@@ -60,5 +60,5 @@ pub(crate) use self::paused_turn::RAISED_SOURCE;
 pub(crate) use self::traces::{Change, Visibility};
 pub(crate) use self::turn::changes::Changes;
 pub(crate) use self::turn::{
-    ConditionPlace, EvaluationSubject, Incoming, NewEvent, Position, Turn,
+    ConditionPlace, EvaluationSubject, Evaluator, Incoming, NewEvent, Position, Recorder, Turn,
 };

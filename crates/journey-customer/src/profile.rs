@@ -1,9 +1,9 @@
 //! Customer data: traits, event history, aggregates and deduplication.
 //!
-//! Other areas may call these functions of a turn: `date_traits`, `feeds`, `record_candidate`,
-//! `write_trait`.
+//! Other areas may call these functions of a turn: `feed_handler`, `trait_handler`.
 
 mod dedupe;
+mod handlers;
 pub(crate) mod history;
 mod traits;
 

@@ -27,7 +27,7 @@ impl Turn<'_> {
     }
 
     pub(crate) fn send(&mut self, to: &CustomerId, body: RelayBody) {
-        self.record_creation();
+        self.recorder().record_creation();
         self.record(IdentityFact::Sent(Arc::new(RelayMessage {
             from: self.state.key.customer.clone(),
             to: to.clone(),

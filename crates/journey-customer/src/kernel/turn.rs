@@ -18,6 +18,7 @@ mod budget;
 pub(crate) mod changes;
 mod evaluation;
 mod queue;
+mod recorder;
 mod working_copy;
 
 use std::sync::Arc;
@@ -29,18 +30,17 @@ use smallvec::SmallVec;
 use self::budget::Budget;
 use self::changes::Changes;
 use self::evaluation::EvaluationScratch;
-pub(crate) use self::evaluation::{ConditionPlace, EvaluationSubject};
+pub(crate) use self::evaluation::{ConditionPlace, EvaluationSubject, Evaluator};
 pub use self::queue::EMITTED_SOURCE;
 use self::queue::Queues;
 pub(crate) use self::queue::{Incoming, NewEvent};
+pub(crate) use self::recorder::Recorder;
 use self::working_copy::Scratch;
 use super::command::Reply;
 use super::decision::{DecideContext, Decision};
 use super::fact::FactBody;
 use super::instance_ref::{InstanceRef, PositionRef};
 use super::state::CustomerState;
-use super::traces::Change;
-use crate::identity::{IdentityFact, TombstoneData};
 use crate::insight::InsightScratch;
 use crate::journeys::{Instance, JourneysScratch};
 use crate::messaging::MessagingScratch;
@@ -166,40 +166,7 @@ impl<'a> Turn<'a> {
 
     /// Records a fact and applies it at once. The first fact of a customer is that it was created.
     pub(crate) fn record(&mut self, body: impl Into<FactBody>) -> Sequence {
-        let body = body.into();
-        if !matches!(
-            body,
-            FactBody::Created { .. } | FactBody::Identity(IdentityFact::TombstoneSet(_))
-        ) {
-            self.record_creation();
-        }
-        let traces = body.meta();
-        self.budget.spend_bytes(traces.size_bytes());
-        if matches!(traces.change(), Some(Change::Trait(_)))
-            || matches!(
-                body,
-                FactBody::Identity(IdentityFact::HoldingsSet { .. } | IdentityFact::LinkSet { .. })
-            )
-        {
-            self.messaging.mark_profile_changed();
-        }
-        if let Some(change) = traces.change() {
-            self.changes.note(change);
-            self.evaluation.invalidate(change);
-        }
-        self.tally.note(&self.state, &body, self.context.catalog);
-        self.state.record(self.stamp, body)
-    }
-
-    pub(super) fn record_creation(&mut self) {
-        if self.state.last_sequence == Sequence::default() {
-            let generation = self.context.generation;
-            self.record(FactBody::Created { generation });
-        } else if self.state.identity.is_pseudonymized {
-            self.record(IdentityFact::TombstoneSet(Arc::new(TombstoneData::of(
-                &self.state,
-            ))));
-        }
+        self.recorder().record(body)
     }
 
     /// The customer as of the facts so far.

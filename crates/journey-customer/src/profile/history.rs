@@ -4,6 +4,7 @@ mod aggregate;
 pub(crate) mod fact;
 pub(crate) mod recent_event;
 pub(crate) mod summary;
+pub(super) mod update;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -11,7 +12,6 @@ use std::sync::Arc;
 use journey_types::{AggregateId, CatalogRevision, CustomerEvent, Sequence, TimeSpan, Timestamp};
 
 pub use self::aggregate::Aggregate;
-pub(super) use self::aggregate::amount_nanos;
 pub(crate) use self::aggregate::{WindowEvents, sum};
 use crate::kernel::{Measure, MeasureInMemory, RECORD_SIZE_BYTES};
 

@@ -2,13 +2,15 @@
 
 pub(crate) mod fact;
 mod interest;
-mod update;
+pub(super) mod update;
 
 use std::collections::BTreeMap;
 
-use journey_types::{SourceName, Timestamp, Value};
+use journey_model::IdentityRules;
+use journey_types::{CustomerEvent, SourceName, Timestamp, Value};
 
 pub use self::interest::Interest;
+use crate::kernel::limits::IDENTIFIERS_MAX;
 use crate::kernel::stored_constants::{TRAIT_DELETIONS_KEPT_FOR, TRAIT_DELETIONS_MAX};
 use crate::kernel::{Empty, Measure, MeasureInMemory};
 
@@ -64,6 +66,18 @@ impl Profile {
         } else {
             Vec::new()
         }
+    }
+
+    /// Whether the event adds a candidate identifier beyond the limit.
+    pub(crate) fn has_too_many_identifiers(
+        &self,
+        rules: &IdentityRules,
+        event: &CustomerEvent,
+    ) -> bool {
+        rules.merge_candidate(event).is_some_and(|other| {
+            let known = self.also_known_as();
+            known.len() >= IDENTIFIERS_MAX && !known.contains(&Value::Text(other))
+        })
     }
 
     /// When a trait was last set or removed, as far as that is known now.

@@ -49,7 +49,7 @@ impl Turn<'_> {
                 continue;
             }
             let (windows, mut feeds): (Vec<_>, Vec<_>) =
-                (self.feeds(event).into_iter()).partition(|it| {
+                (self.feed_handler().feeds(event).into_iter()).partition(|it| {
                     earlier.aggregates.get(&it.aggregate) == Some(&EarlierEvents::WINDOW_ONLY)
                 });
             feeds.retain(|feed| {

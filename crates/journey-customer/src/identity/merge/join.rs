@@ -80,7 +80,7 @@ impl Turn<'_> {
                 // Candidates from `identify` and `alias` are recorded even without an identity
                 // document.
                 if event.name.as_str() == LOGIN {
-                    self.record_candidate(other.as_str());
+                    self.trait_handler().record_candidate(other.as_str());
                 }
                 continue;
             }
@@ -257,7 +257,7 @@ impl Turn<'_> {
             self.record_change(IdentityChange::NotMerged, reason);
             // Sharing a device does not make two customers the same person.
             if !named.kind().changes_hands() && reason != ERASED {
-                self.record_candidate(named.as_str());
+                self.trait_handler().record_candidate(named.as_str());
             }
         }
     }

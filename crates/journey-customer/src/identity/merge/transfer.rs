@@ -37,7 +37,7 @@ impl Turn<'_> {
 
     /// Removes and returns all holdings of a customer that is being merged.
     pub(super) fn take_holdings(&mut self) -> Box<Transfer> {
-        self.date_traits();
+        self.trait_handler().date_traits();
         let mut holdings = self.holdings_with_dead_letters();
         let hosted = self.state.identity.hosted.clone();
         holdings.merges.split_off.extend(hosted);
@@ -142,7 +142,7 @@ impl Turn<'_> {
 
     /// Merges holdings into the customer's, and lets their instances catch up.
     fn absorb(&mut self, transfer: &Transfer, member: Option<(CustomerId, Member)>) {
-        self.date_traits();
+        self.trait_handler().date_traits();
         let (mut holdings, mut brought) = (Holdings::of(&self.state), transfer.holdings.clone());
         let first = self.state.next_instance;
         let is_merge = member.is_some();

@@ -115,7 +115,7 @@ fn check_vars_size(position: &Position<'_>, values: &[(&Place, Value)]) -> Resul
 /// Writes one assignment. A write that changes nothing records no fact.
 fn write(turn: &mut Turn<'_>, position: &Position<'_>, place: &Place, value: Value) {
     match place {
-        Place::Trait(name) => turn.write_trait(name, &value),
+        Place::Trait(name) => turn.trait_handler().write_trait(name, &value),
         Place::Var(name) => {
             let value = Some(value).filter(|value| *value != Value::Null);
             if position.instance.vars.get(name) != value.as_ref() {

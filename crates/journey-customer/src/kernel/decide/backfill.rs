@@ -23,15 +23,19 @@ pub(super) fn decide(turn: &mut Turn<'_>, earlier: &EarlierEvents) -> Result<Rep
         .partition(|(it, event)| state.is_person() && state.keeps(&event.customer.customer, *it));
     let mut ranks = WindowRanks::default();
     for (sequence, event) in own {
-        let feeds = turn.feeds(event).into_iter().filter_map(|feed| {
-            if *earlier.aggregates.get(&feed.aggregate)? != EarlierEvents::WINDOW_ONLY {
-                let since = Some(*sequence);
-                return lacks(turn, &feed, *sequence).then_some(Feed { since, ..feed });
-            }
-            let aggregate = turn.state().history.get(&feed.aggregate)?;
-            let ranked = ranks.rank(feed, event.occurred_at, turn.stamp);
-            ranked.filter(|feed| aggregate.window_lacks(event.occurred_at, feed))
-        });
+        let feeds = turn
+            .feed_handler()
+            .feeds(event)
+            .into_iter()
+            .filter_map(|feed| {
+                if *earlier.aggregates.get(&feed.aggregate)? != EarlierEvents::WINDOW_ONLY {
+                    let since = Some(*sequence);
+                    return lacks(turn, &feed, *sequence).then_some(Feed { since, ..feed });
+                }
+                let aggregate = turn.state().history.get(&feed.aggregate)?;
+                let ranked = ranks.rank(feed, event.occurred_at, turn.stamp);
+                ranked.filter(|feed| aggregate.window_lacks(event.occurred_at, feed))
+            });
         let feeds: Vec<Feed> = feeds.collect();
         if !feeds.is_empty() {
             turn.backfill_event(&event.customer.customer, event.occurred_at, feeds);

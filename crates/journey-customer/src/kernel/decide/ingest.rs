@@ -97,11 +97,13 @@ pub(crate) fn take(
         // merge, which can overtake the event.
         return Ok(Reply::Accepted);
     }
-    turn.date_traits();
+    turn.trait_handler().date_traits();
     turn.expire_merges();
     turn.join_named(sent)?;
     let may_set_traits = sent.customer == event.customer || !browser::is_unproven(sent);
-    let event = turn.apply_default_traits(event, may_set_traits);
+    let event = turn
+        .trait_handler()
+        .apply_default_traits(event, may_set_traits);
     let event = turn.apply_device_event(event, sent);
     let incoming = Incoming {
         event,
@@ -144,11 +146,14 @@ fn validate_import(turn: &Turn<'_>, event: &CustomerEvent, mode: IngestMode) -> 
 }
 
 fn validate_event(turn: &Turn<'_>, event: &CustomerEvent) -> Result<(), Rejection> {
+    let (profile, rules) = (&turn.state.profile, &turn.context.catalog.identity);
     let reason = match event.validate(turn.stamp) {
         Err(refused) => refused.to_string(),
-        Ok(()) if turn.has_too_many_identifiers(event) && !turn.is_opt_out(event) => format!(
-            "too_many_identifiers: this customer has {IDENTIFIERS_MAX} other identifiers, which is the limit; is one id shared by many people?"
-        ),
+        Ok(()) if profile.has_too_many_identifiers(rules, event) && !turn.is_opt_out(event) => {
+            format!(
+                "too_many_identifiers: this customer has {IDENTIFIERS_MAX} other identifiers, which is the limit; is one id shared by many people?"
+            )
+        }
         Ok(()) => match turn.device_change(event) {
             Ok(_) => return Ok(()),
             Err(reason) => reason,

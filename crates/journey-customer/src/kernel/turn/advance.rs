@@ -46,8 +46,8 @@ impl Turn<'_> {
     pub(in crate::kernel) fn apply_event(&mut self, incoming: &Incoming) {
         self.budget.spend_step();
         self.set_depth(incoming.depth);
-        self.forget_aggregates();
-        let feeds = self.feeds(&incoming.event);
+        self.history_handler().forget_aggregates();
+        let feeds = self.feed_handler().feeds(&incoming.event);
         // Before the event sets its traits, whose earlier values reveal a repetition.
         let opt_outs = self.new_trait_opt_outs(&incoming.event);
         let size_before = self.budget.size_bytes();
@@ -74,7 +74,7 @@ impl Turn<'_> {
             }
             return;
         }
-        self.merge_identified(&incoming.event);
+        self.trait_handler().merge_identified(&incoming.event);
         self.record_contact(&incoming.event, incoming.mode, opt_outs);
         self.update_care(incoming);
         self.learn_from(incoming);

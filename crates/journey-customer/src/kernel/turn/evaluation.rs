@@ -169,6 +169,27 @@ impl EvaluationScratch {
     }
 }
 
+/// Evaluates expressions for a handler. An expression can read data of every area, so the evaluator
+/// borrows the whole turn, but does not expose it.
+pub(crate) struct Evaluator<'t> {
+    turn: &'t Turn<'t>,
+}
+
+impl<'t> Evaluator<'t> {
+    pub(crate) const fn new(turn: &'t Turn<'t>) -> Self {
+        Self { turn }
+    }
+
+    /// As [`Turn::passes`].
+    pub(crate) fn passes(
+        &self,
+        filter: Option<&Expression>,
+        subject: EvaluationSubject<'_>,
+    ) -> bool {
+        self.turn.passes(filter, subject)
+    }
+}
+
 impl Turn<'_> {
     /// Whether an optional filter holds. A filter that fails does not hold, and is not reported.
     pub(crate) fn passes(

@@ -37,7 +37,7 @@ impl Turn<'_> {
                 && self.state.is_person()
                 && let Some(event) = self.message_events(name, metric, message).last()
             {
-                let feeds = self.feeds(event);
+                let feeds = self.feed_handler().feeds(event);
                 self.record_feeds(self.stamp, feeds);
             }
         }
@@ -79,7 +79,7 @@ impl Turn<'_> {
         let counted = messages.filter(|it| it.metrics & metric.bit() != 0);
         let events = counted.flat_map(|it| self.message_events(name, metric, it));
         for event in events.collect::<Vec<_>>() {
-            let mut feeds = self.feeds(&event);
+            let mut feeds = self.feed_handler().feeds(&event);
             feeds.retain(|it| missing.contains(&it.aggregate));
             self.record_feeds(event.occurred_at, feeds);
         }

@@ -1,64 +1,39 @@
-//! Applies events and `update` steps to the profile and history.
+//! Applies events and `update` steps to the traits.
 
 use std::sync::Arc;
 
-use journey_model::{AggregateSpec, ZONE_TRAITS};
+use journey_model::{IdentityRules, ZONE_TRAITS};
 use journey_types::{
     ANONYMOUS_ID, CustomerEvent, DEFAULT_TRAITS, IDENTIFY, PLACEHOLDER_ID, Timestamp, Value,
 };
 
 use super::fact::ProfileFact;
-use super::{ALSO_KNOWN_AS, DEFAULT_TRAIT_SET_AT};
+use super::{ALSO_KNOWN_AS, DEFAULT_TRAIT_SET_AT, Profile};
 use crate::kernel::limits::IDENTIFIERS_MAX;
-use crate::kernel::{EvaluationSubject, OWN_SOURCE, Turn};
-use crate::profile::history::fact::HistoryFact;
-use crate::profile::history::{self, Feed};
+use crate::kernel::{OWN_SOURCE, Recorder};
 
-impl Turn<'_> {
-    /// Drops aggregates that no published journey reads, because they would miss future events.
-    pub(crate) fn forget_aggregates(&mut self) {
-        let read = &self.context.catalog.aggregate_ids;
-        let unread = self.state.history.keys().filter(|id| !read.contains(id));
-        let aggregates: Vec<_> = unread.copied().collect();
-        if !aggregates.is_empty() {
-            self.record(HistoryFact::AggregatesForgotten { aggregates });
-        }
-    }
+/// Writes a customer's traits.
+pub(crate) struct TraitHandler<'t> {
+    pub(in crate::profile) identity_rules: &'t IdentityRules,
+    pub(in crate::profile) stamp: Timestamp,
+    pub(in crate::profile) recorder: Recorder<'t>,
+}
 
-    /// The aggregates an event feeds by the adopted catalog, each with its amount.
-    pub(crate) fn feeds(&self, event: &CustomerEvent) -> Vec<Feed> {
-        let Some(specs) = self.context.catalog.aggregates.get(&event.name) else {
-            return Vec::new();
-        };
-        let subject = EvaluationSubject {
-            event: Some(event),
-            ..EvaluationSubject::default()
-        };
-        // An event for which the filter fails is not counted.
-        let is_fed = |spec: &&AggregateSpec| self.passes(spec.filter.as_ref(), subject);
-        let feed = |spec: &AggregateSpec| {
-            let property = spec.property.as_deref();
-            let begins = !self.state.history.contains_key(&spec.id);
-            Feed {
-                aggregate: spec.id,
-                window_max: spec.window_max,
-                amount_nanos: property.map_or(0, |name| history::amount_nanos(event, name)),
-                since: begins.then(|| self.state.last_sequence.next()),
-                window_rank: None,
-            }
-        };
-        specs.iter().filter(is_fed).map(feed).collect()
+impl TraitHandler<'_> {
+    fn profile(&self) -> &Profile {
+        &self.recorder.state().profile
     }
 
     /// Traits of stored format 1 have no timestamp. They get the stamp of the customer's previous
     /// turn.
     pub(crate) fn date_traits(&mut self) {
-        let profile = &self.state.profile;
+        let profile = self.profile();
         if profile.has_undated() {
             let is_undated = |name: &&String| !profile.set_at.contains_key(*name);
             let names = profile.traits.keys().filter(is_undated).cloned().collect();
-            let set_at = self.state.stamp;
-            self.record(ProfileFact::TraitsSetAgain { names, set_at });
+            let set_at = self.recorder.state().stamp;
+            self.recorder
+                .record(ProfileFact::TraitsSetAgain { names, set_at });
         }
     }
 
@@ -75,7 +50,7 @@ impl Turn<'_> {
         let is_identify = event.name.as_str() == IDENTIFY;
         for (name, synonyms) in [("timezone", &ZONE_TRAITS[..]), ("locale", &["locale"][..])] {
             let is_known = synonyms.iter().any(|it| {
-                self.state.profile.traits.contains_key(*it)
+                self.profile().traits.contains_key(*it)
                     || (is_identify && event.properties.contains_key(*it))
             });
             if let Some(value) = defaults.field(name).filter(|_| may_set && !is_known) {
@@ -100,7 +75,7 @@ impl Turn<'_> {
             self.write_traits(traits, event.occurred_at.min(self.stamp));
             self.record_source(event);
         }
-        if let Some(other) = self.context.catalog.identity.merge_candidate(event) {
+        if let Some(other) = self.identity_rules.merge_candidate(event) {
             self.record_candidate(&other);
         }
     }
@@ -108,12 +83,11 @@ impl Turn<'_> {
     /// Records the source of an event's traits. That uses space, so external sources are recorded
     /// only with an identity document.
     fn record_source(&mut self, event: &CustomerEvent) {
-        let is_asked =
-            !self.context.catalog.identity.is_empty() || event.source.as_str() == OWN_SOURCE;
+        let is_asked = !self.identity_rules.is_empty() || event.source.as_str() == OWN_SOURCE;
         if !is_asked {
             return;
         }
-        let profile = &self.state.profile;
+        let profile = self.profile();
         let is_new = |(name, value): &(&String, &Value)| {
             profile.traits.get(*name) == Some(value) && !profile.sources.contains_key(*name)
         };
@@ -124,7 +98,7 @@ impl Turn<'_> {
             .map(|(name, _)| name.clone())
             .collect();
         if !names.is_empty() {
-            self.record(ProfileFact::TraitsSourceSet {
+            self.recorder.record(ProfileFact::TraitsSourceSet {
                 names,
                 source: event.source.clone(),
             });
@@ -133,20 +107,11 @@ impl Turn<'_> {
 
     /// Remembers an identifier that may be this person's.
     pub(crate) fn record_candidate(&mut self, identifier: &str) {
-        let (mut known, other) = (self.state.profile.also_known_as(), Value::text(identifier));
+        let (mut known, other) = (self.profile().also_known_as(), Value::text(identifier));
         if !known.contains(&other) && known.len() < IDENTIFIERS_MAX {
             known.push(other);
             self.write_trait(ALSO_KNOWN_AS, &Value::List(known));
         }
-    }
-
-    /// Whether the event adds a candidate identifier beyond the limit.
-    pub(crate) fn has_too_many_identifiers(&self, event: &CustomerEvent) -> bool {
-        let candidate = self.context.catalog.identity.merge_candidate(event);
-        candidate.is_some_and(|other| {
-            let known = self.state.profile.also_known_as();
-            known.len() >= IDENTIFIERS_MAX && !known.contains(&Value::Text(other))
-        })
     }
 
     /// Writes a trait now; null removes it.
@@ -162,14 +127,14 @@ impl Turn<'_> {
     ) {
         let mut unchanged = Vec::new();
         for (name, value) in traits {
-            let profile = &self.state.profile;
+            let profile = self.profile();
             let last_set = profile.last_set(name, self.stamp);
             if last_set.is_some_and(|last_set| last_set > set_at) {
                 continue;
             }
             let value = Some(value).filter(|value| **value != Value::Null);
             if profile.traits.get(name) != value {
-                self.record(ProfileFact::TraitChanged {
+                self.recorder.record(ProfileFact::TraitChanged {
                     name: name.clone(),
                     value: value.cloned(),
                     set_at: Some(set_at),
@@ -179,7 +144,7 @@ impl Turn<'_> {
             }
         }
         if !unchanged.is_empty() {
-            self.record(ProfileFact::TraitsSetAgain {
+            self.recorder.record(ProfileFact::TraitsSetAgain {
                 names: unchanged,
                 set_at,
             });
