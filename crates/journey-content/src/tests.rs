@@ -10,7 +10,6 @@ mod statements;
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
-use journey_expression::AbsentValue;
 use journey_expression::fixture::Fixture;
 use journey_types::Value;
 
@@ -439,6 +438,5 @@ fn a_branch_that_breaks_the_mjml_fails_in_the_turn() {
 
 #[test]
 fn minijinja_reports_an_undefined_value_in_the_stored_form() {
-    let absent = AbsentValue::Undefined("entry.device");
-    assert!(body("{{ entry.device }}").ends_with(&absent.to_string()));
+    assert!(body("{{ entry.device }}").ends_with("`entry.device` is undefined"));
 }

@@ -16,7 +16,6 @@ use journey_types::{Value, nfc};
 use regex_automata::meta::Regex;
 
 use crate::EvaluationError;
-use crate::absent_value::AbsentValue;
 use crate::limits::{COMPREHENSION_DEPTH_MAX, STEPS_MAX, TEXT_BYTES_PER_STEP};
 use crate::node::{HistoryKind, HistoryRead, JourneysRead, Node, Operator, SelectMode};
 use crate::operand::{Operand, fault};
@@ -387,7 +386,7 @@ fn saturated(count: u64) -> i64 {
     i64::try_from(count).unwrap_or(i64::MAX)
 }
 
+/// Skip reasons store this text as their only record of the path, so it must not change.
 fn no_field(name: &str, operand: &Node) -> String {
-    let map = &operand.path();
-    AbsentValue::Field { name, map }.to_string()
+    format!("no field `{name}` in {}", operand.path())
 }

@@ -12,7 +12,6 @@
     reason = "values and the syntax of CEL are asked for the few kinds that fit"
 )]
 
-mod absent_value;
 mod aggregate;
 mod budget;
 mod calendar;
@@ -43,7 +42,6 @@ use journey_types::{TimeSpan, Timestamp, Value};
 
 use self::node::Node;
 
-pub use absent_value::AbsentValue;
 pub use aggregate::{AggregateNeed, HistoryCall, aggregate_id};
 pub use budget::{
     Budget, DIAGNOSTICS_PER_SOURCE_MAX, OverBudget, SOURCE_SIZE_BYTES_MAX, with_parser_stack,

@@ -79,12 +79,12 @@ pub use journey_content::{
     rewrite_anchors, urls_in,
 };
 pub use journey_expression::{
-    AbsentValue, AggregateNeed, Budget, CalendarPeriod, CustomerScope, DEFAULT_ZONE, DailyTime,
-    Dependencies, Derived, DerivedReader, EvaluationError, EventTotals, Expression,
-    ExpressionProblem, HistoryCall, HistoryReader, InstanceScope, JourneysReader, NoHistory,
-    Position, PropertyType, Scope, Site, TimeValue, TriggerKinds, WeekdaySet, Window, ZONE_TRAITS,
-    ZoneChoice, aggregate_id, is_zone, local_hour_and_weekday, read_time, resolve_zone,
-    unknown_zone_of_traits, until_local, zone_of_traits,
+    AggregateNeed, Budget, CalendarPeriod, CustomerScope, DEFAULT_ZONE, DailyTime, Dependencies,
+    Derived, DerivedReader, EvaluationError, EventTotals, Expression, ExpressionProblem,
+    HistoryCall, HistoryReader, InstanceScope, JourneysReader, NoHistory, Position, PropertyType,
+    Scope, Site, TimeValue, TriggerKinds, WeekdaySet, Window, ZONE_TRAITS, ZoneChoice,
+    aggregate_id, is_zone, local_hour_and_weekday, read_time, resolve_zone, unknown_zone_of_traits,
+    until_local, zone_of_traits,
 };
 pub use journey_types::{DirectiveText, Verb};
 pub use json_event::problem::{LineProblem, bad_id, occurred_at};

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use journey_analysis::counts::redaction::redact_skip_reasons;
 use journey_analysis::counts::{merge_skip_reasons, skip_reasons_to_wire};
 use journey_analysis::requests::service;
-use journey_customer::{JourneyCounts, OTHER_SKIP_REASONS, SkipReason};
+use journey_customer::{JourneyCounts, OTHER_SKIP_REASONS, SkipReason, absent_path};
 use journey_node::error::{ServerError, Violation};
 use journey_node::node::Node;
 use journey_node::router::scope::RequestScope;
@@ -80,6 +80,8 @@ fn most_frequent(found: Found, n_max: usize) -> Vec<wire::JourneyObstacle> {
     let all = all.into_iter();
     all.map(|(journey, skip_reason)| wire::JourneyObstacle {
         journey,
+        // After redaction, because a path can contain a key from a customer's data.
+        absent_path: absent_path(&skip_reason.detail).unwrap_or_default(),
         obstacle: Some(skip_reason),
     })
     .collect()

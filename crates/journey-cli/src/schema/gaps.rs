@@ -4,7 +4,6 @@
 use std::collections::BTreeSet;
 
 use journey_client::wire;
-use journey_customer::absent_path;
 use journey_model::{Catalog, EntryTrigger, Plan, StepKind, ZONE_TRAITS};
 use journey_types::IDENTIFY;
 use serde::Serialize;
@@ -53,11 +52,10 @@ pub(super) async fn run(
     let mut gaps: Vec<Gap> = Vec::new();
     for listed in skip_reasons {
         let (journey, skip_reason) = (listed.journey, listed.obstacle.unwrap_or_default());
-        let Some(path) = absent_path(&skip_reason.detail)
-            .filter(|_| catalog.journeys.contains_key(journey.as_str()))
-        else {
+        let path = listed.absent_path;
+        if path.is_empty() || !catalog.journeys.contains_key(journey.as_str()) {
             continue;
-        };
+        }
         let event = (skip_reason.place == "event").then_some(skip_reason.name.as_str());
         match gaps
             .iter_mut()

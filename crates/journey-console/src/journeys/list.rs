@@ -122,6 +122,7 @@ async fn skip_reasons(client: &Client) -> Result<SkipReasons, ClientError> {
     for wire::JourneyObstacle {
         journey,
         obstacle: skip_reason,
+        ..
     } in answer.await?.obstacles
     {
         by_journey.entry(journey).or_default().extend(skip_reason);

@@ -67,6 +67,7 @@ fn rules_that_cannot_be_read_are_shown_as_written() {
 fn skip_reason(code: &str, today: u64) -> JourneyObstacle {
     JourneyObstacle {
         journey: "promo/spring".to_owned(),
+        absent_path: String::new(),
         obstacle: Some(ObstacleCount {
             place: "step".to_owned(),
             name: "offer".to_owned(),

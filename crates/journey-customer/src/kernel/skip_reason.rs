@@ -3,11 +3,13 @@
 //!
 //! Counts, timelines and simulations share these descriptions.
 
+mod stored_cause;
 mod words;
 
-use journey_model::{AbsentValue, EntryRule, EntryTrigger};
+use journey_model::{EntryRule, EntryTrigger};
 use journey_types::{DefinitionVersion, EventName, JourneyId, StepId};
 
+pub use self::stored_cause::absent_path;
 pub use self::words::{describe_cause, describe_reason};
 use super::measure::{Measure, RECORD_SIZE_BYTES};
 use crate::journeys::EntrySource;
@@ -83,12 +85,6 @@ pub struct UnmetCondition {
     pub skip_reason: SkipReason,
     /// The number of occurrences after the first.
     pub n_more: u32,
-}
-
-/// Returns the path of the missing field, if a recorded cause ([`SkipReason::detail`]) reports one.
-#[must_use]
-pub fn absent_path(cause: &str) -> Option<String> {
-    AbsentValue::find_in(cause)?.path()
 }
 
 impl JourneyPlace {

@@ -53,3 +53,17 @@ fn what_was_most_frequent_today_comes_first() {
         .map(|it| it.obstacle.as_ref().unwrap().name.as_str());
     assert_eq!(names.collect::<Vec<_>>(), ["both", "new", "old"]);
 }
+
+#[test]
+fn the_absent_path_is_listed_unless_the_cause_is_redacted() {
+    let mut skip_reasons = vec![wire::ObstacleCount {
+        code: "not_evaluated".to_owned(),
+        detail: "no field `plan` in `customer.traits`".to_owned(),
+        ..Default::default()
+    }];
+    let listed = most_frequent(Found::from([("a".to_owned(), skip_reasons.clone())]), 1);
+    assert_eq!(listed[0].absent_path, "customer.traits.plan");
+    redact_skip_reasons(&mut skip_reasons);
+    let listed = most_frequent(Found::from([("a".to_owned(), skip_reasons)]), 1);
+    assert_eq!(listed[0].absent_path, "");
+}
