@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 use crate::cycles::{code_of, paths};
 use crate::shapes::{Source, is_test};
 
-const DIRECTORY: &str = "crates/journey-customer/src/";
+pub(crate) const DIRECTORY: &str = "crates/journey-customer/src/";
 /// The areas, lowest first. An area may use the kernel and the areas below it.
 const AREAS: [&str; 6] = [
     "profile",

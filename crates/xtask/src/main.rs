@@ -19,10 +19,12 @@ mod ci;
 mod cycles;
 mod features;
 mod guided;
+mod handlers;
 mod layers;
 mod lint;
 mod manual;
 mod package;
+mod parameters;
 mod screenshots;
 mod shapes;
 
@@ -151,6 +153,8 @@ fn tidy(root: &Path) -> anyhow::Result<()> {
     findings.extend(absences::check(&sources));
     findings.extend(cycles::check(&sources));
     findings.extend(areas::check(&sources));
+    findings.extend(handlers::check(&sources));
+    findings.extend(parameters::check(&sources));
     findings.extend(async_traits::check(&sources));
     findings.extend(shapes::check(root, &sources));
     findings.extend(features::check(root)?);
