@@ -1,190 +1,152 @@
-//! What programs, scripts and files of earlier releases rely on is there still.
-//! `tests/surface/<release>/` says what that is; `WRITE_SURFACE=<release>` writes it down for the
-//! release at hand.
+//! Checks that programs, scripts and files that follow the manual of the last release keep working.
+//!
+//! `tests/surface/RELEASE/` lists the names that this manual shows, and has the sample documents
+//! and the configuration file that it links to. A name that the manual does not show is not
+//! recorded, and can change freely.
+//!
+//! To record a release, set [`RELEASE`], delete the directory of the previous one, and run these
+//! tests with `WRITE_SURFACE=1` at the release's commit.
+
+mod api;
+mod document_fields;
+mod references;
 
 use std::collections::BTreeSet;
-use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
-use std::process::Output;
 
+use anyhow::Context as _;
 use tests::{Ctl, NodeProcess};
 
 use crate::world::programs;
 
-/// Releases whose surface is kept.
-const RELEASES: &[&str] = &["0.1.0", "0.2.0"];
+/// The last release.
+const RELEASE: &str = "0.4.0";
 
-/// Released commands that are hidden aliases, which no help lists.
-const COMMAND_ALIASES: &[&str] = &["journeyctl discover credit", "journeyctl journey obstacles"];
+/// The lines of one file of the surface.
+type Names = BTreeSet<String>;
 
-/// Released flags that are hidden aliases, each with the flag that the help lists.
-const FLAG_ALIASES: &[(&str, &str)] = &[
-    ("--anew", "--force"),
-    ("--everybody", "--all"),
-    ("--noted", "--checkpoint"),
-    ("--refuse", "--deny"),
-    ("--said-by", "--requested-by"),
-];
-
-fn directory(release: &str) -> PathBuf {
-    let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("surface");
-    directory.join(release)
+fn root() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
 }
 
-/// Holds what there is against what each release had.
-pub(crate) fn check(file: &str, found: &BTreeSet<String>) {
-    if let Some(release) = std::env::var_os("WRITE_SURFACE") {
-        let lines = found.iter().fold(String::new(), |mut lines, line| {
-            writeln!(lines, "{line}").unwrap();
-            lines
-        });
-        let directory = directory(release.to_str().unwrap());
-        std::fs::create_dir_all(&directory).unwrap();
-        std::fs::write(directory.join(file), lines).unwrap();
-    }
-    for release in RELEASES {
-        let had = std::fs::read_to_string(directory(release).join(file)).unwrap();
-        let gone: Vec<&str> = had.lines().filter(|line| !found.contains(*line)).collect();
-        assert!(!had.is_empty());
-        assert!(
-            gone.is_empty(),
-            "programs written for {release} use what is gone or has changed:\n{}",
-            gone.join("\n")
-        );
-    }
+fn recorded_path(name: &str) -> PathBuf {
+    root().join("tests/surface").join(RELEASE).join(name)
 }
 
-/// Every message field, enum value and call of the public API, as its statement in the `.proto`
-/// files.
-fn api() -> BTreeSet<String> {
-    let proto = Path::new(env!("CARGO_MANIFEST_DIR")).join("../proto/journey/v1");
-    let mut found = BTreeSet::new();
-    for file in std::fs::read_dir(proto).unwrap() {
-        let text = std::fs::read_to_string(file.unwrap().path()).unwrap();
-        let code = text.lines().map(|line| line.split("//").next().unwrap());
-        let code: Vec<&str> = code.collect();
-        let mut scopes: Vec<String> = Vec::new();
-        let mut statement = String::new();
-        for letter in code.join(" ").chars() {
-            if !matches!(letter, '{' | '}' | ';') {
-                statement.push(letter);
-                continue;
-            }
-            let words: Vec<&str> = statement.split_whitespace().collect();
-            let said = words.join(" ");
-            let is_declared = matches!(words.first(), Some(&("rpc" | "option" | "reserved")));
-            match letter {
-                // Which of several a field belongs to is no matter to who reads it.
-                '{' if words.first() == Some(&"oneof") => scopes.push(String::new()),
-                '{' if words.first() == Some(&"rpc") => {
-                    found.insert(format!("{}: {said}", scopes.concat()));
-                    scopes.push(String::new());
-                }
-                '{' => scopes.push(format!("{} ", words.last().unwrap_or(&""))),
-                '}' => {
-                    scopes.pop();
-                }
-                _ if scopes.is_empty() || (is_declared && words[0] != "rpc") || said.is_empty() => {
-                }
-                _ => {
-                    found.insert(format!("{}: {said}", scopes.concat()));
-                }
-            }
-            statement.clear();
-        }
-    }
-    found
+fn is_recording() -> bool {
+    std::env::var_os("WRITE_SURFACE").is_some()
 }
 
-/// Runs the command `path` with `flags` and `--help`.
-fn help(path: &[String], flags: &[&str]) -> Output {
-    let mut command = programs().command(&path[0]);
-    command.args(&path[1..]).args(flags).arg("--help");
-    command.output().unwrap()
-}
-
-/// Every command with every flag: those in the help, and the hidden aliases that the program
-/// accepts.
-fn commands() -> BTreeSet<String> {
-    let mut found = BTreeSet::new();
-    let mut open = vec![vec!["journeyctl".to_owned()], vec!["journeyd".to_owned()]];
-    for alias in COMMAND_ALIASES {
-        open.push(alias.split(' ').map(str::to_owned).collect());
-    }
-    while let Some(path) = open.pop() {
-        let name = path.join(" ");
-        let output = help(&path, &[]);
-        assert!(output.status.success(), "{name} --help: {output:?}");
-        let text = String::from_utf8(output.stdout).unwrap();
-        found.insert(name.clone());
-        let mut is_command = false;
-        for line in text.lines() {
-            let word = line.split_whitespace().next().unwrap_or_default();
-            if !line.starts_with(' ') {
-                is_command = line.to_lowercase().ends_with("commands:");
-            } else if is_command && line.starts_with("  ") && !line.starts_with("   ") {
-                if word != "help" {
-                    open.push([&path[..], &[word.to_owned()]].concat());
-                }
-            } else if word.starts_with('-') && !is_command {
-                let flags = line
-                    .split([' ', ',', '='])
-                    .filter(|it| it.starts_with("--"));
-                found.extend(flags.map(|flag| format!("{name} {flag}")));
-            }
-        }
-        for &(alias, flag) in FLAG_ALIASES {
-            // Both spellings print the help, or report the same missing value. An unknown flag
-            // gets a different error.
-            if found.contains(&format!("{name} {flag}"))
-                && help(&path, &[alias]) == help(&path, &[flag])
-            {
-                found.insert(format!("{name} {alias}"));
-            }
-        }
-    }
-    found
-}
-
-#[test]
-fn the_api_of_every_release_is_there_still() {
-    check("api.txt", &api());
-}
-
-#[test]
-fn the_commands_and_flags_of_every_release_are_there_still() {
-    check("commands.txt", &commands());
-}
-
-#[test]
-fn journeys_of_every_release_are_the_same_journeys_still() -> anyhow::Result<()> {
-    for release in RELEASES {
-        let hashes = std::fs::read_to_string(directory(release).join("hashes.txt"))?;
-        let ctl = Ctl::new(&programs(), "http://127.0.0.1:1");
-        let mut n_checked = 0;
-        for file in std::fs::read_dir(directory(release).join("journeys"))? {
-            let path = file?.path();
-            let checked = ctl.json(&["journey", "check", path.to_str().unwrap()])?;
-            for document in checked["documents"].as_array().unwrap() {
-                let (id, hash) = (&document["id"], &document["hash"]);
-                let line = format!("{} {}", id.as_str().unwrap(), hash.as_str().unwrap());
-                assert!(hashes.lines().any(|known| known == line), "{line}");
-                n_checked += 1;
-            }
-        }
-        assert_eq!(n_checked, hashes.lines().count());
+/// Writes a file of the surface, if a release is being recorded.
+fn record(name: &str, text: &str) -> anyhow::Result<()> {
+    if is_recording() {
+        let path = recorded_path(name);
+        std::fs::create_dir_all(path.parent().context("the path has no directory")?)?;
+        std::fs::write(path, text)?;
     }
     Ok(())
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_node_starts_with_the_configuration_of_every_release() -> anyhow::Result<()> {
-    for release in RELEASES {
-        let config = directory(release).join("node.toml");
-        let data = tempfile::tempdir()?;
-        let arguments = ["--partitions", "2", "--config", config.to_str().unwrap()];
-        let node = NodeProcess::start(&programs(), &data.path().join("data"), &arguments)?;
-        journey_client::Client::connect(node.address()).await?;
+fn record_names(name: &str, names: &Names) -> anyhow::Result<()> {
+    let lines: Vec<&str> = names.iter().map(String::as_str).collect();
+    record(name, &(lines.join("\n") + "\n"))
+}
+
+/// The names that a file of the surface lists.
+pub(crate) fn recorded_names(name: &str) -> anyhow::Result<Names> {
+    let text = std::fs::read_to_string(recorded_path(name))?;
+    anyhow::ensure!(!text.trim().is_empty(), "{name} of {RELEASE} is empty");
+    Ok(text.lines().map(str::to_owned).collect())
+}
+
+/// Fails if a recorded name is not among the `current` ones.
+fn require_recorded(name: &str, current: &Names) -> anyhow::Result<()> {
+    let recorded = recorded_names(name)?;
+    let missing: Vec<&str> = recorded.difference(current).map(String::as_str).collect();
+    anyhow::ensure!(
+        missing.is_empty(),
+        "these lines of tests/surface/{RELEASE}/{name} were removed or changed:\n{}",
+        missing.join("\n")
+    );
+    Ok(())
+}
+
+/// Checks names that come from a generated reference, so that the manual shows all of them.
+fn check_reference(name: &str, shown: &Names) -> anyhow::Result<()> {
+    record_names(name, shown)?;
+    require_recorded(name, shown)
+}
+
+#[test]
+fn the_released_api_still_exists() -> anyhow::Result<()> {
+    let api = api::Api::read(&root())?;
+    record_names("api.txt", &api.public_names())?;
+    require_recorded("api.txt", &api.names())
+}
+
+#[test]
+fn the_released_commands_and_flags_still_exist() -> anyhow::Result<()> {
+    check_reference("commands.txt", &references::commands(&root())?)
+}
+
+#[test]
+fn the_released_configuration_keys_still_exist() -> anyhow::Result<()> {
+    let keys = references::configuration_keys(&root())?;
+    check_reference("configuration.txt", &keys)
+}
+
+#[test]
+fn the_released_metrics_still_exist() -> anyhow::Result<()> {
+    check_reference("metrics.txt", &references::metrics(&root())?)
+}
+
+#[test]
+fn the_released_reason_codes_still_exist() -> anyhow::Result<()> {
+    check_reference("reason-codes.txt", &references::reason_codes(&root())?)
+}
+
+#[test]
+fn the_released_document_fields_still_exist() -> anyhow::Result<()> {
+    let fields = document_fields::read(&root())?;
+    let shown = document_fields::shown_in_manual(&root(), &fields)?;
+    record_names("document-fields.txt", &shown)?;
+    require_recorded("document-fields.txt", &fields)
+}
+
+/// A changed hash would make the next publish of an unchanged file create a new version.
+#[test]
+fn the_released_samples_keep_their_hashes() -> anyhow::Result<()> {
+    for entry in std::fs::read_dir(root().join("cluster/journeys"))? {
+        let path = entry?.path();
+        if path
+            .extension()
+            .is_some_and(|extension| extension == "yaml")
+        {
+            let name = format!("journeys/{}", path.file_name().unwrap().display());
+            record(&name, &std::fs::read_to_string(&path)?)?;
+        }
     }
+    let samples = recorded_path("journeys");
+    let ctl = Ctl::new(&programs(), "http://127.0.0.1:1");
+    let report = ctl.json(&["journey", "check", samples.to_str().unwrap()])?;
+    let mut hashes = Names::new();
+    for document in report["documents"].as_array().unwrap() {
+        let columns = ["kind", "id", "hash"].map(|key| document[key].as_str().unwrap());
+        hashes.insert(columns.join(" "));
+    }
+    record_names("hashes.txt", &hashes)?;
+    assert_eq!(hashes, recorded_names("hashes.txt")?);
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_starts_with_the_released_configuration() -> anyhow::Result<()> {
+    let sample = std::fs::read_to_string(root().join("cluster/config/node.toml"))?;
+    record("node.toml", &sample)?;
+    let config = recorded_path("node.toml");
+    let data = tempfile::tempdir()?;
+    let arguments = ["--partitions", "2", "--config", config.to_str().unwrap()];
+    let node = NodeProcess::start(&programs(), &data.path().join("data"), &arguments)?;
+    journey_client::Client::connect(node.address()).await?;
     Ok(())
 }
