@@ -136,7 +136,7 @@ async fn nothing_of_a_person_is_logged_exported_or_bundled() -> anyhow::Result<(
         &["customer", "show", CUSTOMER],
         &["customer", "show", "nobody-zanzibar"],
         &["customer", "explain", CUSTOMER],
-        &["customer", "consent", CUSTOMER, "--refuse", "marketing"],
+        &["customer", "consent", CUSTOMER, "--deny", "marketing"],
         &["customer", "export"],
         &["quarantine", "release", "ben-zanzibar"],
     ] {

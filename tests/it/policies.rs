@@ -95,7 +95,7 @@ async fn who_agrees_hears_as_much_as_the_house_allows() -> anyhow::Result<()> {
     // Who takes it back is left alone from then on.
     let refused = world
         .ctl
-        .run(&[&asked[..], &["--refuse", "marketing"]].concat())?;
+        .run(&[&asked[..], &["--deny", "marketing"]].concat())?;
     assert!(
         refused
             .stdout

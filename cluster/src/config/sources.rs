@@ -102,11 +102,11 @@ enum Start {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 enum Sasl {
-    #[serde(rename = "plain", alias = "PLAIN")]
+    #[serde(rename = "plain")]
     Plain,
-    #[serde(rename = "scram-sha-256", alias = "SCRAM-SHA-256")]
+    #[serde(rename = "scram-sha-256")]
     ScramSha256,
-    #[serde(rename = "scram-sha-512", alias = "SCRAM-SHA-512")]
+    #[serde(rename = "scram-sha-512")]
     ScramSha512,
 }
 

@@ -76,13 +76,13 @@ async fn every_change_has_its_caller_in_a_chain_that_holds() -> anyhow::Result<(
     closed.node.restart()?;
     let resume = admin.run(&["journey", "resume", "hello"])?;
     assert_eq!(resume.code, 0, "{resume:?}");
-    let verified = admin.run(&["audit", "verify", "--noted", &noted])?;
+    let verified = admin.run(&["audit", "verify", "--checkpoint", &noted])?;
     assert!(
         verified.code == 0 && verified.stdout.starts_with("7 entries"),
         "{verified:?}"
     );
     let other = format!("6:{}", "0".repeat(64));
-    let refused = admin.run(&["audit", "verify", "--noted", &other])?;
+    let refused = admin.run(&["audit", "verify", "--checkpoint", &other])?;
     assert!(
         refused.code == 1 && refused.stdout.contains("rewritten"),
         "{refused:?}"

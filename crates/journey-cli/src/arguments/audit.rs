@@ -25,7 +25,7 @@ pub enum AuditCommand {
   journeyctl audit verify")]
     Verify {
         /// Entry printed by an earlier run; the log must still contain it.
-        #[arg(long = "checkpoint", alias = "noted", value_name = "NUMBER:DIGEST")]
+        #[arg(long = "checkpoint", value_name = "NUMBER:DIGEST")]
         noted: Option<KnownEntry>,
     },
 }

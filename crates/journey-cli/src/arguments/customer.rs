@@ -277,7 +277,7 @@ pub struct ConsentArguments {
     #[arg(long = "grant", value_name = "PURPOSE")]
     pub granted: Vec<String>,
     /// Opt out of messages of this purpose; repeatable.
-    #[arg(long = "deny", alias = "refuse", value_name = "PURPOSE")]
+    #[arg(long = "deny", value_name = "PURPOSE")]
     pub refused: Vec<String>,
     /// Apply the change to this channel only.
     #[arg(long)]

@@ -55,7 +55,7 @@ pub enum DiscoverCommand {
     #[command(after_help = "Examples:
   journeyctl discover attribution --goal purchase --value total
   journeyctl discover attribution --goal purchase --of content --rule first --within 30d")]
-    #[command(name = "attribution", alias = "credit")]
+    #[command(name = "attribution")]
     Credit(AttributionArguments),
     /// Count mentions by topic.
     #[command(after_help = "Examples:

@@ -149,7 +149,7 @@ pub enum JourneyCommand {
     #[command(after_help = "Examples:
   journeyctl journey skip-reasons
   journeyctl journey skip-reasons --all")]
-    #[command(name = "skip-reasons", alias = "obstacles")]
+    #[command(name = "skip-reasons")]
     Obstacles {
         /// Also show the reasons for entries, exits, goals and steps, and include earlier days.
         #[arg(long)]

@@ -95,7 +95,6 @@ pub struct AskerArguments {
     /// Name to record as the requester.
     #[arg(
         long = "requested-by",
-        alias = "said-by",
         value_name = "NAME",
         env = "USER",
         default_value = "",
@@ -168,7 +167,7 @@ pub struct LaunchArguments {
     #[arg(long, conflicts_with_all = ["condition", "segment"])]
     pub file: Option<PathBuf>,
     /// Enroll all customers.
-    #[arg(long = "all", alias = "everybody", conflicts_with_all = ["condition", "segment", "file"])]
+    #[arg(long = "all", conflicts_with_all = ["condition", "segment", "file"])]
     pub everybody: bool,
     /// Throttle the launch: spread the first steps evenly over this time, such as `2d`.
     #[arg(long, value_name = "DURATION", value_parser = TimeSpan::parse)]

@@ -41,7 +41,7 @@ pub enum SourceCommand {
         #[arg(long)]
         from: ResumeFrom,
         /// Also reset the position where the source is not blocked, to reread or skip all records.
-        #[arg(long = "force", alias = "anew")]
+        #[arg(long = "force")]
         anew: bool,
     },
     /// Delete the stored position of a source that is no longer configured on any node.

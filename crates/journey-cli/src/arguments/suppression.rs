@@ -117,6 +117,6 @@ pub enum SuppressionReason {
     /// An operator added the address.
     Manual,
     /// The recipient sent a keyword such as STOP.
-    #[value(name = "opted_out", alias = "opted-out")]
+    #[value(name = "opted_out")]
     OptedOut,
 }
