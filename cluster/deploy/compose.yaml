@@ -8,7 +8,7 @@ name: journeyd
 
 services:
   journeyd:
-    image: journeyd:0.3.0
+    image: journeyd:0.5.0
     pull_policy: never
     command:
       - start

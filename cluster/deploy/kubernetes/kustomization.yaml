@@ -13,4 +13,4 @@ configMapGenerator:
       - node.toml
 images:
   - name: journeyd
-    newTag: 0.3.0
+    newTag: 0.5.0
