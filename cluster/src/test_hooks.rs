@@ -39,7 +39,7 @@ pub struct TestHooks {
     pub is_demo: bool,
     /// Overrides the newest stored format that the node reports as supported.
     pub newest_format: Option<StoredFormat>,
-    /// Replaces `journey_customer::decide`, to inject faults.
+    /// Replaces `journey_customer::kernel::decide`, to inject faults.
     pub decide: Option<Decide>,
     /// The jobs that panic once, when they start.
     pub panicking_jobs: Vec<&'static str>,

@@ -69,7 +69,9 @@ impl Assembly<'_> {
             catalog: Arc::clone(&context.catalog),
             proposal_us: Arc::clone(&context.proposal_us),
             clock: Arc::clone(&context.clock),
-            decide: test_hooks.decide.unwrap_or(journey_customer::decide),
+            decide: test_hooks
+                .decide
+                .unwrap_or(journey_customer::kernel::decide),
             customer_cache_bytes: config.memory_budget().customer_cache,
             requests_max: config.limits.requests_per_partition as usize,
             delivery: connectors::delivery_settings(config)?,

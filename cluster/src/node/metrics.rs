@@ -9,7 +9,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use journey_archive::ArchiveKind;
-use journey_customer::RelayLane;
+use journey_customer::kernel::RelayLane;
 use journey_delivery::BreakerState;
 use journey_node::connectors::Connectors;
 use journey_node::disk::DiskLevel;

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use journey_customer::CustomerState;
+use journey_customer::kernel::CustomerState;
 use journey_model::Diagnostic;
 use journey_node::access::grant::Workspaces;
 use journey_node::node::Node;

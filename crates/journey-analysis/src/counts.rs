@@ -8,7 +8,8 @@ use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::sync::Arc;
 
-use journey_customer::{Emotion, JourneyCounts, NextMove, StepCare, StepCounts, SurveyCounts};
+use journey_customer::insight::{Emotion, NextMove, StepCare, SurveyCounts};
+use journey_customer::reporting::{JourneyCounts, StepCounts};
 use journey_model::{EMOTIONS, JourneyVersions, Plan};
 use journey_node::feedback;
 use journey_node::sent_messages;

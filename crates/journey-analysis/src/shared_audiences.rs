@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use journey_customer::CustomerState;
+use journey_customer::kernel::CustomerState;
 use journey_model::{
     Catalog, CheckReport, Diagnostic, DocumentKind, Plan, SERVICE_PURPOSE, Source, StepKind,
 };

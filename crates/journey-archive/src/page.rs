@@ -2,7 +2,9 @@
 
 use bytes::Bytes;
 use journey_codec::{Batch, Record, decode_event, encode_event_in};
-use journey_customer::{FactBody, HistoryFact, IdentityFact, IngestMode};
+use journey_customer::identity::IdentityFact;
+use journey_customer::kernel::FactBody;
+use journey_customer::profile::{HistoryFact, IngestMode};
 use journey_partition::{ErasableEvent, ErasedEvents, JournalPosition};
 use journey_types::{CustomerEvent, CustomerId, Lsn, Sequence, Timestamp};
 use prost::Message;
@@ -121,7 +123,7 @@ impl Page {
                         sequence: fact.sequence.get(),
                         is_history: *mode == IngestMode::History,
                         is_raised: fingerprint.is_none()
-                            || event.source.as_str() == journey_customer::EMITTED_SOURCE,
+                            || event.source.as_str() == journey_customer::kernel::EMITTED_SOURCE,
                         event: encode_event_in(event, buffer),
                         sent_for: speaker.map(ToString::to_string),
                     };

@@ -7,10 +7,12 @@ use std::collections::BTreeMap;
 use std::str::FromStr;
 
 use journey_codec::{Batch, Record, Turn, encode_event};
-use journey_customer::{
-    ContactFact, Ending, EntrySource, FactBody, IdentityFact, InstanceEntered, InstanceFact,
-    InstanceRef, OverrideFact, TrackedMessage,
+use journey_customer::identity::IdentityFact;
+use journey_customer::journeys::{
+    Ending, EntrySource, InstanceEntered, InstanceFact, OverrideFact,
 };
+use journey_customer::kernel::{FactBody, InstanceRef};
+use journey_customer::messaging::{ContactFact, TrackedMessage};
 use journey_types::{
     Amount, CustomerEvent, CustomerId, CustomerKey, EventId, EventName, Lsn, Sequence, SourceName,
     Timestamp, Value,

@@ -17,7 +17,7 @@ use std::process::ExitCode;
 
 use anyhow::Context as _;
 use journey_client::{Client, Pages, read_map, wire};
-use journey_customer::is_effect_withdrawal;
+use journey_customer::reporting::is_effect_withdrawal;
 use journey_event_files::{InputFile, Listed, read_customers};
 use serde_json::json;
 

@@ -17,10 +17,11 @@ use journey_codec::{
     Batch, CustomerRows, JournalEntry, PartId, Record, Turn, decode_customer, decode_entry,
     encode_customer, encode_entry,
 };
-use journey_customer::{
-    Command, CustomerState, DecideContext, Decision, DeliverySettings, ExpectedValues, IngestMode,
-    decide,
+use journey_customer::kernel::{
+    Command, CustomerState, DecideContext, Decision, ExpectedValues, decide,
 };
+use journey_customer::messaging::DeliverySettings;
+use journey_customer::profile::IngestMode;
 use journey_model::{Catalog, PublishedDocument, Source, check};
 use journey_types::{
     BatchNumber, CatalogRevision, ClusterKey, CustomerEvent, CustomerId, CustomerKey, EventId,
@@ -131,14 +132,14 @@ fn turn(state: &CustomerState, name: &str, key: i64) -> Decision {
         workspace_zone: "UTC",
         delivery: &DeliverySettings::default(),
         has_incident_room: true,
-        rows_of_ids: journey_customer::RowsOfIds::NotAsked,
+        rows_of_ids: journey_customer::profile::RowsOfIds::NotAsked,
         may_be_behind: false,
         n_sweeps: 0,
         waves: &[],
         expected_values: &ExpectedValues::default(),
-        canary_places: &journey_customer::CanaryPlaces::default(),
-        dwell_norms: &journey_customer::DwellTimes::default(),
-        learned: &journey_customer::Learned::default(),
+        canary_places: &journey_customer::kernel::CanaryPlaces::default(),
+        dwell_norms: &journey_customer::insight::DwellTimes::default(),
+        learned: &journey_customer::insight::Learned::default(),
         stored_format: StoredFormat::NEWEST,
         restore: Default::default(),
         former_incarnations: &[],

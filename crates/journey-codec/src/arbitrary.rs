@@ -16,11 +16,14 @@ mod steering;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_customer::{
-    ArmedTimer, Departure, EffectFact, Ending, EntryFact, FactBody, FallbackScope, Feed,
-    HistoryFact, IngestMode, InstanceFact, InstanceRef, MessageGranted, Outcome, ProfileFact,
-    TimerKind, WaitState, WorkEmitted, WorkKind,
+use journey_customer::journeys::{
+    ArmedTimer, Departure, Ending, EntryFact, InstanceFact, TimerKind, WaitState,
 };
+use journey_customer::kernel::{FactBody, InstanceRef};
+use journey_customer::messaging::{
+    EffectFact, FallbackScope, MessageGranted, Outcome, WorkEmitted, WorkKind,
+};
+use journey_customer::profile::{Feed, HistoryFact, IngestMode, ProfileFact};
 use journey_types::{
     AggregateId, BatchNumber, CatalogRevision, Channel, ConnectorId, ContentId, ContentVersion,
     CustomerEvent, CustomerId, CustomerKey, DefinitionVersion, Destination, EventId, EventName,
@@ -194,7 +197,7 @@ pub(crate) fn span() -> impl Strategy<Value = TimeSpan> {
     any::<i64>().prop_map(TimeSpan::from_ms)
 }
 
-pub(crate) fn timers() -> BoxedStrategy<journey_customer::ArmedTimers> {
+pub(crate) fn timers() -> BoxedStrategy<journey_customer::journeys::ArmedTimers> {
     let timer = (timestamp(), timer_kind());
     vec(
         timer.prop_map(|(due_at, kind)| ArmedTimer { due_at, kind }),
@@ -515,7 +518,7 @@ fn ending_fact() -> BoxedStrategy<FactBody> {
                     instance,
                     goal,
                     conversion: conversion.map(|(occurred_at, value_micros)| {
-                        journey_customer::Conversion {
+                        journey_customer::kernel::Conversion {
                             occurred_at,
                             value_micros,
                             is_before_message: value_micros % 2 == 0,

@@ -1,8 +1,9 @@
 //! Counts of one version of a journey as a row.
 
 use bytes::Bytes;
-use journey_customer::{
-    Durations, Feedback, JourneyCounts, SkipCount, SkipReasons, StatusKey, StepCounts,
+use journey_customer::messaging::Feedback;
+use journey_customer::reporting::{
+    Durations, JourneyCounts, SkipCount, SkipReasons, StatusKey, StepCounts,
 };
 
 use crate::error::CodecError;

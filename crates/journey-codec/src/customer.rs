@@ -22,7 +22,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use bytes::Bytes;
-use journey_customer::{CustomerState, Dedupe, Parking};
+use journey_customer::kernel::CustomerState;
+use journey_customer::messaging::Parking;
+use journey_customer::profile::Dedupe;
 use journey_types::{CustomerKey, Generation, InstanceNumber, Lsn, Sequence, Timestamp};
 use xxhash_rust::xxh3::xxh3_64;
 

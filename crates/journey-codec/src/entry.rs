@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use journey_customer::{Fact, FactBody};
+use journey_customer::kernel::{Fact, FactBody};
 use journey_types::{BatchNumber, CustomerEvent, CustomerKey, Sequence, SessionId, Timestamp};
 use smallvec::SmallVec;
 

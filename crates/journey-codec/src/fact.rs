@@ -18,13 +18,18 @@ mod standing;
 mod steering;
 mod words;
 
-use journey_customer::{
-    AddressFact, ArmedTimer, BranchFact, CareFact, ConditionFact, ContactFact, Conversion,
-    Departure, EffectFact, EndedJourney, Ending, Enrollment, EntryFact, EntrySource,
-    ExperimentFact, FactBody, Feed, HistoryFact, IdentityFact, IncidentFact, IncidentRef,
-    InstanceEntered, InstanceFact, InstanceRef, LearningFact, OverrideFact, ProfileFact,
-    QuarantinedCommand, RaisedEvent, TimerKind, TurnFact, Usage, WaitState,
+use journey_customer::identity::IdentityFact;
+use journey_customer::insight::{CareFact, LearningFact};
+use journey_customer::journeys::{
+    ArmedTimer, BranchFact, ConditionFact, Departure, EndedJourney, Ending, Enrollment, EntryFact,
+    EntrySource, ExperimentFact, InstanceEntered, InstanceFact, OverrideFact, TimerKind, Usage,
+    WaitState,
 };
+use journey_customer::kernel::{Conversion, FactBody, InstanceRef, RaisedEvent, TurnFact};
+use journey_customer::messaging::{
+    AddressFact, ContactFact, EffectFact, IncidentFact, IncidentRef, QuarantinedCommand,
+};
+use journey_customer::profile::{Feed, HistoryFact, ProfileFact};
 use journey_types::Generation;
 
 pub use self::identity::{decode_relay_message, encode_relay_message};

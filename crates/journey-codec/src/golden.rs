@@ -42,10 +42,9 @@ use std::fmt::Write as _;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use journey_customer::{
-    Departure, EffectFact, Ending, Fact, FactBody, InstanceFact, InstanceRef, Outcome, TimerKind,
-    TurnFact,
-};
+use journey_customer::journeys::{Departure, Ending, InstanceFact, TimerKind};
+use journey_customer::kernel::{Fact, FactBody, InstanceRef, TurnFact};
+use journey_customer::messaging::{EffectFact, Outcome};
 use journey_types::{
     BatchNumber, CatalogRevision, CustomerEvent, CustomerKey, DefinitionVersion, InstanceNumber,
     Sequence, SessionId, StoredFormat, Timestamp, Value,

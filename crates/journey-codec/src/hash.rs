@@ -1,6 +1,7 @@
 //! State hashes for detecting replica divergence. They cover decoded state, never stored bytes.
 
-use journey_customer::{CustomerState, JourneyCounts};
+use journey_customer::kernel::CustomerState;
+use journey_customer::reporting::JourneyCounts;
 use xxhash_rust::xxh3::{Xxh3, xxh3_128};
 
 use crate::control::Control;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use journey_customer::Fact;
+use journey_customer::kernel::Fact;
 use journey_types::{
     Advance, BackupMark, BatchNumber, CatalogRevision, CustomerKey, DefinitionVersion, JourneyId,
     SessionId, StoredFormat, Taken, TimeSpan, Timestamp,

@@ -6,7 +6,7 @@ mod wire;
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use journey_customer::JourneyCounts;
+use journey_customer::reporting::JourneyCounts;
 use journey_types::{
     CatalogRevision, ConditionId, CustomerKey, DefinitionVersion, JourneyId, Lsn, Producers, Slot,
     SlotRange, Timestamp,

@@ -1,7 +1,7 @@
 //! The counters of one journey and day as a row.
 
 use bytes::Bytes;
-use journey_customer::{Series, SeriesDay};
+use journey_customer::reporting::{Series, SeriesDay};
 use journey_types::report::{Dimension, Metric, UtcDay};
 use journey_types::{take_varint, unzigzag, zigzag};
 

@@ -9,7 +9,7 @@ use axum::Router;
 use axum::routing::post;
 use journey_client::forecast::{Forecast, Scenario};
 use journey_client::wire::ForecastRequest;
-use journey_customer::describe_reason;
+use journey_customer::kernel::describe_reason;
 use maud::{Markup, html};
 
 pub(crate) use self::change::{panel, publish_panel};

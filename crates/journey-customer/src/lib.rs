@@ -9,9 +9,10 @@
 //!   state + fact              ──► apply  ──► state           (cannot fail)
 //! ```
 //!
-//! The [`kernel`] has both entry points, [`decide()`] and [`apply()`], and the order of a turn
-//! (`kernel/phases.rs`). The features are in six areas, lowest first: [`profile`], [`insight`],
-//! [`journeys`], [`messaging`], [`identity`] and [`reporting`].
+//! The [`kernel`] has both entry points, [`kernel::decide()`] and [`kernel::apply()`], and the order
+//! of a turn (`kernel/phases.rs`). The features are in six areas, lowest first: [`profile`],
+//! [`insight`], [`journeys`], [`messaging`], [`identity`] and [`reporting`]. Other crates import a
+//! name through its area, such as [`messaging::Outbox`].
 //!
 //! An area uses only the kernel and lower areas, through the names in their root files. Upward calls
 //! go through `kernel/hooks.rs`. Each topic has one directory in its area, with its part of the
@@ -24,15 +25,6 @@ pub mod kernel;
 pub mod messaging;
 pub mod profile;
 pub mod reporting;
-
-pub use self::identity::*;
-pub use self::insight::*;
-pub use self::journeys::*;
-pub use self::kernel::stored_constants as frozen;
-pub use self::kernel::*;
-pub use self::messaging::*;
-pub use self::profile::*;
-pub use self::reporting::*;
 
 #[cfg(test)]
 mod tests;

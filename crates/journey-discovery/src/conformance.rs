@@ -7,10 +7,9 @@ mod totals;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_customer::{
-    BranchFact, Departure, Ending, Fact, FactBody, HistoryFact, InstanceEntered, InstanceFact,
-    InstanceRef,
-};
+use journey_customer::journeys::{BranchFact, Departure, Ending, InstanceEntered, InstanceFact};
+use journey_customer::kernel::{Fact, FactBody, InstanceRef};
+use journey_customer::profile::HistoryFact;
 use journey_model::{JourneyGraph, MatchKey, Plan, StepKind, WaitTrigger};
 use journey_types::{CustomerKey, EventName, InstanceNumber, StepId, TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};

@@ -18,7 +18,7 @@ mod study;
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use journey_customer::engagement;
+use journey_customer::messaging::engagement;
 use journey_types::{CustomerEvent, TimeSpan, Timestamp};
 
 pub use self::alerts::{Alert, Alerts};

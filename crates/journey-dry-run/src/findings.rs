@@ -1,6 +1,7 @@
 //! Explains why customers did not enter a journey, or were skipped inside it.
 
-use journey_customer::{JourneyCounts, JourneyPlace};
+use journey_customer::kernel::JourneyPlace;
+use journey_customer::reporting::JourneyCounts;
 use journey_model::Plan;
 use serde::Serialize;
 

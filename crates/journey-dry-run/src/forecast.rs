@@ -6,7 +6,9 @@ use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use journey_customer::{Count, Fact, IngestMode, impersonal_reason};
+use journey_customer::kernel::{Count, Fact};
+use journey_customer::messaging::impersonal_reason;
+use journey_customer::profile::IngestMode;
 use journey_model::Catalog;
 use journey_partition::{Dispatch, ForkedCustomers, IsOver, PartitionError, PartitionFork};
 use journey_types::{Channel, CustomerId, JourneyId, TimeSpan, Timestamp};

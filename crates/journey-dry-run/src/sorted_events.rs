@@ -5,7 +5,7 @@ use std::cmp::Ordering;
 use std::io::{self, Read, Write};
 
 use journey_codec::{decode_event, encode_event};
-use journey_customer::IngestMode;
+use journey_customer::profile::IngestMode;
 use journey_event_files::{Sortable, Sorter};
 use journey_types::{CustomerEvent, Timestamp};
 

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use axum::http::StatusCode;
 use axum::response::Response;
-use journey_customer::DeviceReader;
+use journey_customer::messaging::DeviceReader;
 use journey_types::{DEVICE_REGISTERED, DEVICE_REMOVED, Value};
 use serde_json::json;
 

@@ -7,7 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use journey_customer::{Address, AddressChange, AddressRequest, RelayBody};
+use journey_customer::kernel::RelayBody;
+use journey_customer::messaging::{Address, AddressChange, AddressRequest};
 use journey_delivery::{CONNECTOR_SOURCE, Inbound, Keyword, Medium};
 use journey_node::connectors::ConfiguredConnector;
 use journey_node::node::Node;

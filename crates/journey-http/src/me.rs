@@ -17,7 +17,7 @@ use axum::http::header::{AUTHORIZATION, CONTENT_TYPE};
 use axum::http::request::Parts;
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse as _, Response};
-use journey_customer::inbox::InboxMark;
+use journey_customer::messaging::inbox::InboxMark;
 use journey_proto::v1 as wire;
 use journey_server::CallConnection;
 use journey_types::{CustomerKey, Value, json_of_map};

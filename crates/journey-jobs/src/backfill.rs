@@ -13,7 +13,7 @@ use std::time::Duration;
 
 use journey_archive::{Archive, ArchiveError};
 use journey_consensus::MetadataState;
-use journey_customer::EarlierEvents;
+use journey_customer::profile::EarlierEvents;
 use journey_model::Catalog;
 use journey_node::archive::archive_of;
 use journey_node::archive::backfill_delivery::Delivery;

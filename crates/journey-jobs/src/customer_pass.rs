@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use journey_customer::{Command, CustomerState};
+use journey_customer::kernel::{Command, CustomerState};
 use journey_node::error::{ServerError, internal};
 use journey_node::limits::{ADOPTION_TIMEOUT, CUSTOMERS_READ_AT_ONCE, RETRY_AFTER_BUSY};
 use journey_node::node::Node;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use journey_customer::Learned;
+use journey_customer::insight::Learned;
 use journey_node::coordinator::SharedValue;
 use journey_node::job::{Job, JobSpec, Next, next_change};
 use journey_node::learned::{gather, models};

@@ -14,7 +14,7 @@ mod outbox;
 use std::sync::Arc;
 
 use futures::future::{join, join_all};
-use journey_customer::RelayLane;
+use journey_customer::kernel::RelayLane;
 use journey_node::job::{Job, JobSpec, Next, RESTART_QUICKLY, next_change};
 use journey_node::node::Node;
 use journey_node::work_budget::WorkKind;

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use journey_customer::{Command, CustomerState, Reply};
+use journey_customer::kernel::{Command, CustomerState, Reply};
 use journey_model::{Catalog, DocumentKind};
 use journey_node::catalogs;
 use journey_node::error::ServerError;

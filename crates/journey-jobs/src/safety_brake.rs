@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use journey_consensus::AuditNote;
-use journey_customer::Feedback;
+use journey_customer::messaging::Feedback;
 use journey_model::{
     BrakeTrip, Catalog, Directive, SAFE_DEFAULTS_ADVICE, SAFE_DEFAULTS_WARNING, SafetyBrake, Verb,
 };

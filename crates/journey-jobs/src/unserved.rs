@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use journey_customer::{EffectStatus, OutboxRow, WorkKind};
+use journey_customer::messaging::{EffectStatus, OutboxRow, WorkKind};
 use journey_node::health::Health;
 use journey_node::job::{Job, JobSpec, Next};
 use journey_node::node::Node;

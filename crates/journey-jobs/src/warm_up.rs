@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use journey_consensus::SettingKind;
-use journey_customer::Feedback;
+use journey_customer::messaging::Feedback;
 use journey_model::{Catalog, WarmUp, channels_of};
 use journey_node::clock::monotonic_now;
 use journey_node::feedback;

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use journey_consensus::MetadataState;
-use journey_customer::{Command, Reply};
+use journey_customer::kernel::{Command, Reply};
 use journey_model::WorkspaceDeletion;
 use journey_node::archive::moved;
 use journey_node::error::{ServerError, internal};

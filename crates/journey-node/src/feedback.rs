@@ -1,6 +1,6 @@
 //! Sums the sent emails, bounces and complaints of a journey over partitions and nodes.
 
-use journey_customer::{Cohorts, Feedback};
+use journey_customer::messaging::{Cohorts, Feedback};
 use journey_model::{Catalog, DocumentKind, SafetyBrake};
 use journey_partition::PartitionHandle;
 use journey_proto::v1 as wire;

@@ -12,7 +12,7 @@ mod route;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use journey_customer::IngestMode;
+use journey_customer::profile::IngestMode;
 use journey_proto::v1 as wire;
 use journey_types::PartitionId;
 use journey_wire::customer_of;

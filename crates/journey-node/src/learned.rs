@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use journey_codec::{decode_counts, encode_counts};
-use journey_customer::{JourneyCounts, Learned, ModelKey, Sums};
+use journey_customer::insight::{Learned, ModelKey, Sums};
+use journey_customer::reporting::JourneyCounts;
 use journey_partition::PartitionHandle;
 use journey_proto::internal::node_service_client::NodeServiceClient;
 use journey_proto::internal::{GetSumsRequest, GetSumsResponse};

@@ -4,7 +4,7 @@ mod links;
 
 use std::collections::BTreeSet;
 
-use journey_customer::engagement::is_email;
+use journey_customer::messaging::engagement::is_email;
 use journey_model::{Rendered, TrackingPolicy, rewrite_anchors};
 use journey_partition::Dispatch;
 use journey_types::{ClusterKey, Link, LinkKind, percent_encode};

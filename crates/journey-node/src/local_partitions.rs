@@ -168,7 +168,7 @@ pub struct LocalPartitionOptions {
     /// The budget for background work.
     pub work_budget: WorkBudget,
     /// Returns the state of the last restore or recovery.
-    pub restore: Arc<dyn Fn() -> journey_customer::RestoreState + Send + Sync>,
+    pub restore: Arc<dyn Fn() -> journey_customer::kernel::RestoreState + Send + Sync>,
     /// Returns the cluster's former incarnations. A joining node learns them after it has started.
     pub former_incarnations: Arc<dyn Fn() -> Arc<[FormerIncarnation]> + Send + Sync>,
 }

@@ -1,6 +1,6 @@
 //! The metrics of the API. Their names are a public contract, because dashboards depend on them.
 
-use journey_customer::UnscoredReason;
+use journey_customer::insight::UnscoredReason;
 use journey_partition::PartitionCounters;
 use journey_types::HistogramCounts;
 

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use journey_archive::Archives;
 use journey_consensus::MetadataHandle;
-use journey_customer::Command;
+use journey_customer::kernel::Command;
 use journey_model::Catalog;
 use journey_partition::{
     Answer, Clock, Intake, PartitionHandle, Refusal, SubmissionOrder, SubmitError, WorkerId,

@@ -10,7 +10,8 @@ mod inbox;
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use journey_customer::{EntrySource, OutboxRow, message_address};
+use journey_customer::journeys::EntrySource;
+use journey_customer::messaging::{OutboxRow, message_address};
 use journey_model::{
     Catalog, Composition, MessageLinks, MissingRecipient, Rendered, SERVICE_PURPOSE,
     fill_recipient, has_link_placeholders, has_request,

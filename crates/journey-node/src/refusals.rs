@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use journey_customer::Rejection;
+use journey_customer::kernel::Rejection;
 use journey_partition::Refusal;
 use journey_types::PartitionId;
 use tonic::{Code, Status};

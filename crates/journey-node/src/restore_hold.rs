@@ -4,7 +4,7 @@
 //! stale copy of the metadata therefore stays held for longer, and never acts too early.
 
 use journey_consensus::{MetadataError, MetadataHandle, MetadataState, SettingKind};
-use journey_customer::RestoreState;
+use journey_customer::kernel::RestoreState;
 use journey_types::{NodeId, Timestamp};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};

@@ -10,7 +10,7 @@ pub mod global_holdout;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use journey_customer::{ArmRef, ArmResults};
+use journey_customer::journeys::{ArmRef, ArmResults};
 use journey_model::{Canary, Catalog, Experiment, Plan, StepKind};
 use journey_partition::PartitionHandle;
 use journey_proto::v1 as wire;

@@ -14,7 +14,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use futures::future::{BoxFuture, FutureExt as _, join, join_all, ready};
-use journey_customer::Command;
+use journey_customer::kernel::Command;
 use journey_partition::Answer;
 use journey_types::{CustomerKey, PartitionId};
 use tokio::time::Instant;

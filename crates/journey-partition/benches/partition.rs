@@ -15,9 +15,9 @@ use bytes::Bytes;
 use divan::Bencher;
 use divan::counter::ItemsCount;
 use journey_codec::{Batch, CatalogAdopted, JournalEntry, Record, SessionOpened, Turn};
-use journey_customer::{
-    Command, CustomerState, DecideContext, DeliverySettings, ExpectedValues, IngestMode, decide,
-};
+use journey_customer::kernel::{Command, CustomerState, DecideContext, ExpectedValues, decide};
+use journey_customer::messaging::DeliverySettings;
+use journey_customer::profile::IngestMode;
 use journey_model::{Catalog, PublishedDocument, Source, check};
 use journey_partition::{AnsweredEffects, Replica, ReplicaOptions, SoloOptions, SoloPartition};
 use journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX;
@@ -167,7 +167,7 @@ fn batch(number: u64, records: Vec<Record>) -> JournalEntry {
     })
 }
 
-fn turn(state: &CustomerState, name: &str) -> (CustomerState, Vec<journey_customer::Fact>) {
+fn turn(state: &CustomerState, name: &str) -> (CustomerState, Vec<journey_customer::kernel::Fact>) {
     let catalog = catalog();
     let context = DecideContext {
         stamp: start(),
@@ -177,14 +177,14 @@ fn turn(state: &CustomerState, name: &str) -> (CustomerState, Vec<journey_custom
         workspace_zone: "UTC",
         delivery: &DeliverySettings::default(),
         has_incident_room: true,
-        rows_of_ids: journey_customer::RowsOfIds::NotAsked,
+        rows_of_ids: journey_customer::profile::RowsOfIds::NotAsked,
         may_be_behind: false,
         n_sweeps: 0,
         waves: &[],
         expected_values: &ExpectedValues::default(),
-        canary_places: &journey_customer::CanaryPlaces::default(),
-        dwell_norms: &journey_customer::DwellTimes::default(),
-        learned: &journey_customer::Learned::default(),
+        canary_places: &journey_customer::kernel::CanaryPlaces::default(),
+        dwell_norms: &journey_customer::insight::DwellTimes::default(),
+        learned: &journey_customer::insight::Learned::default(),
         stored_format: StoredFormat::NEWEST,
         restore: Default::default(),
         former_incarnations: &[],

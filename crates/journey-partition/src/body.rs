@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use journey_codec::{Outline, PackedCustomer};
-use journey_customer::CustomerState;
+use journey_customer::kernel::CustomerState;
 use journey_types::{CustomerKey, Timestamp};
 
 use crate::error::PartitionError;

@@ -51,9 +51,8 @@ mod workers;
 use std::sync::Arc;
 use std::time::Instant;
 
-use journey_customer::{
-    Command, CustomerState, DecideContext, Decision, DeliverySettings, Rejection,
-};
+use journey_customer::kernel::{Command, CustomerState, DecideContext, Decision, Rejection};
+use journey_customer::messaging::DeliverySettings;
 use journey_model::Catalog;
 use journey_types::{
     ClusterKey, CustomerKey, FormerIncarnation, HistogramCounts, Lsn, Producers, TimeSpan,
@@ -101,7 +100,7 @@ pub type Decide = fn(&CustomerState, &Command, &DecideContext<'_>) -> Result<Dec
 /// Configuration of a partition leader.
 #[derive(Debug, Clone)]
 pub struct CoreOptions {
-    /// The function that decides commands: `journey_customer::decide`.
+    /// The function that decides commands: `journey_customer::kernel::decide`.
     pub decide: Decide,
     /// The cluster's key, for fingerprints.
     pub cluster_key: ClusterKey,

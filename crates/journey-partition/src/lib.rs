@@ -53,7 +53,7 @@ pub use crate::core::{
 pub use decided::DecidedEntry;
 pub use error::PartitionError;
 pub use journal::{ConfirmationDone, Journal, ProposalDone, ProposeResult};
-pub use journey_customer::{DeliverySettings, RetryBudget};
+pub use journey_customer::messaging::{DeliverySettings, RetryBudget};
 pub use reader::{CommittedControl, CommittedReader, CustomerPages, Loaded};
 pub use replica::{
     ApplyVerdict, CheckpointProgress, Checkpointer, ConsentChanges, CustomerScan, Damage,

@@ -5,7 +5,8 @@
 //! prefetch one level of several customers at a time, so that the misses overlap.
 
 use branches::prefetch_read_data;
-use journey_customer::{Command, CustomerState, Instance};
+use journey_customer::journeys::Instance;
+use journey_customer::kernel::{Command, CustomerState};
 use journey_types::{CustomerEvent, CustomerKey};
 
 use crate::body::Body;

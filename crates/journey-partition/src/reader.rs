@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use journey_codec::{Held, Moves};
-use journey_customer::{CanaryPlaces, CustomerState, ExpectedValues, IdPlace};
+use journey_customer::kernel::{CanaryPlaces, CustomerState, ExpectedValues};
+use journey_customer::profile::IdPlace;
 use journey_model::Catalog;
 use journey_storage::IndexPlace;
 use journey_types::{

@@ -49,8 +49,9 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use journey_codec::Control;
-use journey_customer::JourneyCounts;
-use journey_customer::{CustomerState, IdPlace};
+use journey_customer::kernel::CustomerState;
+use journey_customer::profile::IdPlace;
+use journey_customer::reporting::JourneyCounts;
 use journey_model::Catalog;
 use journey_storage::{Engine, Tree};
 use journey_types::{

@@ -15,10 +15,10 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use journey_codec::{JournalEntry, Record};
-use journey_customer::{
-    Command, CustomerState, DeliverySettings, EffectBody, Fact, IngestMode, Learned, OutboxRow,
-    Outcome,
-};
+use journey_customer::insight::Learned;
+use journey_customer::kernel::{Command, CustomerState, Fact};
+use journey_customer::messaging::{DeliverySettings, EffectBody, OutboxRow, Outcome};
+use journey_customer::profile::IngestMode;
 use journey_model::{Catalog, SENTIMENT};
 use journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX;
 use journey_storage::{Engine, MemoryEngine};
@@ -67,7 +67,7 @@ pub enum AnsweredEffects {
 /// The options of a simulated partition.
 #[derive(Debug, Clone)]
 pub struct SoloOptions {
-    /// The function that decides commands: `journey_customer::decide`.
+    /// The function that decides commands: `journey_customer::kernel::decide`.
     pub decide: Decide,
     /// The hash key for fingerprints and slots.
     pub cluster_key: ClusterKey,

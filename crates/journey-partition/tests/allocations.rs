@@ -13,7 +13,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use allocation_counter::measure;
-use journey_customer::{Command, IngestMode, Reply, decide};
+use journey_customer::kernel::{Command, Reply, decide};
+use journey_customer::profile::IngestMode;
 use journey_model::{Catalog, PublishedDocument, Source, check};
 use journey_partition::{Answer, AnsweredEffects, SoloOptions, SoloPartition};
 use journey_types::{

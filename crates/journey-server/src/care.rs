@@ -8,7 +8,7 @@ mod task_commands;
 use std::sync::Arc;
 
 use journey_analysis::counts::emotion_to_wire;
-use journey_customer::CustomerState;
+use journey_customer::kernel::CustomerState;
 use journey_model::Catalog;
 use journey_node::convert::requested_customer;
 use journey_node::node::Node;

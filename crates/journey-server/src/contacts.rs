@@ -9,7 +9,7 @@ mod request;
 use std::sync::Arc;
 use std::time::Duration;
 
-use journey_customer::{Command, Rejection, Reply};
+use journey_customer::kernel::{Command, Rejection, Reply};
 use journey_node::convert::requested_customer;
 use journey_node::error::ServerError;
 use journey_node::node::Node;

@@ -15,7 +15,8 @@ use std::sync::Arc;
 
 use journey_analysis::customer::waits::instance_to_wire;
 use journey_analysis::customer::{explain, global_holdout, journey_map, timeline};
-use journey_customer::{ConsentReader, CustomerState};
+use journey_customer::kernel::CustomerState;
+use journey_customer::messaging::ConsentReader;
 use journey_model::Catalog;
 use journey_node::convert::{decimal_text, exact_text};
 use journey_node::error::ServerError;
@@ -48,7 +49,7 @@ impl CustomerApi {
     }
 
     /// The models with which a partition decides.
-    fn learned(&self, partition: PartitionId) -> Arc<journey_customer::Learned> {
+    fn learned(&self, partition: PartitionId) -> Arc<journey_customer::insight::Learned> {
         let handle = self.node.partition(partition);
         handle.map(|it| it.learned()).unwrap_or_default()
     }

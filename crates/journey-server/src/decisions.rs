@@ -5,7 +5,8 @@ mod learned;
 
 use std::sync::Arc;
 
-use journey_customer::{Choice, Command, Question, Rejection, Reply};
+use journey_customer::insight::{Choice, Question};
+use journey_customer::kernel::{Command, Rejection, Reply};
 use journey_node::convert::requested_customer;
 use journey_node::error::ServerError;
 use journey_node::node::Node;

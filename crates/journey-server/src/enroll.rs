@@ -4,7 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use journey_analysis::requests::admitted_workspace;
-use journey_customer::{Command, Enrollment, Reply, describe_reason};
+use journey_customer::journeys::Enrollment;
+use journey_customer::kernel::{Command, Reply, describe_reason};
 use journey_model::{Catalog, DocumentKind};
 use journey_node::convert::{customer_key, id_text};
 use journey_node::error::ServerError;
@@ -244,7 +245,7 @@ fn result_of(origin: EffectOrigin, partition: PartitionId, answer: Answer) -> wi
             if may_be_retried {
                 return refused(code, text, RETRY_AFTER_DEFAULT);
             }
-            if let journey_customer::Rejection::EnrollRejected { code, .. } = rejection {
+            if let journey_customer::kernel::Rejection::EnrollRejected { code, .. } = rejection {
                 return rejected(code, text);
             }
             rejected(code, text)

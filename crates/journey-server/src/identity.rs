@@ -10,7 +10,7 @@ mod secret;
 
 use std::sync::Arc;
 
-use journey_customer::{CustomerState, RelayBody};
+use journey_customer::kernel::{CustomerState, RelayBody};
 use journey_node::convert::requested_customer;
 use journey_node::error::ServerError;
 use journey_node::identity::relay::until;

@@ -10,7 +10,8 @@ use std::str::FromStr as _;
 use std::sync::Arc;
 
 use journey_codec::Held;
-use journey_customer::{CustomerState, DeadLetter, Reply};
+use journey_customer::kernel::{CustomerState, Reply};
+use journey_customer::messaging::DeadLetter;
 use journey_node::convert::workspace_id;
 use journey_node::error::{ServerError, internal};
 use journey_node::former_incarnation::check_origin;

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use futures::future::BoxFuture;
 use journey_analysis::limits::SEARCH_PAGE_MAX;
-use journey_customer::CustomerState;
+use journey_customer::kernel::CustomerState;
 use journey_model::Catalog;
 use journey_node::error::{ServerError, internal};
 use journey_node::node::Node;

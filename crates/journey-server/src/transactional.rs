@@ -10,7 +10,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use journey_analysis::requests::admitted_workspace;
-use journey_customer::{Command, CustomerState, Rejection, Reply, SendRejection, SendRequest};
+use journey_customer::kernel::{Command, CustomerState, Rejection, Reply, SendRejection};
+use journey_customer::messaging::SendRequest;
 use journey_node::convert::requested_customer;
 use journey_node::error::ServerError;
 use journey_node::identity::relay::until;

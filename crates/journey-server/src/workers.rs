@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 
 use futures::future::FutureExt as _;
 use futures::stream::BoxStream;
-use journey_customer::Envelope;
+use journey_customer::messaging::Envelope;
 use journey_node::convert::workspace_id;
 use journey_node::error::ServerError;
 use journey_node::layout::Layout;

@@ -7,10 +7,11 @@ use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 
-use journey_customer::{
-    Command, CustomerState, DecideContext, Decision, Dedupe, Fact, FactBody, Rejection, TurnFact,
-    apply, decide,
+use journey_customer::kernel::{
+    Command, CustomerState, DecideContext, Decision, Fact, FactBody, Rejection, TurnFact, apply,
+    decide,
 };
+use journey_customer::profile::Dedupe;
 use journey_partition::Decide;
 use journey_types::{EventName, Timestamp};
 

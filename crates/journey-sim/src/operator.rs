@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use journey_customer::{CustomerState, RelayBody};
+use journey_customer::kernel::{CustomerState, RelayBody};
 use journey_model::{Catalog, Instruction, OperationDraft, Source, read_change_set};
 use journey_types::{CatalogRevision, DefinitionVersion, JourneyId};
 use rand::Rng as _;

@@ -6,10 +6,12 @@ use std::fmt;
 use std::sync::Arc;
 
 use journey_codec::{JournalEntry, Record};
-use journey_customer::{
-    Command, CustomerState, EffectFact, Enrollment, Fact, FactBody, HistoryFact, IdentityFact,
-    OutboxRow, Outcome, RelayBody, printer,
-};
+use journey_customer::identity::IdentityFact;
+use journey_customer::journeys::Enrollment;
+use journey_customer::kernel::{Command, CustomerState, Fact, FactBody, RelayBody};
+use journey_customer::messaging::{EffectFact, OutboxRow, Outcome};
+use journey_customer::profile::HistoryFact;
+use journey_customer::reporting::printer;
 use journey_partition::Dispatch;
 use journey_types::{
     CatalogRevision, CustomerId, CustomerKey, EventId, Fingerprint, JourneyId, Lsn, PartitionId,

@@ -15,7 +15,8 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use journey_customer::{Command, DeliverySettings};
+use journey_customer::kernel::Command;
+use journey_customer::messaging::DeliverySettings;
 use journey_model::Catalog;
 use journey_partition::{
     Answer, ApplyVerdict, ConfirmationId, CoreOptions, DecidedEntry, Destinations, Dispatch, Input,

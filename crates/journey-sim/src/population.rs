@@ -1,6 +1,6 @@
 //! The customers, devices and email addresses of a run.
 
-use journey_customer::Address;
+use journey_customer::messaging::Address;
 use journey_types::{CustomerId, CustomerKey, WorkspaceId};
 
 use crate::options::{CLUSTER_KEY, SimOptions};

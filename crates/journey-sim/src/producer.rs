@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use journey_customer::Command;
+use journey_customer::kernel::Command;
 use journey_partition::{Answer, SubmissionOrder, TicketId};
 use journey_types::CustomerKey;
 use rand::Rng as _;

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use journey_codec::{decode_relay_message, encode_relay_message};
-use journey_customer::{RelayBody, RelayMessage, Reply};
+use journey_customer::kernel::{RelayBody, RelayMessage, Reply};
 use journey_partition::{Answer, TicketId};
 use journey_types::{CustomerKey, PartitionId};
 use rand::Rng as _;

@@ -3,7 +3,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use journey_customer::{Command, IngestMode};
+use journey_customer::kernel::Command;
+use journey_customer::profile::IngestMode;
 use journey_partition::{Answer, Input, Refusal, SubmissionOrder, TicketId};
 use journey_types::{
     Advance, CustomerKey, PartitionId, Position, ProducerId, Taken, Value, Watermark,

@@ -3,7 +3,10 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_customer::{Command, Enrollment, IngestMode, Outcome, RelayBody, RelayMessage};
+use journey_customer::journeys::Enrollment;
+use journey_customer::kernel::{Command, RelayBody, RelayMessage};
+use journey_customer::messaging::Outcome;
+use journey_customer::profile::IngestMode;
 use journey_partition::Dispatch;
 use journey_types::{
     CustomerEvent, CustomerKey, EnrollmentId, EventId, EventName, JourneyId, SourceName, TimeSpan,

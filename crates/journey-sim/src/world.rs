@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use journey_customer::{Command, CustomerState};
+use journey_customer::kernel::{Command, CustomerState};
 use journey_model::Catalog;
 use journey_types::{CustomerKey, PartitionId, TimeSpan, Timestamp};
 

@@ -92,7 +92,7 @@ fn area_of(name: &str) -> Option<usize> {
     AREAS.iter().position(|it| *it == name)
 }
 
-/// Reports the paths into a higher area, and those that use the crate's flat list of names.
+/// Reports the paths into a higher area, and those outside any area.
 fn upward_imports(file: &File<'_>) -> Vec<String> {
     let depth = file.path.split('/').count();
     let mut findings = Vec::new();

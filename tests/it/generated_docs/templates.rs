@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use anyhow::Context as _;
-use journey_customer::SkipReason;
+use journey_customer::kernel::SkipReason;
 
 use super::{cell, check, files_below, root};
 

@@ -1,7 +1,7 @@
 //! Message tokens: a bounce that contains nothing else still finds its customer and its address.
 
 use journey_client::wire;
-use journey_customer::frozen::FINISHED_MESSAGES_MAX;
+use journey_customer::kernel::stored_constants::FINISHED_MESSAGES_MAX;
 use journey_types::EffectId;
 use serde_json::{Value, json};
 use tests::{ClusterProcess, Ctl, MailServer, ReceivedMail, wait_until};

@@ -4,7 +4,7 @@
 use std::ffi::OsString;
 use std::process::ExitCode;
 
-use journey_customer::{Command, CustomerState, DecideContext, Decision, Rejection};
+use journey_customer::kernel::{Command, CustomerState, DecideContext, Decision, Rejection};
 use journey_types::StoredFormat;
 
 /// Names the event, or the id of the enroll call, on which deciding panics in a node of the tests,
@@ -110,5 +110,5 @@ fn decide_or_panic(
     let is_poison = std::env::var(POISON).is_ok_and(|poison| poison == name);
     // Texts of panics name customers now and then.
     assert!(!is_poison, "poisoned by the test: {}", state.key);
-    journey_customer::decide(state, command, context)
+    journey_customer::kernel::decide(state, command, context)
 }

@@ -14,7 +14,7 @@ use flate2::read::GzDecoder;
 use flate2::write::GzEncoder;
 use journey_codec::{HashChain, JournalEntry, Record, decode_entry, state_hash};
 use journey_consensus::{GroupId, LogStorage};
-use journey_customer::{CustomerState, apply};
+use journey_customer::kernel::{CustomerState, apply};
 use journey_storage::{DataDirectory, DataDirectoryOptions};
 use journey_types::{CustomerKey, PartitionId};
 

@@ -1,6 +1,6 @@
 //! What customers do with a message: it bounces, or they open it, click it and convert.
 
-use journey_customer::engagement::{CLICKED, EMAIL, OPENED, SOURCE};
+use journey_customer::messaging::engagement::{CLICKED, EMAIL, OPENED, SOURCE};
 use journey_types::Timestamp;
 use serde_json::{Value, json};
 

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use journey_customer::SkipReason;
+use journey_customer::kernel::SkipReason;
 use journey_node::feedback::brake_of;
 use journey_node::local_partitions::LocalPartition;
 use journey_node::metric_names::MetricSink as _;

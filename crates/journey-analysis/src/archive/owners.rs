@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use journey_archive::ArchivedEvent;
-use journey_customer::CustomerState;
+use journey_customer::kernel::CustomerState;
 use journey_node::error::internal;
 use journey_node::node::Node;
 use journey_partition::PartitionHandle;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 use journey_archive::{Archive, ArchiveError, ArchivedEvent, Page};
-use journey_customer::IngestMode;
+use journey_customer::profile::IngestMode;
 use journey_node::error::ServerError;
 use journey_proto::v1 as wire;
 use journey_types::{CustomerId, EventName, InvalidId, Lsn, Timestamp, WorkspaceId, json_of_map};

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use futures::future::try_join_all;
-use journey_customer::CustomerState;
+use journey_customer::kernel::CustomerState;
 use journey_model::{Catalog, Instruction, Plan, Verb};
 use journey_node::limits::FORWARD_ANSWER_SIZE_BYTES_MAX;
 use journey_node::node::Node;

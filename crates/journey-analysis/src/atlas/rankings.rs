@@ -126,7 +126,7 @@ fn parked(plan: &Plan, counts: &JourneyCounts) -> Option<AtlasAdvice> {
     let causes = counts.obstacles.iter().filter(|met| met.code == PARKED);
     let cause = causes.max_by_key(|met| (met.today, met.count));
     if let Some(met) = cause {
-        let text = journey_customer::describe_cause(&met.code, &met.detail, &met.text);
+        let text = journey_customer::kernel::describe_cause(&met.code, &met.detail, &met.text);
         reason += &format!(", most often at `{}`: {text}", met.name);
     }
     (counts.parked > 0).then(|| AtlasAdvice {

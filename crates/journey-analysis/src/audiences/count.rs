@@ -5,7 +5,8 @@
 
 use std::sync::Arc;
 
-use journey_customer::{CustomerState, Reach};
+use journey_customer::kernel::CustomerState;
+use journey_customer::messaging::Reach;
 use journey_model::{AggregateNeed, Catalog, Expression};
 use journey_node::error::{ServerError, internal};
 use journey_node::node::Node;

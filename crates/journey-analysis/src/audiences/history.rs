@@ -6,7 +6,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_customer::{Command, CustomerState, EarlierEvents};
+use journey_customer::kernel::{Command, CustomerState};
+use journey_customer::profile::EarlierEvents;
 use journey_model::{
     AggregateNeed, AggregateSpec, Catalog, DECISION_CLOSED, Expression, OUTCOME_IGNORED,
     STRUGGLE_EVENTS, StepKind,

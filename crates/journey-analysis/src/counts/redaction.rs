@@ -5,7 +5,9 @@
 
 use std::mem::take;
 
-use journey_customer::{OTHER_SKIP_REASONS, SkipReason, describe_reason, impersonal_reason};
+use journey_customer::kernel::{SkipReason, describe_reason};
+use journey_customer::messaging::impersonal_reason;
+use journey_customer::reporting::OTHER_SKIP_REASONS;
 use journey_proto::v1 as wire;
 
 use crate::counts::merge_skip_reasons;

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use journey_customer::{JourneyCounts, JourneyPlace, SkipReasonLine, skip_reason_order};
+use journey_customer::kernel::JourneyPlace;
+use journey_customer::reporting::{JourneyCounts, SkipReasonLine, skip_reason_order};
 use journey_model::Plan;
 use journey_proto::v1 as wire;
 use journey_types::Timestamp;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use journey_customer::StatusCounts;
+use journey_customer::reporting::StatusCounts;
 use journey_proto::v1 as wire;
 use journey_wire::message_status_to_wire;
 

@@ -13,7 +13,9 @@ mod waits;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use journey_customer::{CustomerState, Ending, Instance, TimelineItem, describe_reason};
+use journey_customer::journeys::{Ending, Instance};
+use journey_customer::kernel::{CustomerState, describe_reason};
+use journey_customer::reporting::TimelineItem;
 use journey_model::{Catalog, DocumentKind, Plan};
 use journey_node::error::ServerError;
 use journey_partition::Remembered;
@@ -32,7 +34,7 @@ struct ExplainInput<'a> {
     journey: &'a JourneyId,
     /// The version that enrolls new customers.
     newest: &'a Plan,
-    learned: &'a journey_customer::Learned,
+    learned: &'a journey_customer::insight::Learned,
     now: Timestamp,
 }
 
@@ -40,7 +42,7 @@ struct ExplainInput<'a> {
 pub fn answer(
     remembered: &Remembered,
     catalog: &Catalog,
-    learned: &journey_customer::Learned,
+    learned: &journey_customer::insight::Learned,
     journey: &str,
     now: Timestamp,
 ) -> Result<wire::ExplainCustomerResponse, ServerError> {

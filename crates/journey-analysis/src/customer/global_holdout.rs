@@ -1,6 +1,6 @@
 //! A customer's group in the global holdout, in the wire form.
 
-use journey_customer::CustomerState;
+use journey_customer::kernel::CustomerState;
 use journey_model::{Catalog, SERVICE_PURPOSE};
 use journey_proto::v1 as wire;
 use journey_wire::timestamp_to_wire;

@@ -8,7 +8,9 @@ mod trail;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use journey_customer::{CustomerState, Instance, TimelineItem};
+use journey_customer::journeys::Instance;
+use journey_customer::kernel::CustomerState;
+use journey_customer::reporting::TimelineItem;
 use journey_model::{Catalog, JourneyGraph, Plan};
 use journey_node::error::ServerError;
 use journey_node::paging::{Page, not_of_this_list, token_parts, token_text};

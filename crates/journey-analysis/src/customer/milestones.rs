@@ -1,6 +1,6 @@
 //! An instance's milestones and its ETA in wire form, for staff and for the customer.
 
-use journey_customer::Instance;
+use journey_customer::journeys::Instance;
 use journey_model::{Milestone, Plan};
 use journey_proto::v1 as wire;
 use journey_proto::v1::eta::Estimate;

@@ -1,7 +1,7 @@
 //! A customer's timeline: the latest entries, or pages of all retained entries filtered by journey,
 //! time and kind.
 
-use journey_customer::{TimelineItem, timeline_kinds};
+use journey_customer::reporting::{TimelineItem, timeline_kinds};
 use journey_node::error::ServerError;
 use journey_node::paging::{Page, page_size, token_parts, token_text};
 use journey_partition::Remembered;

@@ -1,8 +1,8 @@
 //! The waits of an instance. Every waiting instance has at least one (G9).
 
-use journey_customer::{
-    CustomerState, EffectStatus, Instance, OutboxRow, TimerKind, describe_reason,
-};
+use journey_customer::journeys::{Instance, TimerKind};
+use journey_customer::kernel::{CustomerState, describe_reason};
+use journey_customer::messaging::{EffectStatus, OutboxRow};
 use journey_model::{Catalog, Instruction, StepKind, WaitTrigger};
 use journey_node::convert::exact_text;
 use journey_proto::v1 as wire;

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use journey_consensus::MetadataState;
-use journey_customer::CustomerState;
+use journey_customer::kernel::CustomerState;
 use journey_dry_run::{MessageForecast, SampleSum};
 use journey_model::{Policies, WarmUp};
 use journey_node::warm_up::Progress;

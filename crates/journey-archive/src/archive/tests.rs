@@ -4,7 +4,8 @@ use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use journey_codec::{Record, Turn};
-use journey_customer::{Fact, HistoryFact, IngestMode};
+use journey_customer::kernel::Fact;
+use journey_customer::profile::{HistoryFact, IngestMode};
 use journey_storage::EncryptionKey;
 use journey_types::{
     BatchNumber, ClusterKey, CustomerEvent, CustomerId, CustomerKey, EventId, EventName, Sequence,

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::process::ExitCode;
 
 use journey_client::Client;
-use journey_customer::ALSO_KNOWN_AS;
+use journey_customer::profile::ALSO_KNOWN_AS;
 use journey_model::{Agreement, Candidate, IdentityRules, Matcher};
 use journey_types::IdentifierKind::Anonymous;
 use journey_types::Value;

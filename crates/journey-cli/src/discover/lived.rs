@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use anyhow::Context as _;
 use journey_client::{timestamp_to_wire, wire};
-use journey_customer::IngestMode;
+use journey_customer::profile::IngestMode;
 use journey_discovery::words::{share, span};
 use journey_discovery::{Conformance, Lived, LivedQuestion, LivedStep, LivedTotals};
 use journey_dry_run::{Compiled, RecordedEvents, SimulationOptions, compile, follow, never};

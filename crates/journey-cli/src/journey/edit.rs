@@ -5,7 +5,7 @@ use std::process::ExitCode;
 
 use anyhow::Context as _;
 use journey_client::{Client, Pages, wire};
-use journey_customer::InstanceChange;
+use journey_customer::journeys::InstanceChange;
 use journey_model::{Catalog, DocumentKind, PublishedDocument, SharedPlan, differences};
 use journey_types::CatalogRevision;
 use journey_wire::add_effect;

@@ -10,7 +10,7 @@ use std::time::Duration;
 use anyhow::Context as _;
 use journey_client::wire::enroll_result::Status;
 use journey_client::{Client, wire};
-use journey_customer::describe_reason;
+use journey_customer::kernel::describe_reason;
 use journey_event_files::{InputFile, ensure_readable};
 use journey_model::Operation;
 use serde_json::json;

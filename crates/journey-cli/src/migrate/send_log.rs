@@ -7,7 +7,7 @@ use std::sync::Arc;
 use anyhow::{Context as _, ensure};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use journey_client::{Client, Pages, wire};
-use journey_customer::parallel_run::EXTERNAL_MESSAGE_SENT;
+use journey_customer::messaging::parallel_run::EXTERNAL_MESSAGE_SENT;
 use journey_event_files::{BadLine, InputFile, LoggedSend, read_send_log};
 use journey_model::{LineProblem, ParallelRun, is_zone};
 use journey_types::{

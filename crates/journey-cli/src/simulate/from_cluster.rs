@@ -2,7 +2,7 @@
 
 use anyhow::Context as _;
 use journey_client::wire;
-use journey_customer::IngestMode;
+use journey_customer::profile::IngestMode;
 use journey_dry_run::{CompileError, Compiled, RecordedEvents, compile};
 use journey_model::{DocumentKind, PublishedDocument, Source};
 

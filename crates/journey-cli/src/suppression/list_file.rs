@@ -5,7 +5,7 @@
 
 mod values;
 
-use journey_customer::Address;
+use journey_customer::messaging::Address;
 use journey_event_files::{InputFile, Remark, RowTest, TableRow, read_table};
 use journey_types::Timestamp;
 

@@ -2,9 +2,11 @@
 
 use std::sync::Arc;
 
-use journey_customer::{
+use journey_customer::journeys::EntrySource;
+use journey_customer::kernel::FactBody;
+use journey_customer::messaging::{
     BatchedMessage, ConsentAnswer, ConsentScope, Contact, ContactFact, CountedMessage, Digest,
-    EffectFact, EntrySource, FactBody, FallbackScope, Suppression,
+    EffectFact, FallbackScope, Suppression,
 };
 use journey_types::{CapId, Channel, ContentId, JourneyId, StepId, TimeSpan};
 use proptest::collection::{btree_map, vec};

@@ -2,9 +2,10 @@
 
 use std::sync::Arc;
 
-use journey_customer::{
-    EndedJourney, Enrollment, EntrySource, FactBody, InstanceEntered, InstanceFact,
+use journey_customer::journeys::{
+    EndedJourney, Enrollment, EntrySource, InstanceEntered, InstanceFact,
 };
+use journey_customer::kernel::FactBody;
 use journey_types::{CustomerKey, EnrollmentId, JourneyId, StepId};
 use proptest::collection::btree_map;
 use proptest::option::of;

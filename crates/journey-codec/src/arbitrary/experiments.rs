@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use journey_customer::{ArmRef, ArmResults, ExperimentFact, FactBody, InstanceFact, Participation};
+use journey_customer::journeys::{ArmRef, ArmResults, ExperimentFact, InstanceFact, Participation};
+use journey_customer::kernel::FactBody;
 use proptest::collection::btree_map;
 use proptest::prelude::*;
 

@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use journey_customer::{FactBody, InstanceFact, PauseHold};
+use journey_customer::journeys::{InstanceFact, PauseHold};
+use journey_customer::kernel::FactBody;
 use journey_types::{CustomerKey, EventName, TimeSpan};
 use proptest::collection::vec_deque;
 use proptest::option::of;

@@ -2,10 +2,11 @@
 
 use std::sync::Arc;
 
-use journey_customer::{
-    Closing, EffectFact, FactBody, IncidentFact, IncidentRef, IngestMode, Parking,
-    QuarantinedCommand,
+use journey_customer::kernel::FactBody;
+use journey_customer::messaging::{
+    Closing, EffectFact, IncidentFact, IncidentRef, Parking, QuarantinedCommand,
 };
+use journey_customer::profile::IngestMode;
 use journey_types::CustomerKey;
 use journey_types::EffectKey;
 use proptest::option::of;

@@ -1,6 +1,6 @@
 //! Entries of a journal, with the turns in them.
 
-use journey_customer::Fact;
+use journey_customer::kernel::Fact;
 use journey_types::{BackupMark, JourneyId, Sequence, StoredFormat};
 use proptest::collection::{btree_map, vec};
 use proptest::prelude::*;

@@ -1,6 +1,7 @@
 //! Strategies for what a turn leaves over when it pauses.
 
-use journey_customer::{FactBody, RaisedEvent, TurnFact, Usage};
+use journey_customer::journeys::Usage;
+use journey_customer::kernel::{FactBody, RaisedEvent, TurnFact};
 use journey_types::{CustomerKey, StepId};
 use proptest::collection::{btree_map, vec};
 use proptest::option::of;

@@ -1,6 +1,6 @@
 //! Effects and places of instances, as a customer names them.
 
-use journey_customer::PositionRef;
+use journey_customer::kernel::PositionRef;
 use journey_types::{EffectKey, InstanceNumber, Sequence};
 use proptest::prelude::*;
 

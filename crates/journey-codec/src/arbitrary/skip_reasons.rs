@@ -1,9 +1,9 @@
 //! Strategies for the skip reasons, and where.
 
-use journey_customer::{
-    EffectFact, EntryFact, FactBody, InstanceFact, JourneyPlace, MessageRef, SkipCount, SkipReason,
-    SkipReasons, TurnFact, UnmetCondition,
-};
+use journey_customer::journeys::{EntryFact, InstanceFact};
+use journey_customer::kernel::{FactBody, JourneyPlace, SkipReason, TurnFact, UnmetCondition};
+use journey_customer::messaging::{EffectFact, MessageRef};
+use journey_customer::reporting::{SkipCount, SkipReasons};
 use journey_types::{ContentId, EventName, JourneyId, StepId};
 use proptest::collection::{btree_map, vec};
 use proptest::option::of;

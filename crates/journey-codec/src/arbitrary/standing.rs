@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use journey_customer::{
-    ConditionFact, Conditions, FactBody, InstanceFact, PendingEntry, PendingFact,
+use journey_customer::journeys::{
+    ConditionFact, Conditions, InstanceFact, PendingEntry, PendingFact,
 };
+use journey_customer::kernel::FactBody;
 use journey_types::{ConditionId, CustomerKey, JourneyId, Timestamp};
 use proptest::collection::{btree_map, btree_set, vec};
 use proptest::option::of;

@@ -2,11 +2,16 @@
 
 use std::sync::Arc;
 
-use journey_customer::{
-    Aggregate, Assignee, Attempt, CustomerState, DeadLetter, Dedupe, DedupeChunk, Deletion,
-    EarlyMatch, EffectBody, EffectStatus, Incidents, Instance, Instances, Interest, JourneyRecord,
-    Journeys, MessageBody, OutboxRow, PausedTurn, Profile, TimelineEntry, WatchedGoal, WorkBody,
+use journey_customer::journeys::{
+    EarlyMatch, Instance, Instances, JourneyRecord, Journeys, WatchedGoal,
 };
+use journey_customer::kernel::{CustomerState, PausedTurn};
+use journey_customer::messaging::{
+    Assignee, Attempt, DeadLetter, EffectBody, EffectStatus, Incidents, MessageBody, OutboxRow,
+    WorkBody,
+};
+use journey_customer::profile::{Aggregate, Dedupe, DedupeChunk, Deletion, Interest, Profile};
+use journey_customer::reporting::TimelineEntry;
 use journey_types::{
     BackupMark, Channel, ContentId, CustomerKey, EventName, Fingerprint, JourneyId, Sequence,
     StepId, StoredFormat, TimeSpan, Timestamp,
@@ -25,7 +30,7 @@ use super::{
 };
 use super::{experiments, skip_reasons};
 use crate::{Control, Held};
-use journey_customer::{Durations, JourneyCounts, StepCounts};
+use journey_customer::reporting::{Durations, JourneyCounts, StepCounts};
 
 fn aggregate() -> BoxedStrategy<Aggregate> {
     (

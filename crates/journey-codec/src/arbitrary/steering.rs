@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_customer::{
-    FactBody, Instance, InstanceChange, InstancePause, OperationCounts, OverrideFact, Overrides,
-    Placement, Restoration, Savepoint,
+use journey_customer::journeys::{
+    Instance, InstanceChange, InstancePause, OperationCounts, OverrideFact, Overrides, Placement,
+    Restoration, Savepoint,
 };
+use journey_customer::kernel::FactBody;
 use journey_types::{JourneyId, StepId};
 use proptest::collection::{btree_map, btree_set, vec};
 use proptest::option::of;

@@ -3,10 +3,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_customer::{
-    Departure, Ending, EntrySource, Fact, FactBody, HistoryFact, IngestMode, InstanceEntered,
-    InstanceFact, InstanceRef,
-};
+use journey_customer::journeys::{Departure, Ending, EntrySource, InstanceEntered, InstanceFact};
+use journey_customer::kernel::{Fact, FactBody, InstanceRef};
+use journey_customer::profile::{HistoryFact, IngestMode};
 use journey_proto::durable;
 use journey_types::{
     CustomerEvent, CustomerKey, DefinitionVersion, InstanceNumber, JourneyId, Sequence,

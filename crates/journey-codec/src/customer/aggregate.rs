@@ -3,7 +3,7 @@
 
 use std::collections::VecDeque;
 
-use journey_customer::Aggregate;
+use journey_customer::profile::Aggregate;
 use journey_types::Timestamp;
 
 use super::stamps;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use journey_customer::CustomerState;
+use journey_customer::kernel::CustomerState;
 use journey_types::Lsn;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_128};
 

@@ -2,7 +2,7 @@
 //! packed because they are the most frequent item in a customer's rows.
 
 use bytes::Bytes;
-use journey_customer::DedupeChunk;
+use journey_customer::profile::DedupeChunk;
 use journey_types::{Fingerprint, Timestamp};
 
 use super::stamps;

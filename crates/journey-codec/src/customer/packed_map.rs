@@ -1,6 +1,6 @@
 //! Maps that a customer's state packs for memory, stored as ordinary maps.
 
-use journey_customer::PackedMap;
+use journey_customer::kernel::PackedMap;
 
 use crate::wire::field::{Field, Plain, read_entry};
 use crate::wire::{Fault, Wire, Writer};

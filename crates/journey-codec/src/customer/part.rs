@@ -7,10 +7,15 @@ use std::fmt;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use journey_customer::{
-    Addresses, Care, Conditions, Contact, CustomerState, DedupeChunk, Deletion, EventSummaries,
-    EventSummary, History, Identity, Instance, Instances, Interest, Journeys, Learning, Outbox,
-    Overrides, Part, PausedTurn, Profile, RunCursor, ScheduleTimer,
+use journey_customer::identity::Identity;
+use journey_customer::insight::{Care, Learning};
+use journey_customer::journeys::{
+    Conditions, Instance, Instances, Journeys, Overrides, RunCursor, ScheduleTimer,
+};
+use journey_customer::kernel::{CustomerState, Part, PausedTurn};
+use journey_customer::messaging::{Addresses, Contact, Outbox};
+use journey_customer::profile::{
+    DedupeChunk, Deletion, EventSummaries, EventSummary, History, Interest, Profile,
 };
 use journey_types::{EffectKey, InstanceNumber, Sequence};
 

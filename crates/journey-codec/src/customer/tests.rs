@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_customer::{DedupeChunk, Timeline};
+use journey_customer::profile::DedupeChunk;
+use journey_customer::reporting::Timeline;
 use journey_proto::durable;
 use journey_types::{Fingerprint, Value};
 use proptest::prelude::*;

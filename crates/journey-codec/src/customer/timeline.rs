@@ -1,7 +1,7 @@
 //! Encodes the timeline: its packed lines, the metadata of its decision segments, and the segments.
 
 use bytes::Bytes;
-use journey_customer::{Timeline, TimelineForm, TimelineMarks};
+use journey_customer::reporting::{Timeline, TimelineForm, TimelineMarks};
 
 use super::part::OneRow;
 use crate::error::CodecError;

@@ -1,8 +1,11 @@
 //! Message encodings of the types in a customer's state.
 
-use journey_customer::{
-    Attempt, DeadLetter, EarlyMatch, EffectBody, EffectStatus, Instance, JourneyRecord,
-    MessageBody, OutboxRow, Participation, PauseHold, PausedTurn, WatchedGoal, WorkBody,
+use journey_customer::journeys::{
+    EarlyMatch, Instance, JourneyRecord, Participation, PauseHold, WatchedGoal,
+};
+use journey_customer::kernel::PausedTurn;
+use journey_customer::messaging::{
+    Attempt, DeadLetter, EffectBody, EffectStatus, MessageBody, OutboxRow, WorkBody,
 };
 
 use crate::wire::message::{kinds, message, shared};

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_customer::{
-    EntrySource, FactBody, HistoryFact, IngestMode, InstanceEntered, InstanceFact, InstanceRef,
-};
+use journey_customer::journeys::{EntrySource, InstanceEntered, InstanceFact};
+use journey_customer::kernel::{FactBody, InstanceRef};
+use journey_customer::profile::{HistoryFact, IngestMode};
 use journey_proto::durable;
 use journey_types::{CatalogRevision, InstanceNumber, StepId, StoredFormat, TimeSpan};
 use proptest::prelude::*;

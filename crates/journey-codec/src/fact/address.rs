@@ -1,6 +1,6 @@
 //! Address books, address records, and the messages between them.
 
-use journey_customer::{
+use journey_customer::messaging::{
     AddressBook, AddressChange, AddressFact, AddressLookup, AddressRecord, AddressRequest,
     AddressStatus, AddressSuppression, Addresses, Holder, Restrictions, SendClaim,
     SuppressionReason,

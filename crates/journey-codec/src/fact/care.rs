@@ -1,10 +1,9 @@
 //! Emotions, struggles and intents.
 
-use journey_customer::{
+use journey_customer::insight::{
     Care, CareCounts, CareFact, CurvePoint, DetectorHit, Emotion, Episode, Evidence, IntentScore,
-    Level, NextMove, StepCare, Struggles, SurveyCounts, UnscoredReason,
+    LastError, Level, NextMove, OutcomeCase, StepCare, Struggles, SurveyCounts, UnscoredReason,
 };
-use journey_customer::{LastError, OutcomeCase};
 use journey_model::Detector;
 
 use crate::wire::field::Plain;

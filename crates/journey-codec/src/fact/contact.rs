@@ -1,7 +1,7 @@
 //! Contact policy: consent, addresses and frequency cap counters.
 
-use journey_customer::inbox::InboxMessage;
-use journey_customer::{
+use journey_customer::messaging::inbox::InboxMessage;
+use journey_customer::messaging::{
     BatchedMessage, ConsentAnswer, ConsentScope, Contact, ContactFact, CountedMessage, Digest,
     DigestItems, LogEntry, SendRecord, Suppression, TrackedMessage,
 };

@@ -1,6 +1,6 @@
 //! Push devices.
 
-use journey_customer::DeviceEntry;
+use journey_customer::messaging::DeviceEntry;
 use journey_types::{Device, WebPushKeys};
 
 use crate::wire::message::{message, shared};

@@ -1,6 +1,6 @@
 //! Facts about the outbox: messages, work, their claims and their outcomes.
 
-use journey_customer::{
+use journey_customer::messaging::{
     Assignee, EffectFact, FallbackScope, MessageGranted, Outcome, Recipient, WorkEmitted,
 };
 use journey_types::Destination;

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use journey_customer::{AttachmentChunk, AttachmentInfo, Envelope, NamedRecipient};
+use journey_customer::messaging::{AttachmentChunk, AttachmentInfo, Envelope, NamedRecipient};
 
 use crate::wire::field::Plain;
 use crate::wire::message::{message, shared};

@@ -1,8 +1,7 @@
 //! Facts of experiments and holdouts.
 
-use journey_customer::{
-    ArmRef, ArmResults, ExperimentFact, GroupSums, HoldoutGroup, HoldoutMembership, HoldoutPeriod,
-};
+use journey_customer::insight::{GroupSums, HoldoutGroup, HoldoutMembership, HoldoutPeriod};
+use journey_customer::journeys::{ArmRef, ArmResults, ExperimentFact};
 
 use crate::wire::message::{kinds, message};
 

@@ -1,11 +1,12 @@
 //! Merges, splits and erasures, and the relay messages that carry them.
 
 use bytes::Bytes;
-use journey_customer::{
-    Assignment, AwaitedMerge, Erasure, Holdings, Identity, IdentityChange, IdentityFact, Join,
-    Link, Member, MergePeriod, Merges, MovedEffect, RecentEvent, RelayBody, RelayMessage, Share,
-    TombstoneData, Transfer,
+use journey_customer::identity::{
+    Assignment, AwaitedMerge, Erasure, Holdings, Identity, IdentityChange, IdentityFact, Link,
+    Member, MergePeriod, Merges, MovedEffect, Share, TombstoneData,
 };
+use journey_customer::kernel::{Join, RelayBody, RelayMessage, Transfer};
+use journey_customer::profile::RecentEvent;
 
 use crate::error::CodecError;
 use crate::stored;

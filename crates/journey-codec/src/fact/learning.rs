@@ -1,8 +1,9 @@
 //! Branches, trials, habits and sums.
 
-use journey_customer::{BranchFact, Habit, Learning, LearningFact, ModelKey, Sums, Trial};
+use journey_customer::insight::{Habit, Learning, LearningFact, ModelKey, Sums, Trial};
+use journey_customer::journeys::BranchFact;
 
-use journey_customer::Purchases;
+use journey_customer::insight::Purchases;
 
 use crate::wire::message::{kinds, message, shared};
 

@@ -1,6 +1,6 @@
 //! The records of parallel runs, since stored format 5.
 
-use journey_customer::parallel_run::{RunRecord, RunRecordKind};
+use journey_customer::messaging::parallel_run::{RunRecord, RunRecordKind};
 
 use crate::wire::field::Plain;
 use crate::wire::message::message;

@@ -1,6 +1,6 @@
 //! Customer profile facts.
 
-use journey_customer::ProfileFact;
+use journey_customer::profile::ProfileFact;
 
 use crate::wire::message::kinds;
 

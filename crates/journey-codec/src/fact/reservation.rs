@@ -1,6 +1,6 @@
 //! The reservations of external tools, since stored format 4.
 
-use journey_customer::{Reservation, ReservationId, ReservationStatus};
+use journey_customer::messaging::{Reservation, ReservationId, ReservationStatus};
 
 use crate::wire::field::Plain;
 use crate::wire::message::message;

@@ -1,6 +1,7 @@
 //! Skip reasons and where they occurred.
 
-use journey_customer::{JourneyPlace, MessageRef, SkipReason, UnmetCondition};
+use journey_customer::kernel::{JourneyPlace, SkipReason, UnmetCondition};
+use journey_customer::messaging::MessageRef;
 
 use crate::wire::message::{kinds, message};
 

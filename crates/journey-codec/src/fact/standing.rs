@@ -1,6 +1,6 @@
 //! The standing conditions that a customer meets.
 
-use journey_customer::{ConditionFact, Conditions, PendingEntry, PendingFact};
+use journey_customer::journeys::{ConditionFact, Conditions, PendingEntry, PendingFact};
 
 use crate::wire::message::{kinds, message};
 

@@ -1,6 +1,6 @@
 //! The effects of operations on individual instances.
 
-use journey_customer::{
+use journey_customer::journeys::{
     InstanceChange, InstancePause, OperationCounts, OverrideFact, Overrides, Placement,
     Restoration, Savepoint,
 };

@@ -1,6 +1,7 @@
 //! Encodes fieldless enums as numbers.
 
-use journey_customer::{Closing, IngestMode, WorkKind};
+use journey_customer::messaging::{Closing, WorkKind};
+use journey_customer::profile::IngestMode;
 
 use crate::wire::field::Plain;
 use crate::wire::{Fault, Wire, Writer};

@@ -5,11 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use bytes::Bytes;
-use journey_customer::{
-    ConditionFact, Conditions, Deletion, EffectFact, EndedJourney, EntrySource, FactBody, Feed,
-    HistoryFact, Instance, InstanceFact, Interest, PausedTurn, Profile, ProfileFact, TurnFact,
-    Usage, WaitState,
+use journey_customer::journeys::{
+    ConditionFact, Conditions, EndedJourney, EntrySource, Instance, InstanceFact, Usage, WaitState,
 };
+use journey_customer::kernel::{FactBody, PausedTurn, TurnFact};
+use journey_customer::messaging::EffectFact;
+use journey_customer::profile::{Deletion, Feed, HistoryFact, Interest, Profile, ProfileFact};
 use journey_types::{
     AggregateId, BackupMark, CatalogRevision, ConditionId, DefinitionVersion, EffectKey,
     InstanceNumber, JourneyId, Sequence, StoredFormat, TimeSpan, Timestamp, Value,

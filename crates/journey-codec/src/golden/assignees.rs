@@ -1,6 +1,7 @@
 //! The assignee of a task, which stored format 4 adds.
 
-use journey_customer::{Assignee, EffectFact, FactBody};
+use journey_customer::kernel::FactBody;
+use journey_customer::messaging::{Assignee, EffectFact};
 use journey_proto::durable;
 use journey_types::Sequence;
 

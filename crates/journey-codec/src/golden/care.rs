@@ -1,10 +1,11 @@
 //! Emotions, struggles and intents.
 
 use bytes::Bytes;
-use journey_customer::{
-    Care, CareCounts, CareFact, CurvePoint, DetectorHit, Emotion, Episode, Evidence, FactBody,
-    IntentScore, Level, NextMove, StepCare, Struggles, SurveyCounts, UnscoredReason,
+use journey_customer::insight::{
+    Care, CareCounts, CareFact, CurvePoint, DetectorHit, Emotion, Episode, Evidence, IntentScore,
+    Level, NextMove, StepCare, Struggles, SurveyCounts, UnscoredReason,
 };
+use journey_customer::kernel::FactBody;
 use journey_model::Detector;
 use journey_proto::durable;
 use journey_types::TimeSpan;
@@ -201,21 +202,23 @@ fn the_schema_has_the_struggle_fields_of_format_4() {
         ..evidence.clone()
     });
     struggles.evidence = evidence.into();
-    struggles.last_error = Some(journey_customer::LastError {
+    struggles.last_error = Some(journey_customer::insight::LastError {
         event: id("payment_failed"),
         at: at(1),
         journeys: [id("cart")].into(),
         support_until: Some(at(2)),
         exit_due_at: Some(at(3)),
     });
-    struggles.cases.push(journey_customer::OutcomeCase {
-        outcome: "cancelled".to_owned(),
-        shape: 4,
-        closes_at: at(5),
-        signals: ["event:seen".to_owned()].into(),
-        risk_per_mille: 600,
-        is_decided: true,
-    });
+    struggles
+        .cases
+        .push(journey_customer::insight::OutcomeCase {
+            outcome: "cancelled".to_owned(),
+            shape: 4,
+            closes_at: at(5),
+            signals: ["event:seen".to_owned()].into(),
+            risk_per_mille: 600,
+            is_decided: true,
+        });
     let entry = turn_of(vec![FactBody::Care(CareFact::StrugglesSet(
         struggles.into(),
     ))]);

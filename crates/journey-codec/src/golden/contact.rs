@@ -4,10 +4,11 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use journey_customer::{
+use journey_customer::journeys::{EntrySource, InstanceFact, TimerKind};
+use journey_customer::kernel::FactBody;
+use journey_customer::messaging::{
     BatchedMessage, ConsentAnswer, ConsentScope, Contact, ContactFact, CountedMessage, Digest,
-    EffectFact, EffectStatus, EntrySource, FactBody, FallbackScope, InstanceFact, Suppression,
-    TimerKind,
+    EffectFact, EffectStatus, FallbackScope, Suppression,
 };
 use journey_types::{EffectKey, TimeSpan};
 

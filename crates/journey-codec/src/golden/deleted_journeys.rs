@@ -1,6 +1,7 @@
 //! The removal of a deleted journey from a customer, which stored format 4 adds.
 
-use journey_customer::{FactBody, OverrideFact};
+use journey_customer::journeys::OverrideFact;
+use journey_customer::kernel::FactBody;
 use journey_proto::durable;
 
 use super::identity::through;

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use journey_customer::{
-    AddressChange, AddressFact, AddressRecord, Contact, ContactFact, DeviceEntry, FactBody,
-    Restrictions,
+use journey_customer::kernel::FactBody;
+use journey_customer::messaging::{
+    AddressChange, AddressFact, AddressRecord, Contact, ContactFact, DeviceEntry, Restrictions,
 };
 use journey_proto::durable;
 use journey_types::{AddressId, Device, WebPushKeys};

@@ -3,10 +3,12 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use journey_customer::{
-    ArmRef, ArmResults, CustomerState, Ending, EntrySource, ExperimentFact, FactBody, Instance,
-    InstanceFact, JourneyCounts, JourneyRecord, Participation,
+use journey_customer::journeys::{
+    ArmRef, ArmResults, Ending, EntrySource, ExperimentFact, Instance, InstanceFact, JourneyRecord,
+    Participation,
 };
+use journey_customer::kernel::{CustomerState, FactBody};
+use journey_customer::reporting::JourneyCounts;
 use journey_types::{DefinitionVersion, InstanceNumber, Lsn};
 
 use super::{at, event, facts, id, instance, key, rows, turn_of};

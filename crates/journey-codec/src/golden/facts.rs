@@ -3,12 +3,16 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_customer::{
-    ArmedTimer, Closing, Departure, EffectFact, Ending, Enrollment, EntryFact, EntrySource,
-    FactBody, FallbackScope, Feed, HistoryFact, IncidentFact, IncidentRef, IngestMode,
-    InstanceEntered, InstanceFact, MessageGranted, Outcome, ProfileFact, QuarantinedCommand,
-    RaisedEvent, TimerKind, TurnFact, WaitState, WorkEmitted, WorkKind,
+use journey_customer::journeys::{
+    ArmedTimer, Departure, Ending, Enrollment, EntryFact, EntrySource, InstanceEntered,
+    InstanceFact, TimerKind, WaitState,
 };
+use journey_customer::kernel::{FactBody, RaisedEvent, TurnFact};
+use journey_customer::messaging::{
+    Closing, EffectFact, FallbackScope, IncidentFact, IncidentRef, MessageGranted, Outcome,
+    QuarantinedCommand, WorkEmitted, WorkKind,
+};
+use journey_customer::profile::{Feed, HistoryFact, IngestMode, ProfileFact};
 use journey_types::{
     AggregateId, ContentVersion, DefinitionVersion, EffectKey, Fingerprint, Generation,
     InstanceNumber, Sequence, TimeSpan, Value,

@@ -1,8 +1,9 @@
 //! The facts, memberships and sums of the global holdout.
 
-use journey_customer::{
-    Count, ExperimentFact, FactBody, HoldoutMembership, HoldoutPeriod, JourneyCounts, Learning,
-};
+use journey_customer::insight::{HoldoutMembership, HoldoutPeriod, Learning};
+use journey_customer::journeys::ExperimentFact;
+use journey_customer::kernel::{Count, FactBody};
+use journey_customer::reporting::JourneyCounts;
 use journey_proto::durable;
 use journey_types::{CustomerKey, StoredFormat, Timestamp};
 

@@ -3,11 +3,13 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use journey_customer::{
-    AwaitedMerge, Erasure, FactBody, Feed, Holdings, Identity, IdentityChange, IdentityFact,
-    IngestMode, Join, Link, Member, MergePeriod, Merges, MovedEffect, Outcome, ProfileFact,
-    RelayBody, RelayMessage, Share, TombstoneData, Transfer,
+use journey_customer::identity::{
+    AwaitedMerge, Erasure, Holdings, Identity, IdentityChange, IdentityFact, Link, Member,
+    MergePeriod, Merges, MovedEffect, Share, TombstoneData,
 };
+use journey_customer::kernel::{FactBody, Join, RelayBody, RelayMessage, Transfer};
+use journey_customer::messaging::Outcome;
+use journey_customer::profile::{Feed, IngestMode, ProfileFact};
 use journey_proto::durable;
 use journey_types::{AggregateId, CatalogRevision, ConditionId, EffectKey, Fingerprint, Sequence};
 
@@ -302,8 +304,8 @@ fn the_schema_says_the_same() {
 
 #[test]
 fn the_schema_has_the_fields_of_an_expiry() {
-    let mut opt_outs = Box::<journey_customer::Contact>::default();
-    let suppression = journey_customer::Suppression {
+    let mut opt_outs = Box::<journey_customer::messaging::Contact>::default();
+    let suppression = journey_customer::messaging::Suppression {
         since: at(1),
         address: None,
         cause: "bounced".to_owned(),
@@ -312,7 +314,7 @@ fn the_schema_has_the_fields_of_an_expiry() {
     let (link, opt_outs) = (NUMBER, Some(opt_outs));
     let mut remains = Arc::unwrap_or_clone(remains());
     (remains.erasure.is_expiry, remains.opt_outs) = (true, opt_outs.clone());
-    remains.addresses = Some(journey_customer::AddressBook::default());
+    remains.addresses = Some(journey_customer::messaging::AddressBook::default());
     let entry = turn_of(vec![IdentityFact::Pseudonymized(remains.into()).into()]);
     let again = through::<durable::JournalEntry>(&encode_entry(&entry));
     assert_eq!(decode_entry(&again).unwrap(), entry);

@@ -2,8 +2,9 @@
 
 use std::sync::Arc;
 
-use journey_customer::inbox::InboxMessage;
-use journey_customer::{Contact, ContactFact, FactBody};
+use journey_customer::kernel::FactBody;
+use journey_customer::messaging::inbox::InboxMessage;
+use journey_customer::messaging::{Contact, ContactFact};
 use journey_proto::durable;
 use journey_types::{EffectKey, Generation};
 

@@ -3,9 +3,10 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use journey_customer::{
-    BranchFact, Count, FactBody, Habit, JourneyCounts, Learning, LearningFact, Trial,
-};
+use journey_customer::insight::{Habit, Learning, LearningFact, Trial};
+use journey_customer::journeys::BranchFact;
+use journey_customer::kernel::{Count, FactBody};
+use journey_customer::reporting::JourneyCounts;
 use journey_proto::durable;
 use journey_types::{CustomerKey, StoredFormat, Value};
 

@@ -1,6 +1,9 @@
 //! Recent events and experiment assignments, which format 4 stores for merges.
 
-use journey_customer::{Assignment, FactBody, IdentityFact, Merges, Participation, RecentEvent};
+use journey_customer::identity::{Assignment, IdentityFact, Merges};
+use journey_customer::journeys::Participation;
+use journey_customer::kernel::FactBody;
+use journey_customer::profile::RecentEvent;
 use journey_proto::durable;
 
 use super::identity::through;

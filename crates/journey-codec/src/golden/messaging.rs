@@ -4,13 +4,16 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use journey_customer::{
+use journey_customer::journeys::EntrySource;
+use journey_customer::kernel::{Count, FactBody, RelayBody, RelayMessage};
+use journey_customer::messaging::{
     AddressBook, AddressChange, AddressFact, AddressLookup, AddressRecord, AddressRequest,
     AddressStatus, AddressSuppression, Addresses, BatchedMessage, ConsentAnswer, ConsentScope,
-    Contact, ContactFact, Count, DigestItems, EffectBody, EffectFact, EffectStatus, EntrySource,
-    FactBody, FallbackScope, Holder, JourneyCounts, MessageBody, MessageGranted, OutboxRow,
-    Recipient, RelayBody, RelayMessage, Restrictions, SuppressionReason, TrackedMessage,
+    Contact, ContactFact, DigestItems, EffectBody, EffectFact, EffectStatus, FallbackScope, Holder,
+    MessageBody, MessageGranted, OutboxRow, Recipient, Restrictions, SuppressionReason,
+    TrackedMessage,
 };
+use journey_customer::reporting::JourneyCounts;
 use journey_proto::durable;
 use journey_types::{
     AddressId, ContentVersion, Destination, EffectKey, Generation, MessageStatus, Sequence,
@@ -373,7 +376,7 @@ fn safety_brake_and_log_fields_are_read_through_the_generated_code() {
         created_at: at(7),
         depth: 2,
         tone: Some("warm".to_owned()),
-        log: Some(Arc::new(journey_customer::LogEntry {
+        log: Some(Arc::new(journey_customer::messaging::LogEntry {
             until: at(99),
             revision: journey_types::CatalogRevision::new(3),
             address: Some("ann@example.org".to_owned()),

@@ -1,7 +1,8 @@
 //! The records of parallel runs, which stored format 5 adds.
 
-use journey_customer::parallel_run::{RunRecord, RunRecordKind};
-use journey_customer::{ContactFact, FactBody};
+use journey_customer::kernel::FactBody;
+use journey_customer::messaging::ContactFact;
+use journey_customer::messaging::parallel_run::{RunRecord, RunRecordKind};
 use journey_proto::durable;
 use journey_types::InstanceNumber;
 

@@ -4,9 +4,8 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use bytes::Bytes;
-use journey_customer::{
-    CustomerState, Ending, EntrySource, FactBody, Instance, InstanceFact, PauseHold,
-};
+use journey_customer::journeys::{Ending, EntrySource, Instance, InstanceFact, PauseHold};
+use journey_customer::kernel::{CustomerState, FactBody};
 use journey_types::{CatalogRevision, InstanceNumber, Lsn, StoredFormat, TimeSpan};
 
 use super::{at, batch_of, event, facts, id, instance, key, rows, turn_of};
@@ -14,7 +13,7 @@ use crate::{
     CatalogAdopted, Control, JournalEntry, PartId, Record, decode_checkpoint, decode_counts,
     decode_customer, decode_entry, encode_checkpoint, encode_counts, encode_customer, encode_entry,
 };
-use journey_customer::JourneyCounts;
+use journey_customer::reporting::JourneyCounts;
 
 /// One fact of every kind that was added, by name.
 pub(super) fn facts() -> Vec<(&'static str, FactBody)> {

@@ -1,6 +1,7 @@
 //! The stored bytes of entries that wait for a resume.
 
-use journey_customer::{ConditionFact, EntrySource, FactBody, PendingEntry, PendingFact};
+use journey_customer::journeys::{ConditionFact, EntrySource, PendingEntry, PendingFact};
+use journey_customer::kernel::FactBody;
 use journey_types::DefinitionVersion;
 
 use super::{at, event, hex, id};

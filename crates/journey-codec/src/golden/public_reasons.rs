@@ -1,6 +1,6 @@
 //! The public reason of a message or an offer, which stored format 4 adds.
 
-use journey_customer::{FactBody, TurnFact};
+use journey_customer::kernel::{FactBody, TurnFact};
 use journey_proto::durable;
 use journey_types::Sequence;
 

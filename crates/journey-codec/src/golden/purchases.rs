@@ -1,6 +1,7 @@
 //! The stored form of customer predictions agrees with its schema.
 
-use journey_customer::{FactBody, Learning, LearningFact, Purchases};
+use journey_customer::insight::{Learning, LearningFact, Purchases};
+use journey_customer::kernel::FactBody;
 use journey_proto::durable;
 
 use super::identity::through;

@@ -1,6 +1,7 @@
 //! The reservations of external tools, which stored format 4 adds.
 
-use journey_customer::{ContactFact, FactBody, Reservation, ReservationId, ReservationStatus};
+use journey_customer::kernel::FactBody;
+use journey_customer::messaging::{ContactFact, Reservation, ReservationId, ReservationStatus};
 use journey_proto::durable;
 
 use super::identity::through;

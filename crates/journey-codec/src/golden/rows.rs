@@ -4,11 +4,13 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use bytes::Bytes;
-use journey_customer::{
-    Aggregate, Attempt, CustomerState, DeadLetter, Dedupe, DedupeChunk, EarlyMatch, EffectBody,
-    EffectStatus, EntrySource, IdSegment, Instance, JourneyRecord, MessageBody, OutboxRow, Parking,
-    PausedTurn, RaisedEvent, WatchedGoal, WorkBody, WorkKind,
+use journey_customer::journeys::{EarlyMatch, EntrySource, Instance, JourneyRecord, WatchedGoal};
+use journey_customer::kernel::{CustomerState, PausedTurn, RaisedEvent};
+use journey_customer::messaging::{
+    Attempt, DeadLetter, EffectBody, EffectStatus, MessageBody, OutboxRow, Parking, WorkBody,
+    WorkKind,
 };
+use journey_customer::profile::{Aggregate, Dedupe, DedupeChunk, IdSegment};
 use journey_types::{
     AggregateId, BackupMark, BatchNumber, CatalogRevision, ContentVersion, DefinitionVersion,
     EffectKey, Fingerprint, Generation, InstanceNumber, Lsn, Sequence, SessionId, StoredFormat,
@@ -21,7 +23,7 @@ use crate::{
     Control, Held, PartId, decode_checkpoint, decode_counts, decode_customer, decode_id_segment,
     encode_checkpoint, encode_counts, encode_customer, encode_id_segment, state_hash,
 };
-use journey_customer::{JourneyCounts, StepCounts};
+use journey_customer::reporting::{JourneyCounts, StepCounts};
 
 fn ids(first: u8, n: u8) -> Vec<(Fingerprint, Timestamp)> {
     (first..first + n)

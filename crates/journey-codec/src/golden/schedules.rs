@@ -1,6 +1,7 @@
 //! The timers of anniversaries and per-customer schedules, which stored format 4 adds.
 
-use journey_customer::{EntryFact, FactBody, RunCursor, ScheduleTimer};
+use journey_customer::journeys::{EntryFact, RunCursor, ScheduleTimer};
+use journey_customer::kernel::FactBody;
 use journey_proto::durable;
 use journey_types::{JourneyId, Timestamp};
 

@@ -1,6 +1,6 @@
 //! Send claims and changed addresses, which stored format 5 adds.
 
-use journey_customer::{
+use journey_customer::messaging::{
     AddressBook, AddressChange, AddressLookup, AddressRecord, Restrictions, SendClaim,
 };
 use journey_proto::durable;

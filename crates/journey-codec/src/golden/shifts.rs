@@ -1,6 +1,7 @@
 //! The shift of a rescheduled instance, which stored format 4 adds.
 
-use journey_customer::{FactBody, OverrideFact};
+use journey_customer::journeys::OverrideFact;
+use journey_customer::kernel::FactBody;
 use journey_proto::durable;
 use journey_types::{InstanceNumber, TimeSpan};
 

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use journey_customer::{
-    EffectFact, EntryFact, FactBody, InstanceFact, JourneyCounts, JourneyPlace, MessageRef,
-    SkipCount, SkipReason, SkipReasons, TurnFact, UnmetCondition,
-};
+use journey_customer::journeys::{EntryFact, InstanceFact};
+use journey_customer::kernel::{FactBody, JourneyPlace, SkipReason, TurnFact, UnmetCondition};
+use journey_customer::messaging::{EffectFact, MessageRef};
+use journey_customer::reporting::{JourneyCounts, SkipCount, SkipReasons};
 use journey_types::{DefinitionVersion, EffectKey};
 
 use super::{at, id, instance, key, rows, turn_of};

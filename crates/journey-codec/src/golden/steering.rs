@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-use journey_customer::{
-    FactBody, InstanceChange, InstancePause, OverrideFact, Overrides, Placement, Restoration,
-    Savepoint,
+use journey_customer::journeys::{
+    InstanceChange, InstancePause, OverrideFact, Overrides, Placement, Restoration, Savepoint,
 };
+use journey_customer::kernel::FactBody;
 use journey_types::TimeSpan;
 
 use super::rows::running;

@@ -1,6 +1,8 @@
 //! The stored form of event summaries agrees with its schema.
 
-use journey_customer::{EventSummary, FactBody, HistoryFact, Holdings};
+use journey_customer::identity::Holdings;
+use journey_customer::kernel::FactBody;
+use journey_customer::profile::{EventSummary, HistoryFact};
 use journey_proto::durable;
 
 use super::identity::through;

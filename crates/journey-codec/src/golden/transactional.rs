@@ -2,9 +2,10 @@
 
 use std::sync::Arc;
 
-use journey_customer::{
+use journey_customer::kernel::FactBody;
+use journey_customer::messaging::{
     AddressBook, AddressChange, AddressLookup, AttachmentChunk, AttachmentInfo, ContactFact,
-    Envelope, FactBody, NamedRecipient, SendRecord, TrackedMessage,
+    Envelope, NamedRecipient, SendRecord, TrackedMessage,
 };
 use journey_proto::durable;
 use journey_types::{AddressId, EffectKey, Fingerprint, InstanceNumber, MessageStatus};

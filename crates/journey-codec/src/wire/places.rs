@@ -2,7 +2,7 @@
 //! origin). The qualifier is in the high bits, so with qualifier 0, the only one that most
 //! customers have, the key is stored as the plain number.
 
-use journey_customer::PositionRef;
+use journey_customer::kernel::PositionRef;
 use journey_types::{EffectKey, InstanceNumber, Sequence};
 
 use crate::wire::field::Plain;

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use journey_client::wire::{self, FieldType};
-use journey_customer::engagement::metric_named;
+use journey_customer::messaging::engagement::metric_named;
 use journey_edit::condition::{Group, Subject, message_name};
 use journey_edit::{Document, Value};
 use journey_model::{Catalog, SERVICE_PURPOSE};

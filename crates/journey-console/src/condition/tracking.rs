@@ -1,6 +1,6 @@
 //! Explains why the opens or clicks of a message are not recorded.
 
-use journey_customer::engagement::{CLICKED, OPENED};
+use journey_customer::messaging::engagement::{CLICKED, OPENED};
 use journey_edit::condition::message_name;
 use journey_model::{
     Catalog, Content, DocumentKind, Plan, SERVICE_PURPOSE, TrackingPolicy, urls_in,

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use journey_customer::engagement::{
+use journey_customer::messaging::engagement::{
     CLICKED, MACHINE_CLICKED, MACHINE_OPENED, OPENED, SENT, metric_named,
 };
 use journey_edit::condition::{message_name, past_events, selected_message};
@@ -35,7 +35,7 @@ pub(super) const BUILT_IN_EVENTS: [&str; 10] = [
 const SPECIAL_EVENTS: [&str; 8] = [
     MACHINE_OPENED,
     MACHINE_CLICKED,
-    journey_customer::inbox::ARCHIVED,
+    journey_customer::messaging::inbox::ARCHIVED,
     DECISION_CLOSED,
     OUTCOME_IGNORED,
     TEXT_SCORED,

@@ -5,7 +5,7 @@ use journey_client::wire::{
     SearchCustomersResponse,
 };
 use journey_client::{ClientError, Merge as _, Pages};
-use journey_customer::Address;
+use journey_customer::messaging::Address;
 use maud::{Markup, html};
 use tokio::time::Instant;
 

@@ -2,7 +2,7 @@
 
 use journey_client::wire::TimelineEntry;
 use journey_client::wire_to_timestamp;
-use journey_customer::describe_reason;
+use journey_customer::kernel::describe_reason;
 use maud::{Markup, html};
 
 use super::activity::sentence;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use journey_client::wire::{Customer, CustomerMessage, ExplainCustomerResponse, TimelineEntry};
 use journey_client::wire_to_timestamp;
-use journey_customer::describe_reason;
+use journey_customer::kernel::describe_reason;
 use journey_types::Timestamp;
 use maud::{Markup, html};
 

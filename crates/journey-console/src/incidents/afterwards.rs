@@ -98,7 +98,7 @@ fn in_short(entry: &TimelineEntry) -> Markup {
 /// The current status, if the last entry does not show it.
 fn standing(last: &TimelineEntry) -> &'static str {
     match last.fields.get("how") {
-        Some(how) if how == journey_customer::Closing::Replayed.as_str() => {
+        Some(how) if how == journey_customer::messaging::Closing::Replayed.as_str() => {
             ", waiting for a worker"
         }
         _ => "",

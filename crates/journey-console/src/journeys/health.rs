@@ -57,7 +57,7 @@ impl Health {
             meant.max_by_key(|it| (it.today, it.count))
         };
         let at = |met: &ObstacleCount| {
-            let text = journey_customer::describe_cause(&met.code, &met.detail, &met.text);
+            let text = journey_customer::kernel::describe_cause(&met.code, &met.detail, &met.text);
             format!("at {}: {text}", met.name)
         };
         let (condition, reason) = if parked > 0 {

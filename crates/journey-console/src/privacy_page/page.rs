@@ -3,7 +3,7 @@
 use jiff::tz::TimeZone;
 use journey_client::wire;
 use journey_client::wire::eta::Estimate;
-use journey_customer::OWN_SOURCE;
+use journey_customer::kernel::OWN_SOURCE;
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 
 use super::words::{Words, fill};

@@ -322,7 +322,7 @@ pub enum Reply {
     },
     /// The journey's rules reject the entry for now. The call's id is not stored for deduplication.
     NotEnrolled {
-        /// `where`, or the reason in [`crate::FactBody::Entry(EntryFact::Refused)`].
+        /// `where`, or the reason in [`crate::kernel::FactBody::Entry(EntryFact::Refused)`].
         reason: &'static str,
     },
     /// The result of [`Command::FireTimers`].

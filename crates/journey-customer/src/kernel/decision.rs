@@ -35,7 +35,7 @@ pub struct DecideContext<'a> {
     pub delivery: &'a DeliverySettings,
     /// Whether the partition can store another dead letter or quarantined command.
     pub has_incident_room: bool,
-    /// The lookup result for the command's event id, if [`crate::look_up_id`] returns one.
+    /// The lookup result for the command's event id, if [`crate::kernel::look_up_id`] returns one.
     pub rows_of_ids: RowsOfIds,
     /// Whether the latest sweep may not have reached the customer yet.
     pub may_be_behind: bool,

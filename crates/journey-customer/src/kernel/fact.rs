@@ -1,4 +1,4 @@
-//! Facts: the journaled changes of a customer. State changes only through [`crate::apply()`], so
+//! Facts: the journaled changes of a customer. State changes only through [`crate::kernel::apply()`], so
 //! facts contain everything that `decide` read, drew at random or rendered.
 //!
 //! Each family of facts has a directory that defines its data, its effect on the state, and its

@@ -1,5 +1,5 @@
 //! The state of one customer, with one part per topic. Each topic's module defines the part's type,
-//! facts and size. Only [`crate::apply()`] changes the state.
+//! facts and size. Only [`crate::kernel::apply()`] changes the state.
 
 mod identifiers;
 

@@ -1,6 +1,6 @@
 //! The in-app inbox: the delivered messages of inbox channels, with their read state.
 //!
-//! Each message also keeps its status in [`crate::Contact::messages`]. A late open therefore still
+//! Each message also keeps its status in [`crate::messaging::Contact::messages`]. A late open therefore still
 //! counts in reports, and a split finds the message's instance.
 
 mod store;

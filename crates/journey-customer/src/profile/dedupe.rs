@@ -179,7 +179,7 @@ impl Dedupe {
     }
 
     /// Remembers an id, and forgets chunks whose every id is older than 7 days. Only
-    /// [`crate::apply()`] calls this.
+    /// [`crate::kernel::apply()`] calls this.
     pub(crate) fn remember(&mut self, fingerprint: Fingerprint, now: Timestamp) {
         let oldest = now.minus(DEDUPE_WINDOW);
         while self.chunks.front().is_some_and(|c| c.newest < oldest) {

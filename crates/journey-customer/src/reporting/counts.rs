@@ -97,7 +97,7 @@ pub struct JourneyCounts {
     pub care: Option<CareCounts>,
     /// The model sums of the journey or placement with this name. They belong to no version.
     pub learned: BTreeMap<ModelKey, Sums>,
-    /// The sums of the global holdout. Only [`crate::GLOBAL_HOLDOUT_COUNTS`] has them.
+    /// The sums of the global holdout. Only [`crate::insight::GLOBAL_HOLDOUT_COUNTS`] has them.
     pub global_holdout: HoldoutSums,
 }
 

@@ -7,7 +7,9 @@ use journey_types::draw;
 
 use super::care::times;
 use super::script::World;
-use crate::{JourneyCounts, Learned, OutcomeReport, RelayBody, RelayMessage};
+use crate::insight::{Learned, OutcomeReport};
+use crate::kernel::{RelayBody, RelayMessage};
+use crate::reporting::JourneyCounts;
 
 const CANCELLED: &str =
     "policy: p\nbad_outcomes: { lost: { event: end, within: 1h, ignore: ['*_form'] } }";

@@ -1,8 +1,9 @@
 //! Pauses and reverts of instances with parallel branches.
 
 use super::script::World;
+use crate::journeys::InstanceFact;
 use crate::kernel::limits::BUFFER_SIZE_BYTES_MAX;
-use crate::{Fact, FactBody, InstanceFact};
+use crate::kernel::{Fact, FactBody};
 
 /// Runs a script in a journey with these steps.
 fn after(steps: &str, script: &str) -> World {

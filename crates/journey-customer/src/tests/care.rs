@@ -326,7 +326,7 @@ fn nothing_is_kept_of_who_has_no_trouble_nor_where_no_document_asks() {
         world.script(script);
         assert_eq!(
             (&*world.state.care, world.state.next_wake_at()),
-            (&crate::Care::default(), None)
+            (&crate::insight::Care::default(), None)
         );
     }
 }
@@ -453,7 +453,9 @@ fn the_happier_path_counts_customer_events_but_no_receipts() {
         "{FAILS_TWICE}\nevent message_delivered\nevent help_read\nevent seen\nevent reset_done"
     ));
     let moves = world.facts.iter().filter_map(|fact| {
-        let crate::FactBody::Care(crate::CareFact::Counted { counts, .. }) = &fact.body else {
+        let crate::kernel::FactBody::Care(crate::insight::CareFact::Counted { counts, .. }) =
+            &fact.body
+        else {
             return None;
         };
         counts.next_moves.first_key_value()
@@ -471,7 +473,7 @@ fn a_sentiment_on_another_scale_is_ignored_and_reported() {
         world.script(&format!("event review sentiment={sentiment}"));
         let care = &world.state.care;
         assert_eq!(care.curve[0].signal, "review (its value does not read)");
-        assert_eq!(care.emotion(world.now), crate::Emotion::default());
+        assert_eq!(care.emotion(world.now), crate::insight::Emotion::default());
         assert!(care.struggles.evidence.is_empty());
     }
 }

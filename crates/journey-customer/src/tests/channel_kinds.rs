@@ -1,7 +1,7 @@
 //! A second channel of a kind is treated like the first.
 
 use super::script::World;
-use crate::{Command, Reply};
+use crate::kernel::{Command, Reply};
 
 /// `relay` is email by its address, `promo_sms` is SMS by its name, and `crm` is neither.
 const SHOP: &str = r#"

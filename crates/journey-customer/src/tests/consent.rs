@@ -6,7 +6,8 @@ use insta::assert_snapshot;
 use journey_types::Value;
 
 use super::script::{World, run};
-use crate::{Command, IngestMode};
+use crate::kernel::Command;
+use crate::profile::IngestMode;
 
 const HOUSE: &str = r"
 policy: house

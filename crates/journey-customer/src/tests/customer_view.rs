@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use journey_model::{DefaultReasons, PUBLIC_REASON, PUBLIC_REASON_SIZE_BYTES_MAX};
 
 use super::script::World;
-use crate::{Choice, Command, Question, Reply};
+use crate::insight::{Choice, Question};
+use crate::kernel::{Command, Reply};
 
 const DELIVERY: &str = r#"
 journey: delivery

@@ -4,7 +4,7 @@ use journey_types::Value;
 
 use super::operations::ends;
 use super::script::{World, run};
-use crate::ConsentStatement;
+use crate::messaging::ConsentStatement;
 
 const REMINDER: &str = "
 journey: reminder

@@ -8,11 +8,10 @@ use journey_types::{JourneyId, Timestamp, draw};
 
 use super::care::times;
 use super::script::{World, run};
-use crate::insight::rank;
+use crate::insight::{Choice, Learned, Question, Trial, rank};
 use crate::kernel::stored_constants::{CLOSED_CASES_MAX, CLOSED_TRIALS_MAX};
-use crate::{
-    Choice, Command, JourneyCounts, Learned, Question, RelayBody, RelayMessage, Reply, Trial,
-};
+use crate::kernel::{Command, RelayBody, RelayMessage, Reply};
+use crate::reporting::JourneyCounts;
 
 const HELP: &str = "
 journey: help

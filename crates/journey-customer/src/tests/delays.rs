@@ -42,7 +42,7 @@ steps:
     let mut world = super::script::World::new(yaml);
     world.script("event start");
     world.now = world.now.plus(journey_types::TimeSpan::from_hours(5));
-    world.command(&crate::Command::FireTimers);
+    world.command(&crate::kernel::Command::FireTimers);
     assert_snapshot!(world.journal(), @r#"
     01-05 09:00 event start
     01-05 09:00 #1 entered a_waits v1 at wait

@@ -264,7 +264,8 @@ fn effects_of_one_channel_are_dispatched_in_order_and_one_at_a_time() {
 
 #[test]
 fn a_late_word_of_an_earlier_attempt_counts_when_it_went_out_and_not_when_it_failed() {
-    use crate::{Command, Outcome, Reply};
+    use crate::kernel::{Command, Reply};
+    use crate::messaging::Outcome;
 
     let yaml = format!(
         "

@@ -3,7 +3,8 @@
 use journey_types::{FormerIncarnation, Incarnation, TimeSpan, Timestamp};
 
 use super::script::World;
-use crate::{Command, IngestMode, Reply};
+use crate::kernel::{Command, Reply};
+use crate::profile::IngestMode;
 
 const HOUR: TimeSpan = TimeSpan::from_hours(1);
 const JOURNEYS: &str = r"

@@ -5,7 +5,7 @@ use proptest::prelude::*;
 
 use super::operations::ends;
 use super::script::World;
-use crate::Instance;
+use crate::journeys::Instance;
 
 const BILL: &str = "
 journey: bill
@@ -247,7 +247,7 @@ proptest! {
         }
         world.script("visit");
         prop_assert_eq!(instances(&world), before, "{}", world.journal());
-        prop_assert_eq!(&*world.state.overrides, &crate::Overrides::default());
+        prop_assert_eq!(&*world.state.overrides, &crate::journeys::Overrides::default());
     }
 
     /// The script checks the counts and the invariants after every turn.

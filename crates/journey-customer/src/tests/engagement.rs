@@ -3,9 +3,10 @@
 use journey_types::{EventId, SourceName, Value};
 
 use super::script::World;
-use crate::kernel::CLICKED;
+use crate::kernel::{CLICKED, Command, Reply};
+use crate::messaging::Feedback;
 use crate::messaging::engagement::{MachineReason, SOURCE};
-use crate::{Command, Feedback, IngestMode, Reply};
+use crate::profile::IngestMode;
 
 const SHOP: &str = r#"
 policy: house

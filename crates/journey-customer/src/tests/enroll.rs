@@ -204,7 +204,7 @@ fn a_quarantined_enroll_call_is_taken_in_again() {
     let mut world = World::new(&HELP.replace("REENTRY", "{}"));
     let reason = "no such thing".to_owned();
     let command = Box::new(world.enrollment("help tier=gold case=7"));
-    world.command(&crate::Command::Quarantine {
+    world.command(&crate::kernel::Command::Quarantine {
         command,
         reason,
         parks: false,

@@ -4,7 +4,8 @@ use insta::assert_snapshot;
 use journey_types::StoredFormat;
 
 use super::script::{World, run};
-use crate::{ArmRef, ArmResults, JourneyCounts};
+use crate::journeys::{ArmRef, ArmResults};
+use crate::reporting::JourneyCounts;
 
 const GREET: &str = "
 journey: hello

@@ -6,7 +6,7 @@ mod soft_bounces;
 use journey_types::{EffectKey, MessageStatus, Value};
 
 use super::script::World;
-use crate::{AddressSuppression, EffectStatus, MessageBody, SuppressionReason};
+use crate::messaging::{AddressSuppression, EffectStatus, MessageBody, SuppressionReason};
 
 const SHOP: &str = r#"
 policy: house
@@ -148,17 +148,20 @@ fn a_message_waits_for_the_lookup_of_its_address() {
         .properties
         .insert("email".to_owned(), Value::text("ann@work.example"));
     world
-        .decide(&crate::Command::ingest(event, crate::IngestMode::Live))
+        .decide(&crate::kernel::Command::ingest(
+            event,
+            crate::profile::IngestMode::Live,
+        ))
         .unwrap();
     let (effect, until) = (*world.state.outbox.keys().next().unwrap(), world.now);
-    let claim = crate::Command::Claim {
+    let claim = crate::kernel::Command::Claim {
         effect,
         until,
         worker: String::new(),
     };
     assert!(matches!(
         world.decide(&claim),
-        Ok(crate::Reply::Held { .. })
+        Ok(crate::kernel::Reply::Held { .. })
     ));
     assert_eq!(world.state.offerable_effects(|_| false).count(), 0);
     world.script("visit");
@@ -274,12 +277,13 @@ fn a_digest_goes_to_the_devices_that_the_customer_has_at_dispatch() {
         play(&mut world, "event device_registered token=one");
         play(&mut world, &format!("{DIGEST}; event {change}"));
         let claimed = (0..3).find_map(|_| {
-            let claim = crate::Command::Claim {
+            let claim = crate::kernel::Command::Claim {
                 effect: *world.state.outbox.keys().next()?,
                 until: world.now,
                 worker: String::new(),
             };
-            let Ok(crate::Reply::Claimed { row, devices, .. }) = world.decide(&claim) else {
+            let Ok(crate::kernel::Reply::Claimed { row, devices, .. }) = world.decide(&claim)
+            else {
                 return None;
             };
             assert!(row.is_digest(), "{}", world.journal());
@@ -362,7 +366,10 @@ fn a_report_is_read_in_its_usual_spellings() {
     let mut world = after("");
     let mut event = world.new_event("message_complained");
     event.channel = Some("email".to_owned());
-    world.command(&crate::Command::ingest(event, crate::IngestMode::Live));
+    world.command(&crate::kernel::Command::ingest(
+        event,
+        crate::profile::IngestMode::Live,
+    ));
     assert_eq!(world.state.suppressions().len(), 1);
 }
 
@@ -486,7 +493,7 @@ fn a_paused_item_leaves_after_the_resume() {
     world.script("advance 30d");
     assert_eq!((next(&mut world), world.state.next_due_at()), (None, None));
     play(&mut world, "resume letter");
-    assert!(crate::is_behind(&world.state, &world.catalog, 0));
+    assert!(crate::kernel::is_behind(&world.state, &world.catalog, 0));
     world.script("visit");
     assert_eq!(
         next(&mut world).as_deref(),

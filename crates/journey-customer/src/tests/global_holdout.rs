@@ -4,7 +4,9 @@
 use std::collections::BTreeMap;
 
 use super::script::{World, run};
-use crate::{Command, JourneyCounts, Question, Reply};
+use crate::insight::Question;
+use crate::kernel::{Command, Reply};
+use crate::reporting::JourneyCounts;
 
 /// Shares that put the test's customer into one group.
 const HELD_OUT: &str = "share: 99.99%";

@@ -4,7 +4,9 @@ use journey_model::{Catalog, Source, check};
 use journey_types::{Timestamp, Value};
 
 use super::script::{World, run};
-use crate::{Command, Conversion, FactBody, IngestMode, InstanceFact};
+use crate::journeys::InstanceFact;
+use crate::kernel::{Command, Conversion, FactBody};
+use crate::profile::IngestMode;
 
 const SHOP: &str = "
 journey: shop

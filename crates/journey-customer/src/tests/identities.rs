@@ -26,7 +26,8 @@ use std::collections::BTreeSet;
 use journey_types::TimeSpan;
 
 use self::people::People;
-use crate::{Command, Outcome, Rejection, Reply};
+use crate::kernel::{Command, Rejection, Reply};
+use crate::messaging::Outcome;
 
 const SHOP: &str = "
 identity: house

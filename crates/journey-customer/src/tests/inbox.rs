@@ -4,9 +4,10 @@ use journey_types::report::Metric;
 use journey_types::{EffectKey, MessageStatus, TimeSpan};
 
 use super::script::World;
+use crate::kernel::Command;
 use crate::kernel::stored_constants::FINISHED_MESSAGES_MAX;
+use crate::messaging::Outcome;
 use crate::messaging::inbox::{MESSAGES_MAX, SIZE_BYTES_MAX, WORKER};
-use crate::{Command, Outcome};
 
 const POLICY: &str = "
 policy: house

@@ -9,10 +9,10 @@ use proptest::prelude::*;
 use proptest::strategy::ValueTree as _;
 
 use super::script::World;
-use crate::{
-    Command, CustomerState, Departure, EffectFact, Fact, FactBody, HistoryFact, IngestMode,
-    InstanceFact, Outcome, TimerKind, apply,
-};
+use crate::journeys::{Departure, InstanceFact, TimerKind};
+use crate::kernel::{Command, CustomerState, Fact, FactBody, apply};
+use crate::messaging::{EffectFact, Outcome};
+use crate::profile::{HistoryFact, IngestMode};
 
 const JOURNEYS: &str = r#"
 journey: cart

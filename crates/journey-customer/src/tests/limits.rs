@@ -5,7 +5,8 @@ use journey_types::limits::{CUSTOMER_STATE_SIZE_BYTES_MAX, INSTANCE_STEPS_PER_TU
 
 use super::script::{World, run};
 use crate::kernel::limits::{IDENTIFIERS_MAX, INTERESTS_MAX};
-use crate::{Command, IngestMode, Rejection};
+use crate::kernel::{Command, Rejection};
+use crate::profile::IngestMode;
 
 #[test]
 fn an_instance_that_never_rests_is_parked_as_an_endless_loop() {
@@ -32,7 +33,7 @@ steps:
     );
     let n_moves = journal.matches(" -> ").count();
     assert_eq!(n_moves, 17 * INSTANCE_STEPS_PER_TURN_MAX);
-    let is_at_start = |fact: &crate::Fact| fact.stamp == world.facts[0].stamp;
+    let is_at_start = |fact: &crate::kernel::Fact| fact.stamp == world.facts[0].stamp;
     assert!(
         world.facts.iter().all(is_at_start),
         "a turn goes on at its own stamp"

@@ -5,7 +5,8 @@ use std::sync::Arc;
 use journey_types::{TimeSpan, Value};
 
 use super::script::World;
-use crate::{Command, IngestMode};
+use crate::kernel::Command;
+use crate::profile::IngestMode;
 
 const POLICY: &str = "
 policy: house

@@ -3,7 +3,8 @@
 use journey_types::Value;
 
 use super::script::{World, run};
-use crate::{Command, IngestMode};
+use crate::kernel::Command;
+use crate::profile::IngestMode;
 
 const HI: &str = "
 ---

@@ -3,8 +3,9 @@
 use journey_types::MessageStatus;
 
 use super::script::World;
+use crate::kernel::FactBody;
 use crate::kernel::stored_constants::{FINISHED_MESSAGES_MAX, LOG_ENTRIES_MAX, LOG_SIZE_BYTES_MAX};
-use crate::{ContactFact, FactBody};
+use crate::messaging::ContactFact;
 
 const JOURNEYS: &str = r#"
 policy: house

@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use journey_types::Value;
 
 use super::script::World;
-use crate::{Command, IngestMode};
+use crate::kernel::Command;
+use crate::profile::IngestMode;
 
 const NEWS: &str = "
 policy: house

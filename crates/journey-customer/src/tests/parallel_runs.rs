@@ -3,8 +3,9 @@
 use journey_types::{ClusterKey, Timestamp};
 
 use super::script::{World, run};
-use crate::parallel_run::{Comparison, TOLERANCE_DEFAULT};
-use crate::{Command, CustomerState, IngestMode};
+use crate::kernel::{Command, CustomerState};
+use crate::messaging::parallel_run::{Comparison, TOLERANCE_DEFAULT};
+use crate::profile::IngestMode;
 
 pub(super) const WELCOME: &str = r#"
 journey: welcome
@@ -71,7 +72,7 @@ fn findings_until(world: &World, log_ends_at: Timestamp) -> Vec<String> {
     let clock =
         |at: Option<Timestamp>| at.map_or("-".to_owned(), |it| it.to_string()[11..16].to_owned());
     let findings = world.state.compare_run(&comparison, &world.catalog, &key);
-    let line = |it: crate::parallel_run::Finding| {
+    let line = |it: crate::messaging::parallel_run::Finding| {
         let (kind, here, there) = (it.kind.code(), clock(it.here_at), clock(it.there_at));
         let reason = if it.kind.is_listed() { &it.reason } else { "" };
         format!("{kind} {} {here} {there} {reason}", it.step)

@@ -282,7 +282,7 @@ variants: [{ channel: email, body: hello }]
 fn event_buffer_overflow_is_reported() {
     let mut world = World::new(WAITING);
     world.script("event start \n claim \n done 1 \n pause order");
-    for _ in 0..crate::limits::BUFFERED_EVENTS_MAX + 2 {
+    for _ in 0..crate::kernel::limits::BUFFERED_EVENTS_MAX + 2 {
         world.script("event two");
     }
     let journal = world.journal();

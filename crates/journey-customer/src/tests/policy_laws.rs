@@ -8,7 +8,8 @@ use proptest::collection::vec;
 use proptest::prelude::*;
 
 use super::script::World;
-use crate::{EffectFact, FactBody, Outcome};
+use crate::kernel::FactBody;
+use crate::messaging::{EffectFact, Outcome};
 
 const YAML: &str = r#"
 policy: house

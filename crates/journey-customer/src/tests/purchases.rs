@@ -6,7 +6,7 @@ use std::sync::Arc;
 use journey_types::{TimeSpan, draw};
 
 use super::script::World;
-use crate::{CustomerPrediction, Learned, NoPrediction, Purchases};
+use crate::insight::{CustomerPrediction, Learned, NoPrediction, Purchases};
 
 pub(super) const POLICY: &str = "
 policy: shop

@@ -7,7 +7,8 @@ mod pending;
 use insta::assert_snapshot;
 
 use super::script::{World, run};
-use crate::{EntryFact, Fact, FactBody, InstanceFact, TurnFact};
+use crate::journeys::{EntryFact, InstanceFact};
+use crate::kernel::{Fact, FactBody, TurnFact};
 
 /// The outcome of every trigger so far: `entered` with the key, or the reason why not.
 fn outcomes(world: &World) -> Vec<String> {

@@ -5,10 +5,11 @@ use std::sync::Arc;
 
 use journey_types::CustomerKey;
 
-use crate::{
-    Command, ContactFact, CustomerState, DecideContext, FactBody, IdentityFact, RelayBody,
-    RelayMessage, Reply, decide,
+use crate::identity::IdentityFact;
+use crate::kernel::{
+    Command, CustomerState, DecideContext, FactBody, RelayBody, RelayMessage, Reply, decide,
 };
+use crate::messaging::ContactFact;
 
 #[derive(Debug, Clone, Default)]
 pub(super) struct Records {
@@ -52,7 +53,10 @@ impl Records {
 /// Whether a fact only maintains address lookups or message statuses.
 pub(super) fn is_bookkeeping(fact: &FactBody) -> bool {
     match fact {
-        FactBody::Address(fact) => !matches!(fact, crate::AddressFact::SuppressionChanged { .. }),
+        FactBody::Address(fact) => !matches!(
+            fact,
+            crate::messaging::AddressFact::SuppressionChanged { .. }
+        ),
         FactBody::Identity(IdentityFact::Sent(it)) => matches!(it.body, RelayBody::ToAddress(_)),
         FactBody::Identity(IdentityFact::ResendArmed { .. } | IdentityFact::Delivered { .. })
         | FactBody::Contact(ContactFact::StatusChanged { .. }) => true,

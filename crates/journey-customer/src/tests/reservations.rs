@@ -6,10 +6,9 @@ use journey_types::TimeSpan;
 
 use super::care::times;
 use super::script::World;
-use crate::{
-    Command, ContactAction, ContactCall, ContactReply, IngestMode, PlannedContact, Reply,
-    ReservationId,
-};
+use crate::kernel::{Command, Reply};
+use crate::messaging::{ContactAction, ContactCall, ContactReply, PlannedContact, ReservationId};
+use crate::profile::IngestMode;
 
 const SHOP: &str = "
 purposes: { ads: { default: granted }, surveys: { default: denied } }
@@ -229,7 +228,7 @@ fn reservations_and_messages_share_a_cap() {
     assert!(journal.contains("skipped: cap_reached: daily"), "{journal}");
     let denied = "contact by crm on letter for ads denied: cap_reached: daily";
     assert!(journal.contains(denied), "{journal}");
-    let uses = crate::cap_uses(&world.state, &world.catalog, world.now);
+    let uses = crate::messaging::cap_uses(&world.state, &world.catalog, world.now);
     assert_eq!((uses[0].n_used, uses[0].n_reserved), (2, 1));
 }
 

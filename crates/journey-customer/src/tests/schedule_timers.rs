@@ -3,7 +3,8 @@
 use journey_types::TimeSpan;
 
 use super::script::World;
-use crate::{EntrySource, Fact, FactBody, InstanceFact};
+use crate::journeys::{EntrySource, InstanceFact};
+use crate::kernel::{Fact, FactBody};
 
 const DAILY: &str = "schedule: 0 9 * * *, zone: customer";
 const BIRTHDAY: &str = "anniversary: birthday";

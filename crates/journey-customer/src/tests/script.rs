@@ -26,12 +26,14 @@ use journey_types::{
 };
 
 use super::records::{Records, is_bookkeeping};
-use crate::reporting::printer;
-use crate::{
-    Command, CustomerState, DecideContext, Decision, DeliverySettings, Enrollment, ExpectedValues,
-    Fact, FactBody, IncidentRef, IngestMode, InstanceFact, Outcome, ParkedInstances, Rejection,
-    Reply, apply, cap_uses, decide,
+use crate::journeys::{Enrollment, InstanceFact};
+use crate::kernel::{
+    Command, CustomerState, DecideContext, Decision, ExpectedValues, Fact, FactBody,
+    ParkedInstances, Rejection, Reply, apply, decide,
 };
+use crate::messaging::{DeliverySettings, IncidentRef, Outcome, cap_uses};
+use crate::profile::IngestMode;
+use crate::reporting::printer;
 
 /// Runs a script and returns its journal, one line per fact. The journal must be the same if every
 /// event is delivered twice, and if the state is rebuilt from its facts before every command.
@@ -71,7 +73,7 @@ pub(super) struct World {
     pub(super) state: CustomerState,
     pub(super) facts: Vec<Fact>,
     pub(super) now: Timestamp,
-    pub(super) learned: Arc<crate::Learned>,
+    pub(super) learned: Arc<crate::insight::Learned>,
     lines: Vec<String>,
     last_taken_in: Option<Command>,
     pub(super) last_claim: Option<(EffectKey, u32)>,
@@ -84,7 +86,7 @@ pub(super) struct World {
     /// The last sweep that reached the customer.
     pub(super) n_sweeps: u64,
     records: Records,
-    pub(super) restore: crate::RestoreState,
+    pub(super) restore: crate::kernel::RestoreState,
     pub(super) former_incarnations: Vec<journey_types::FormerIncarnation>,
 }
 
@@ -130,7 +132,7 @@ impl World {
             may_be_behind: false,
             n_sweeps: 0,
             records: Records::default(),
-            restore: crate::RestoreState::default(),
+            restore: crate::kernel::RestoreState::default(),
             former_incarnations: Vec::new(),
         }
     }
@@ -459,7 +461,7 @@ impl World {
                 InstanceFact::Ended { still_enrolled, .. }
                 | InstanceFact::HoldoutEnded { still_enrolled, .. },
             ) => -i32::from(!still_enrolled),
-            FactBody::Overrides(crate::OverrideFact::Restored(it)) => {
+            FactBody::Overrides(crate::journeys::OverrideFact::Restored(it)) => {
                 i32::from(it.is_revived && !it.is_secondary)
             }
             _ => 0,
@@ -483,13 +485,13 @@ impl World {
             workspace_zone: "UTC",
             delivery: &self.delivery,
             has_incident_room: self.has_incident_room,
-            rows_of_ids: crate::RowsOfIds::NotAsked,
+            rows_of_ids: crate::profile::RowsOfIds::NotAsked,
             may_be_behind: self.may_be_behind,
             n_sweeps: self.n_sweeps,
             waves: &[],
             expected_values: &ExpectedValues::default(),
-            canary_places: &crate::CanaryPlaces::default(),
-            dwell_norms: &crate::DwellTimes::default(),
+            canary_places: &crate::kernel::CanaryPlaces::default(),
+            dwell_norms: &crate::insight::DwellTimes::default(),
             learned: &self.learned,
             stored_format: StoredFormat::NEWEST,
             restore: self.restore,

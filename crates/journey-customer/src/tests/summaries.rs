@@ -3,7 +3,8 @@
 use journey_types::{EVENT_SUMMARIES, read_json};
 
 use super::script::World;
-use crate::{Command, IngestMode};
+use crate::kernel::Command;
+use crate::profile::IngestMode;
 
 const WIN_BACK: &str = "journey: win_back
 entry: [ { qualify: \"history.count('buy') >= 1 && history.absent('buy', '90d')\" } ]

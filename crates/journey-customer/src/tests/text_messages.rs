@@ -1,7 +1,7 @@
 //! The start of quiet hours in a claim, and opt-outs that a provider reports.
 
 use super::script::World;
-use crate::{Command, Reply};
+use crate::kernel::{Command, Reply};
 
 const SHOP: &str = r#"
 policy: house

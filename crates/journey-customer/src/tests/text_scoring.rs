@@ -5,7 +5,8 @@ use journey_types::{TimeSpan, read_json};
 
 use super::care::times;
 use super::script::{World, run};
-use crate::{Command, CustomerState, Outcome};
+use crate::kernel::{Command, CustomerState};
+use crate::messaging::Outcome;
 
 pub(super) const SCORER: &str = "policy: care\nsentiment: { scorer: sentiment }\n";
 

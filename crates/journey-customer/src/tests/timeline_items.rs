@@ -1,9 +1,10 @@
 //! Timeline entries are available as structured items, each with its journey.
 
 use super::script::World;
-use crate::{
-    Ending, SkipReason, Timeline, TimelineForm, TimelineItem, absent_path, is_effect_withdrawal,
-    timeline_kinds,
+use crate::journeys::Ending;
+use crate::kernel::{SkipReason, absent_path};
+use crate::reporting::{
+    Timeline, TimelineForm, TimelineItem, is_effect_withdrawal, timeline_kinds,
 };
 
 const OFFER: &str = r#"

@@ -161,7 +161,7 @@ fn a_merge_adds_the_totals_and_they_halve_in_a_year() {
     let mut world = World::new(SHOP);
     let sent = send(&mut world);
     respond(&mut world, "message_clicked", &sent);
-    let mut merged = crate::Learning::clone(&world.state.learning);
+    let mut merged = crate::insight::Learning::clone(&world.state.learning);
     merged.merge_from(merged.clone());
     let next_year = world.now.plus(journey_types::TimeSpan::from_days(365));
     let habit = merged.habit(&format!("tone:{}", sent.body), next_year);

@@ -4,7 +4,8 @@ use journey_types::{Timestamp, Value, json_of_map};
 use proptest::prelude::*;
 
 use super::script::World;
-use crate::{Fact, FactBody, ProfileFact, apply};
+use crate::kernel::{Fact, FactBody, apply};
+use crate::profile::ProfileFact;
 
 const NOTHING: &str = "journey: none\nentry: [{ event: never }]\nsteps: { s: { delay: 1d } }";
 const WRITER: &str = "journey: writer\nentry: [{ event: start }]\nsteps: { s: { update: { traits.plan: \"'gold'\" } } }";

@@ -8,7 +8,8 @@ use journey_types::{Fingerprint, MessageStatus, TimeSpan, Timestamp, Value};
 
 use super::script::World;
 use crate::kernel::stored_constants::SENDS_KEPT_MAX;
-use crate::{Command, CustomerState, Rejection, Reply, SendRejection, SendRequest};
+use crate::kernel::{Command, CustomerState, Rejection, Reply, SendRejection};
+use crate::messaging::SendRequest;
 
 pub(super) const DOCUMENTS: &str = r#"
 policy: house
@@ -47,7 +48,7 @@ pub(super) fn reset(customer: &str, n: usize) -> SendRequest {
         ttl: TimeSpan::from_hours(2),
         allows_log: false,
         to: None,
-        envelope: crate::Envelope::default(),
+        envelope: crate::messaging::Envelope::default(),
     }
 }
 

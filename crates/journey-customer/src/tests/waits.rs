@@ -243,7 +243,8 @@ steps:
 
 #[test]
 fn an_event_at_the_very_instant_of_a_timer_comes_first() {
-    use crate::{Command, IngestMode};
+    use crate::kernel::Command;
+    use crate::profile::IngestMode;
     use journey_types::TimeSpan;
     let mut world = super::script::World::new(EVENT_FIRST);
     world.script("event start");

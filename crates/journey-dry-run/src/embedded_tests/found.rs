@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use journey_customer::{
-    EMITTED_SOURCE, EffectFact, Ending, Fact, FactBody, HistoryFact, IdentityFact, InstanceFact,
-    RelayBody,
-};
+use journey_customer::identity::IdentityFact;
+use journey_customer::journeys::{Ending, InstanceFact};
+use journey_customer::kernel::{EMITTED_SOURCE, Fact, FactBody, RelayBody};
+use journey_customer::messaging::EffectFact;
+use journey_customer::profile::HistoryFact;
 use journey_types::{InstanceNumber, JourneyId, Sequence, Value};
 
 use crate::sent_message::SentMessage;

@@ -4,10 +4,11 @@ use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use journey_customer::{
-    Command, CustomerState, Enrollment, Fact, FactBody, IngestMode, Instance, InstanceFact,
-    Outcome, printer,
-};
+use journey_customer::journeys::{Enrollment, Instance, InstanceFact};
+use journey_customer::kernel::{Command, CustomerState, Fact, FactBody};
+use journey_customer::messaging::Outcome;
+use journey_customer::profile::IngestMode;
+use journey_customer::reporting::printer;
 use journey_model::{Catalog, EmbeddedTest, Expectation, GivenKind};
 use journey_partition::{
     Answer, AnsweredEffects, Destinations, Dispatch, Input, IsOver, PartitionError, SoloOptions,
@@ -64,7 +65,7 @@ impl TestRun {
         is_over: &IsOver,
     ) -> Result<Self, PartitionError> {
         let mut partition = SoloPartition::in_memory(SoloOptions {
-            decide: journey_customer::decide,
+            decide: journey_customer::kernel::decide,
             cluster_key: ClusterKey::new([0; 16]),
             start,
             catalog: Arc::clone(catalog),

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use journey_customer::CustomerState;
+use journey_customer::kernel::CustomerState;
 use journey_types::{CustomerEvent, CustomerId, EventId, Sequence, TimeSpan, Timestamp};
 
 /// The start of the ids of invented customers.

@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_customer::{Command, CustomerState, IngestMode, Outcome};
+use journey_customer::kernel::{Command, CustomerState};
+use journey_customer::messaging::Outcome;
+use journey_customer::profile::IngestMode;
 use journey_model::Source;
 use journey_partition::{
     AnsweredEffects, Destinations, Dispatch, ForkedCustomers, Input, SoloOptions, SoloPartition,
@@ -58,7 +60,7 @@ impl Shop {
     fn new() -> Self {
         let compiled = compile(&[source(SHOP)]).unwrap();
         let mut partition = SoloPartition::in_memory(SoloOptions {
-            decide: journey_customer::decide,
+            decide: journey_customer::kernel::decide,
             cluster_key: ClusterKey::new([7; 16]),
             start: START,
             catalog: Arc::clone(&compiled.catalog),

@@ -2,7 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use journey_customer::{Accuracy, JourneyCounts, Learned, OutcomeReport};
+use journey_customer::insight::{Accuracy, Learned, OutcomeReport};
+use journey_customer::reporting::JourneyCounts;
 use journey_model::Catalog;
 use journey_types::{DefinitionVersion, JourneyId, WorkspaceId};
 use serde::Serialize;

@@ -3,7 +3,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use journey_customer::{Fact, FactBody, InstanceFact};
+use journey_customer::journeys::InstanceFact;
+use journey_customer::kernel::{Fact, FactBody};
 use journey_model::Rendered;
 use journey_types::{CustomerKey, Timestamp};
 use serde::{Deserialize, Serialize};

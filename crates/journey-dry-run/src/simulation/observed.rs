@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use journey_customer::{Ending, Fact, FactBody, InstanceFact};
+use journey_customer::journeys::{Ending, InstanceFact};
+use journey_customer::kernel::{Fact, FactBody};
 use journey_partition::FactObserver;
 use journey_types::{CustomerKey, JourneyId};
 use serde::{Deserialize, Serialize};

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use journey_customer::IngestMode;
+use journey_customer::profile::IngestMode;
 use journey_event_files::read_events;
 use journey_types::{CustomerEvent, Timestamp};
 

@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_customer::{IngestMode, Reply};
+use journey_customer::kernel::Reply;
+use journey_customer::profile::IngestMode;
 use journey_model::Catalog;
 use journey_partition::{Answer, AnsweredEffects, FactObserver, SoloOptions, SoloPartition};
 use journey_types::{ClusterKey, CustomerEvent, EventName, TimeSpan, Timestamp};
@@ -47,7 +48,7 @@ impl Replay {
         lines: LineCounts,
     ) -> Result<Self, DryRunError> {
         let mut partition = SoloPartition::in_memory(SoloOptions {
-            decide: journey_customer::decide,
+            decide: journey_customer::kernel::decide,
             cluster_key: ClusterKey::new([0; 16]),
             start,
             catalog: Arc::new(catalog.with_parallel_runs_live()),
@@ -168,7 +169,7 @@ impl Replay {
         }
         let catalog = self.catalog.within(&event.customer.workspace);
         if let Err(error) = catalog.schemas.conform(&mut event)
-            && !journey_customer::ConsentStatement::overrides_schema(&event, catalog)
+            && !journey_customer::messaging::ConsentStatement::overrides_schema(&event, catalog)
         {
             return Ok(Err(error.to_string()));
         }

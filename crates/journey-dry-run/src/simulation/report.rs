@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_customer::{JourneyCounts, Learned, StepCounts};
+use journey_customer::insight::Learned;
+use journey_customer::reporting::{JourneyCounts, StepCounts};
 use journey_model::{Catalog, Plan};
 use journey_types::{DefinitionVersion, JourneyId, Timestamp};
 use serde::Serialize;

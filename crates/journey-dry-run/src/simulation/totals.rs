@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use journey_customer::JourneyCounts;
+use journey_customer::reporting::JourneyCounts;
 use journey_model::Catalog;
 use journey_types::{DefinitionVersion, JourneyId, Timestamp};
 use serde::{Deserialize, Serialize};

@@ -1,6 +1,6 @@
 //! The sort order does not depend on the memory limit.
 
-use journey_customer::IngestMode;
+use journey_customer::profile::IngestMode;
 use journey_model::{JsonEventReader, LineDefaults};
 use journey_types::WorkspaceId;
 use rand::rngs::SmallRng;

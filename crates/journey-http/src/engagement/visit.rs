@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use axum::extract::Request;
 use axum::http::Method;
 use data_encoding::HEXLOWER;
-use journey_customer::engagement::{CLICKED, EMAIL, MachineReason, OPENED, SOURCE};
+use journey_customer::messaging::engagement::{CLICKED, EMAIL, MachineReason, OPENED, SOURCE};
 use journey_types::{CustomerEvent, InvalidId, TimeSpan, Timestamp, Value};
 use ring::digest::{SHA256, digest};
 use tokio::time::Instant;

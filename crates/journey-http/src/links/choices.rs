@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use data_encoding::BASE64URL_NOPAD;
-use journey_customer::{ConsentReader, ConsentScope, Contact, CustomerState};
+use journey_customer::kernel::CustomerState;
+use journey_customer::messaging::{ConsentReader, ConsentScope, Contact};
 use journey_model::Policies;
 use journey_node::outgoing::LinkScope;
 use journey_types::{AddressId, Channel};

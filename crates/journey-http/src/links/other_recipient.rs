@@ -6,7 +6,8 @@ use std::sync::Arc;
 use axum::http::Method;
 use axum::http::request::Parts;
 use axum::response::Response;
-use journey_customer::{AddressChange, AddressRequest, ConsentScope, RelayBody};
+use journey_customer::kernel::RelayBody;
+use journey_customer::messaging::{AddressChange, AddressRequest, ConsentScope};
 use journey_node::outgoing::LinkScope;
 use journey_types::MessageToken;
 

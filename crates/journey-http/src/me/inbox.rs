@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use axum::http::StatusCode;
 use axum::response::Response;
-use journey_customer::inbox::{InboxMark, SOURCE};
+use journey_customer::messaging::inbox::{InboxMark, SOURCE};
 use journey_node::outgoing::InboxReader;
 use journey_proto::v1 as wire;
 use journey_types::{JourneyId, Value};

@@ -1,6 +1,8 @@
 //! Enforces the scope of a browser key on one event.
 
-use journey_customer::browser::{changes_device, is_server_only, protected_trait, remove_consent};
+use journey_customer::kernel::browser::{
+    changes_device, is_server_only, protected_trait, remove_consent,
+};
 use journey_model::Catalog;
 use journey_types::{ANONYMOUS_ID, CustomerEvent, JOINING_EVENTS, Timestamp, Value};
 

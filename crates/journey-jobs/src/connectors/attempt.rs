@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use journey_customer::{Command, EffectStatus};
+use journey_customer::kernel::Command;
+use journey_customer::messaging::EffectStatus;
 use journey_delivery::{AttemptClass, ConnectorEndpoint, Delivery, Health};
 use journey_node::node::Node;
 use journey_node::outgoing::ComposeError;

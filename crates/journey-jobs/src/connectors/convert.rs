@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use journey_customer::{Command, EffectBody, OutboxRow, Outcome};
+use journey_customer::kernel::Command;
+use journey_customer::messaging::{EffectBody, OutboxRow, Outcome};
 use journey_delivery::{Attempt, Delivery, EmailExtras, Health, NO_ANSWER, Try, Verdict};
 use journey_model::Catalog;
 use journey_node::outgoing::OutgoingMessage;

@@ -19,7 +19,7 @@ use super::Connector;
 use super::status::SharedStatus;
 use super::worker::{ConnectorWorker, DRAIN_MAX};
 
-/// With the kind, this makes [`journey_customer::inbox::WORKER`].
+/// With the kind, this makes [`journey_customer::messaging::inbox::WORKER`].
 const NAME: &str = "built-in";
 
 /// Maximum number of workspaces with an inbox on one node. Each takes one of a partition's 1,024
@@ -145,6 +145,9 @@ mod tests {
     #[test]
     fn the_customer_actor_knows_the_worker_name() {
         let connector = connector(&WorkspaceId::default_workspace(), &[]);
-        assert_eq!(connector.worker_name, journey_customer::inbox::WORKER);
+        assert_eq!(
+            connector.worker_name,
+            journey_customer::messaging::inbox::WORKER
+        );
     }
 }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use futures::StreamExt as _;
 use futures::stream::{self, BoxStream, FuturesUnordered, SelectAll};
-use journey_customer::{RelayBody, RelayLane, RelayMessage};
+use journey_customer::kernel::{RelayBody, RelayLane, RelayMessage};
 use journey_node::hosted::Handles;
 use journey_node::identity::delivery::{Arrival, Delivery};
 use journey_node::job::next_change;

@@ -5,7 +5,8 @@
 
 use std::collections::BTreeMap;
 
-use journey_customer::{CustomerState, OutboxRow};
+use journey_customer::kernel::CustomerState;
+use journey_customer::messaging::OutboxRow;
 use journey_model::Catalog;
 use journey_types::{
     Channel, CustomerKey, EffectKey, PartitionId, TimeSpan, Timestamp, WorkspaceId,

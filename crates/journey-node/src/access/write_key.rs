@@ -5,7 +5,7 @@
 
 use std::fmt;
 
-use journey_customer::OWN_SOURCE;
+use journey_customer::kernel::OWN_SOURCE;
 use journey_proto::v1 as wire;
 use journey_types::{BROWSER_SOURCE_PREFIX, SourceName, Timestamp, WorkspaceId};
 use journey_wire::timestamp_to_wire;

@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use journey_codec::{decode_event, encode_event};
-use journey_customer::{Command, EarlierEvents};
+use journey_customer::kernel::Command;
+use journey_customer::profile::EarlierEvents;
 use journey_partition::{Answer, PartitionHandle, Refusal, SubmitError};
 use journey_proto::internal as wire;
 use journey_proto::internal::BackfillOutcome;

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use journey_archive::MovedSlots;
 use journey_codec::Moves;
-use journey_customer::MergePeriod;
+use journey_customer::identity::MergePeriod;
 use journey_partition::{ErasedEvents, ErasedFacts, PartitionHandle};
 use journey_proto::internal as wire;
 use journey_proto::internal::partition_history_client::LIST_ERASURES;

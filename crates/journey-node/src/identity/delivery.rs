@@ -2,7 +2,7 @@
 
 use futures::future::BoxFuture;
 use journey_codec::{decode_relay_message, encode_relay_message};
-use journey_customer::{RelayBody, RelayLane, RelayMessage, Reply};
+use journey_customer::kernel::{RelayBody, RelayLane, RelayMessage, Reply};
 use journey_partition::{Answer, PartitionHandle, Refusal};
 use journey_proto::internal::node_service_client::NodeServiceClient;
 use journey_proto::internal::{RelayBatchRequest, RelayBatchResponse, RelayRequest, RelayResponse};

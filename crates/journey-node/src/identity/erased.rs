@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use journey_customer::CustomerState;
+use journey_customer::kernel::CustomerState;
 use journey_partition::{Erasures, PartitionHandle};
 use journey_proto::internal::{ErasedIdentifier, RelayRequest, RelayResponse};
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use futures::future::BoxFuture;
 use journey_codec::{decode_state, decode_timeline_segment, encode_state, encode_timeline_segment};
-use journey_customer::CustomerState;
+use journey_customer::kernel::CustomerState;
 use journey_partition::{PartitionHandle, Remembered};
 use journey_proto::internal::node_service_client::NodeServiceClient;
 use journey_proto::internal::{RelayRequest, RelayResponse};

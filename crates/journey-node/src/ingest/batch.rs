@@ -5,7 +5,9 @@ use std::fmt;
 use std::sync::Arc;
 
 use futures::future::FutureExt as _;
-use journey_customer::{Command, ConsentStatement, IngestMode};
+use journey_customer::kernel::Command;
+use journey_customer::messaging::ConsentStatement;
+use journey_customer::profile::IngestMode;
 use journey_delivery::CONNECTOR_SOURCE;
 use journey_model::{Catalog, SENTIMENT};
 use journey_partition::SubmissionOrder;

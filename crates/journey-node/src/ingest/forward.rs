@@ -5,7 +5,7 @@ use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::sync::Arc;
 
 use futures::future::join_all;
-use journey_customer::IngestMode;
+use journey_customer::profile::IngestMode;
 use journey_partition::Refusal;
 use journey_proto::v1 as wire;
 use journey_proto::v1::ingest_service_client::IngestServiceClient;

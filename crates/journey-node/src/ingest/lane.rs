@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use journey_customer::IngestMode;
+use journey_customer::profile::IngestMode;
 use journey_proto::v1 as wire;
 use journey_transport::CallChannel;
 use tokio::sync::{mpsc, oneshot};

@@ -15,7 +15,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use futures::future::{BoxFuture, FutureExt as _};
-use journey_customer::{Command, IngestMode};
+use journey_customer::kernel::Command;
+use journey_customer::profile::IngestMode;
 use journey_partition::{Refusal, SubmissionOrder};
 use journey_proto::v1 as wire;
 use journey_types::{CustomerKey, PartitionId, Timestamp};

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use futures::future::FutureExt as _;
-use journey_customer::{Command, Rejection};
+use journey_customer::kernel::{Command, Rejection};
 use journey_partition::{Answer, Refusal, SubmissionOrder};
 use journey_proto::v1 as wire;
 use journey_proto::v1::producer_service_client::ProducerServiceClient;

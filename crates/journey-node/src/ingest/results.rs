@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use journey_customer::{ConsentStatement, ConsentWarning, Reply};
+use journey_customer::kernel::Reply;
+use journey_customer::messaging::{ConsentStatement, ConsentWarning};
 use journey_model::Catalog;
 use journey_partition::{Answer, Refusal};
 use journey_proto::v1 as wire;

@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 
 use journey_consensus::NewDocument;
-use journey_customer::Address;
+use journey_customer::messaging::Address;
 use journey_model::{Catalog, Directive, DocumentKind, Expression, Operation, Site};
 use journey_proto::v1 as wire;
 use journey_types::{CustomerId, CustomerKey, JourneyId, WorkspaceId};

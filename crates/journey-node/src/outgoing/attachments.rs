@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures::{StreamExt as _, stream};
-use journey_customer::limits::{ATTACHMENT_CHUNK_SIZE_BYTES, ATTACHMENT_CHUNKS_MAX};
-use journey_customer::{
-    AddressChange, AddressRequest, AttachmentChunk, CustomerState, Envelope, NamedRecipient,
-    OutboxRow, RelayBody,
+use journey_customer::kernel::limits::{ATTACHMENT_CHUNK_SIZE_BYTES, ATTACHMENT_CHUNKS_MAX};
+use journey_customer::kernel::{CustomerState, RelayBody};
+use journey_customer::messaging::{
+    AddressChange, AddressRequest, AttachmentChunk, Envelope, NamedRecipient, OutboxRow,
 };
 use journey_delivery::{Attachment, EmailExtras};
 use journey_types::{AddressId, Fingerprint, TimeSpan};

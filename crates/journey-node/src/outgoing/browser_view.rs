@@ -3,7 +3,8 @@
 //! A message that depends only on the customer's profile is rendered again, so that a newsletter is
 //! not stored once for each recipient. Any other message is read from the message log.
 
-use journey_customer::{CustomerState, OutboxRow};
+use journey_customer::kernel::CustomerState;
+use journey_customer::messaging::OutboxRow;
 use journey_model::{
     Catalog, Composition, CustomerScope, Derived, NoHistory, Rendered, SKIP_REASON, Scope,
     resolve_zone, zone_of_traits,

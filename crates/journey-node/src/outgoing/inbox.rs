@@ -1,8 +1,8 @@
 //! Completes the messages of an in-app inbox when they are read: adds their ids and signed links,
 //! and removes URLs that could run a script.
 
-use journey_customer::CustomerState;
-use journey_customer::inbox::InboxMessage;
+use journey_customer::kernel::CustomerState;
+use journey_customer::messaging::inbox::InboxMessage;
 use journey_model::{
     Composition, DefaultReasons, MessageLinks, PUBLIC_REASON, has_link_placeholders,
 };

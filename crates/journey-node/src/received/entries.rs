@@ -6,7 +6,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use journey_archive::Archive;
 use journey_codec::{Batch, Record, Turn};
-use journey_customer::{FactBody, HistoryFact, IdentityFact, InstanceFact};
+use journey_customer::identity::IdentityFact;
+use journey_customer::journeys::InstanceFact;
+use journey_customer::kernel::FactBody;
+use journey_customer::profile::HistoryFact;
 use journey_partition::{ArchiveSink, JournalPosition};
 use journey_proto::internal;
 use journey_types::{ClusterKey, Fingerprint, JourneyId, Timestamp, WorkspaceId, customer_hash};

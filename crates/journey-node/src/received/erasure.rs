@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use journey_customer::Erasure;
+use journey_customer::identity::Erasure;
 use journey_model::Catalog;
 use journey_partition::{PartitionError, PartitionHandle};
 use journey_proto::internal;

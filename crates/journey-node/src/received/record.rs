@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use journey_customer::Address;
+use journey_customer::messaging::Address;
 use journey_model::Catalog;
 use journey_proto::v1 as wire;
 use journey_proto::v1::event_result::Status;

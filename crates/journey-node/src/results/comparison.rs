@@ -7,7 +7,7 @@
 
 use std::collections::BTreeSet;
 
-use journey_customer::ArmRef;
+use journey_customer::journeys::ArmRef;
 use journey_proto::v1 as wire;
 use journey_proto::v1::arm_comparison::Verdict;
 
@@ -180,7 +180,7 @@ fn lift([mean, baseline]: [f64; 2], [margin, baseline_margin]: [f64; 2]) -> Opti
 
 /// The half-width of the confidence interval for a mean of `people` values with this `variance`.
 fn half_width(people: f64, variance: f64, error_chance: f64) -> f64 {
-    journey_customer::half_width(people, variance, error_chance, TIGHTEST_AT)
+    journey_customer::insight::half_width(people, variance, error_chance, TIGHTEST_AT)
 }
 
 /// Finds the smallest sample size for which the monotonic predicate `holds` is true.

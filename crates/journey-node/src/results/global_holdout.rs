@@ -5,10 +5,11 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use journey_codec::{decode_counts, encode_counts};
-use journey_customer::{
-    ArmResults, GLOBAL_HOLDOUT_COUNTS, GroupSums, HoldoutGroup, HoldoutPeriod, HoldoutSums,
-    JourneyCounts,
+use journey_customer::insight::{
+    GLOBAL_HOLDOUT_COUNTS, GroupSums, HoldoutGroup, HoldoutPeriod, HoldoutSums,
 };
+use journey_customer::journeys::ArmResults;
+use journey_customer::reporting::JourneyCounts;
 use journey_model::{Catalog, GlobalHoldout};
 use journey_proto::v1 as wire;
 use journey_proto::v1::report_service_client::ReportServiceClient;

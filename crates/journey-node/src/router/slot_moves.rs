@@ -10,7 +10,7 @@
 
 use std::sync::Arc;
 
-use journey_customer::CustomerState;
+use journey_customer::kernel::CustomerState;
 use journey_partition::{PartitionError, PartitionHandle, Refusal};
 use journey_types::{CustomerKey, PartitionId, slot_of};
 use tokio::sync::watch;

@@ -1,6 +1,6 @@
 //! Identifies one attempt to deliver an effect.
 
-use journey_customer::OutboxRow;
+use journey_customer::messaging::OutboxRow;
 use journey_partition::Dispatch;
 use journey_types::{CustomerKey, EffectKey, Generation};
 

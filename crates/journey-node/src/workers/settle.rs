@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use journey_customer::{Command, Outcome as CustomerOutcome, Reply};
+use journey_customer::kernel::{Command, Reply};
+use journey_customer::messaging::Outcome as CustomerOutcome;
 use journey_partition::Answer;
 use journey_proto::v1 as wire;
 use journey_proto::v1::outcome::Result as OutcomeKind;

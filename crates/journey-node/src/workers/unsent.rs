@@ -7,7 +7,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use journey_customer::{Command, EffectStatus, Outcome};
+use journey_customer::kernel::Command;
+use journey_customer::messaging::{EffectStatus, Outcome};
 use journey_partition::Dispatch;
 use journey_proto::v1 as wire;
 use journey_types::{Backoff, Timestamp};

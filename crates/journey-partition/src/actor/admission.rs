@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU8, AtomicU64, Ordering};
 
-use journey_customer::{Command, RelayBody};
+use journey_customer::kernel::{Command, RelayBody};
 use journey_types::{CustomerKey, Sequence, WorkspaceId};
 use parking_lot::Mutex;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};

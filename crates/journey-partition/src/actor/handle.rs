@@ -21,7 +21,7 @@ use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
 
 use arc_swap::ArcSwapOption;
 use journey_codec::{Control, Held};
-use journey_customer::{Command, CustomerState};
+use journey_customer::kernel::{Command, CustomerState};
 use journey_model::Catalog;
 use journey_storage::IndexPlace;
 use journey_types::{
@@ -55,7 +55,7 @@ pub(super) struct Shared {
     /// The newest catalog the node has.
     pub(super) catalog: ArcSwapOption<Catalog>,
     /// The newest models that the node has.
-    pub(super) learned: ArcSwapOption<journey_customer::Learned>,
+    pub(super) learned: ArcSwapOption<journey_customer::insight::Learned>,
     /// Set before the actor is notified, so that an actor that restarts meanwhile sees it.
     is_elected: AtomicBool,
     /// Set after the actor is notified, so that no command overtakes the notification.

@@ -1,6 +1,7 @@
 //! Counts of a journey's instances by status, and of its skip reasons.
 
-use journey_customer::{JourneyCounts, SkipReason};
+use journey_customer::kernel::SkipReason;
+use journey_customer::reporting::JourneyCounts;
 
 /// The instance counts of a journey.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]

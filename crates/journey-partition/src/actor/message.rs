@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use journey_codec::MoveRecord;
-use journey_customer::Command;
+use journey_customer::kernel::Command;
 use journey_model::Catalog;
 use journey_types::{Advance, BackupMark, CustomerKey};
 use tokio::sync::{mpsc, oneshot};

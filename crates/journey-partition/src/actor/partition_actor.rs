@@ -132,7 +132,7 @@ impl Driver {
     /// partition recovers after an actor failure.
     fn take_up(&mut self) {
         let restore = (self.shared.options.restore)();
-        if restore != journey_customer::RestoreState::default() {
+        if restore != journey_customer::kernel::RestoreState::default() {
             self.step(Input::Restore(restore));
         }
         if let Some(catalog) = self.shared.catalog.load_full() {

@@ -9,7 +9,7 @@ use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use journey_customer::RelayLane;
+use journey_customer::kernel::RelayLane;
 use journey_types::CustomerKey;
 use parking_lot::Mutex;
 use tokio::sync::Notify;

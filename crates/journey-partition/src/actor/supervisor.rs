@@ -5,7 +5,7 @@ use std::fmt;
 use std::pin::Pin;
 use std::sync::Arc;
 
-use journey_customer::DeliverySettings;
+use journey_customer::messaging::DeliverySettings;
 use journey_types::{ClusterKey, FormerIncarnation, PartitionId, TimeSpan, Timestamp};
 use ractor::{Actor, ActorCell, ActorProcessingErr, ActorRef, SupervisionEvent};
 use tokio::sync::watch;
@@ -52,14 +52,14 @@ pub struct PartitionOptions {
     /// A clock jump larger than this suspends the timers.
     pub clock_step_max: Option<TimeSpan>,
     /// Returns the state of the last restore or recovery.
-    pub restore: Arc<dyn Fn() -> journey_customer::RestoreState + Send + Sync>,
+    pub restore: Arc<dyn Fn() -> journey_customer::kernel::RestoreState + Send + Sync>,
     /// The incarnations of the cluster that a restore or a recovery has ended.
     pub former_incarnations: Arc<[FormerIncarnation]>,
     /// The retry budgets and backoff of effects, before they become dead letters.
     pub delivery: DeliverySettings,
     /// How many partitions the cluster has.
     pub n_partitions: u32,
-    /// The function that decides commands: `journey_customer::decide`, unless a node test wraps it
+    /// The function that decides commands: `journey_customer::kernel::decide`, unless a node test wraps it
     /// to inject a fault.
     pub decide: Decide,
 }

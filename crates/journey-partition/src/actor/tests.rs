@@ -10,7 +10,9 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
-use journey_customer::{Command, DeliverySettings, IngestMode, Reply};
+use journey_customer::kernel::{Command, Reply};
+use journey_customer::messaging::DeliverySettings;
+use journey_customer::profile::IngestMode;
 use journey_model::{Catalog, PublishedDocument, Source, check};
 use journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX;
 use journey_storage::{Engine, MemoryEngine};
@@ -147,7 +149,7 @@ fn catalog() -> Arc<Catalog> {
 }
 
 async fn start(requests_max: usize) -> (PartitionHandle, Arc<MemoryJournal>) {
-    start_with(requests_max, journey_customer::decide).await
+    start_with(requests_max, journey_customer::kernel::decide).await
 }
 
 async fn start_with(requests_max: usize, decide: Decide) -> (PartitionHandle, Arc<MemoryJournal>) {

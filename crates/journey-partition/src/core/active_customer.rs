@@ -4,7 +4,7 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use journey_customer::{Command, CustomerState};
+use journey_customer::kernel::{Command, CustomerState};
 use journey_types::limits::CUSTOMER_MAILBOX_MAX;
 use journey_types::{BatchNumber, CustomerKey, EffectKey, Timestamp};
 

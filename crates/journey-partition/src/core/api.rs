@@ -6,7 +6,9 @@ use std::time::Instant;
 
 use bytes::Bytes;
 use journey_codec::MoveRecord;
-use journey_customer::{Command, Learned, OutboxRow, Rejection, RelayLane, Reply};
+use journey_customer::insight::Learned;
+use journey_customer::kernel::{Command, Rejection, RelayLane, Reply};
+use journey_customer::messaging::OutboxRow;
 use journey_model::Catalog;
 use journey_types::{
     Advance, BackupMark, CustomerKey, Destination, Generation, Lsn, Sequence, TimeSpan, Timestamp,
@@ -132,7 +134,7 @@ pub enum Input {
     /// An operator confirms that the clock is correct after a jump.
     AcceptClock,
     /// The restore hold begins or ends. While it lasts, no timer fires and no effect is claimed.
-    Restore(journey_customer::RestoreState),
+    Restore(journey_customer::kernel::RestoreState),
     /// The wake-up requested by [`Output::WakeAt`].
     Wake,
 }

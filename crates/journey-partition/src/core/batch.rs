@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use journey_codec::{BatchWriter, Record, Turn};
-use journey_customer::{Fact, Reply};
+use journey_customer::kernel::{Fact, Reply};
 use journey_model::Catalog;
 use journey_types::{BatchNumber, CustomerKey, Generation, SessionId, Taken};
 

@@ -3,10 +3,15 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_customer::{
-    CanaryPlaces, Command, CustomerState, DecideContext, Decision, DwellTimes, ExpectedValues,
-    Expiry, Learned, OperationCounts, ProofreadCopy, Reach, Reply, RowsOfIds, preview_operation,
+use journey_customer::identity::Expiry;
+use journey_customer::insight::{DwellTimes, Learned};
+use journey_customer::journeys::OperationCounts;
+use journey_customer::kernel::{
+    CanaryPlaces, Command, CustomerState, DecideContext, Decision, ExpectedValues, Reply,
+    preview_operation,
 };
+use journey_customer::messaging::{ProofreadCopy, Reach};
+use journey_customer::profile::RowsOfIds;
 use journey_model::{Catalog, EvaluationError, Expression, Plan};
 use journey_types::{Channel, ClusterKey, JourneyId, StoredFormat, Timestamp};
 
@@ -27,7 +32,7 @@ pub(crate) struct DecideInputs {
     pub(crate) learned: Arc<Learned>,
     /// The adopted stored format.
     pub(crate) stored_format: StoredFormat,
-    pub(crate) restore: journey_customer::RestoreState,
+    pub(crate) restore: journey_customer::kernel::RestoreState,
 }
 
 impl DecideInputs {
@@ -140,7 +145,7 @@ impl OperationPreview {
                 .inputs
                 .context(&self.options, &self.catalog, state, stamp)
         };
-        journey_customer::decide(state, command, &context).ok()
+        journey_customer::kernel::decide(state, command, &context).ok()
     }
 
     /// Evaluates a condition on the customer.

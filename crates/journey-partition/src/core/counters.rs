@@ -1,9 +1,10 @@
 //! The core's counters and status, as plain data for metrics exporters.
 
 use journey_codec::Held;
-use journey_customer::{
-    CareFact, EffectFact, Fact, FactBody, InstanceFact, Outcome, UnscoredReason,
-};
+use journey_customer::insight::{CareFact, UnscoredReason};
+use journey_customer::journeys::InstanceFact;
+use journey_customer::kernel::{Fact, FactBody};
+use journey_customer::messaging::{EffectFact, Outcome};
 use journey_types::limits::CUSTOMER_MAILBOX_MAX;
 use journey_types::{CatalogRevision, HistogramCounts, Lsn, SessionId, TimeSpan, Timestamp};
 

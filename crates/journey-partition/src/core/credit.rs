@@ -3,7 +3,8 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use journey_customer::{CustomerState, OutboxRow};
+use journey_customer::kernel::CustomerState;
+use journey_customer::messaging::OutboxRow;
 use journey_model::SERVICE_PURPOSE;
 
 /// The priority of an effect at dispatch. The first variant goes first.

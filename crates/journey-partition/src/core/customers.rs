@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::hash::BuildHasherDefault;
 
-use journey_customer::CustomerState;
+use journey_customer::kernel::CustomerState;
 use journey_types::{ClusterKey, CustomerKey, Slot, Timestamp, customer_hash};
 
 use crate::core::active_customer::{ActiveCustomer, Lifecycle};

@@ -2,7 +2,8 @@
 //! once the claim is applied (`settling`).
 
 use journey_codec::Turn;
-use journey_customer::{Command, OutboxRow, Outcome, Reply};
+use journey_customer::kernel::{Command, Reply};
+use journey_customer::messaging::{OutboxRow, Outcome};
 use journey_storage::IndexPlace;
 use journey_types::{CustomerKey, EffectKey, TimeSpan, Timestamp};
 

@@ -1,6 +1,6 @@
 //! Delivers commands to mailboxes, and answers those that need no turn.
 
-use journey_customer::Command;
+use journey_customer::kernel::Command;
 use journey_types::CustomerKey;
 
 use crate::core::PartitionCore;

@@ -6,7 +6,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-use journey_customer::{CustomerState, DeliverySettings};
+use journey_customer::kernel::CustomerState;
+use journey_customer::messaging::DeliverySettings;
 use journey_model::Policies;
 use journey_storage::IndexPlace;
 use journey_types::{CustomerKey, Destination, EffectKey, JourneyId, Timestamp, WorkspaceId};

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use journey_customer::Command;
+use journey_customer::kernel::Command;
 use journey_types::{CustomerEvent, CustomerKey, EventId, SourceName, Taken};
 use parking_lot::Mutex;
 

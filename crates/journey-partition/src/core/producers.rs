@@ -2,7 +2,7 @@
 //! atomically.
 
 use journey_codec::Record;
-use journey_customer::Reply;
+use journey_customer::kernel::Reply;
 use journey_types::limits::{POSITIONS_TAKEN_MAX, PRODUCERS_MAX, SOURCE_PARTITIONS_MAX};
 use journey_types::{Advance, Taken};
 

@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use journey_customer::Command;
+use journey_customer::kernel::Command;
 use journey_types::{CustomerKey, Timestamp};
 
 use crate::core::limits::{PANIC_TEXT_SIZE_BYTES_MAX, QUARANTINED_COMMANDS_MAX};

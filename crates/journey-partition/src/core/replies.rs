@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_customer::Command;
+use journey_customer::kernel::Command;
 use journey_types::{BatchNumber, CustomerEvent, CustomerKey, Lsn};
 use tracing::Span;
 

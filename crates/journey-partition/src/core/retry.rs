@@ -3,7 +3,8 @@
 
 use std::hash::Hasher as _;
 
-use journey_customer::{CustomerState, Outcome, RetryBudget};
+use journey_customer::kernel::CustomerState;
+use journey_customer::messaging::{Outcome, RetryBudget};
 use journey_types::{Backoff, CustomerKey, EffectKey, Generation, TimeSpan, Timestamp};
 use xxhash_rust::xxh3::Xxh3;
 

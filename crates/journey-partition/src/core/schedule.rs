@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use journey_codec::{Batch, JournalEntry, Turn};
-use journey_customer::Command;
+use journey_customer::kernel::Command;
 use journey_types::{TimeSpan, Timestamp, with_sources};
 
 use crate::core::PartitionCore;

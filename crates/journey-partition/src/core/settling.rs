@@ -3,7 +3,7 @@
 
 use std::time::Instant;
 
-use journey_customer::{Command, Reply};
+use journey_customer::kernel::{Command, Reply};
 use journey_types::{CustomerKey, Lsn, Timestamp};
 
 use crate::body::Body;

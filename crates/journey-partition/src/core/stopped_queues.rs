@@ -4,9 +4,8 @@
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use journey_customer::{
-    Command, CustomerState, DecideContext, Decision, OutboxRow, Outcome, RetryBudget,
-};
+use journey_customer::kernel::{Command, CustomerState, DecideContext, Decision};
+use journey_customer::messaging::{OutboxRow, Outcome, RetryBudget};
 use journey_types::{CustomerId, CustomerKey, Destination, EffectKey, Timestamp, WorkspaceId};
 
 use crate::core::PartitionCore;
@@ -198,7 +197,7 @@ impl PartitionCore {
         };
         // Use the real `decide`, because a test's substitute may have caused the panic.
         let decided = |command: Command| {
-            let decide = || journey_customer::decide(state, &command, &context);
+            let decide = || journey_customer::kernel::decide(state, &command, &context);
             let decided = catch_unwind(AssertUnwindSafe(decide)).ok()?.ok()?;
             (!decided.events.is_empty()).then_some((command, decided))
         };

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use journey_codec::Turn;
-use journey_customer::{Command, CustomerState, Decision};
+use journey_customer::kernel::{Command, CustomerState, Decision};
 use journey_types::Timestamp;
 
 use crate::core::PartitionCore;

@@ -14,7 +14,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use journey_customer::{Command, Wave, is_behind, needs_backfill};
+use journey_customer::kernel::{Command, Wave, is_behind, needs_backfill};
 use journey_model::{Catalog, DocumentKind};
 use journey_types::{CustomerKey, JourneyId, StoredFormat, TimeSpan, Timestamp};
 

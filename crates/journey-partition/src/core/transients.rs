@@ -4,7 +4,7 @@
 
 use std::sync::Arc;
 
-use journey_customer::Command;
+use journey_customer::kernel::Command;
 use journey_types::Timestamp;
 
 use crate::body::Body;

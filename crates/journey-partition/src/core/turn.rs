@@ -4,10 +4,11 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
 use journey_codec::{BatchWriter, Record, Turn};
-use journey_customer::{
-    Command, CustomerState, DecideContext, Decision, Fact, Lookup, Outcome, Rejection, Reply,
-    RowsOfIds, look_up_id,
+use journey_customer::kernel::{
+    Command, CustomerState, DecideContext, Decision, Fact, Rejection, Reply, look_up_id,
 };
+use journey_customer::messaging::Outcome;
+use journey_customer::profile::{Lookup, RowsOfIds};
 use journey_types::{BatchNumber, CustomerKey, SessionId, Timestamp, with_sources};
 use tracing::Span;
 

@@ -8,10 +8,11 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use journey_codec::{BackupMarked, Batch, JournalEntry, Outline, Record, Turn};
-use journey_customer::{
-    ConditionFact, CustomerState, Fact, FactBody, HistoryFact, IdentityFact, IncidentFact,
-    IncidentRef,
-};
+use journey_customer::identity::IdentityFact;
+use journey_customer::journeys::ConditionFact;
+use journey_customer::kernel::{CustomerState, Fact, FactBody};
+use journey_customer::messaging::{IncidentFact, IncidentRef};
+use journey_customer::profile::HistoryFact;
 use journey_types::{
     BatchNumber, CustomerKey, Lsn, Sequence, SessionId, Timestamp, customer_hash, panic_words,
 };
@@ -389,7 +390,7 @@ fn apply_facts(body: &mut Body, turn: &Turn) -> Result<(), PartitionError> {
     body.change(&turn.customer, |state| {
         state.last_sequence = last_before(turn, state.last_sequence);
         for event in &turn.events {
-            journey_customer::apply(state, event);
+            journey_customer::kernel::apply(state, event);
         }
     })
 }

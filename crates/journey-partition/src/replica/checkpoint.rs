@@ -15,7 +15,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use journey_codec::Control;
-use journey_customer::JourneyCounts;
+use journey_customer::reporting::JourneyCounts;
 use journey_storage::Put;
 use journey_types::{Lsn, Slot};
 

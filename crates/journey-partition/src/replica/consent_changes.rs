@@ -2,7 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use journey_customer::{AddressFact, ContactFact, FactBody, IdentityFact};
+use journey_customer::identity::IdentityFact;
+use journey_customer::kernel::FactBody;
+use journey_customer::messaging::{AddressFact, ContactFact};
 use journey_types::CustomerKey;
 
 use super::Replica;

@@ -3,7 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use journey_customer::{Fact, JourneyCounts, ModelKey, Sums};
+use journey_customer::insight::{ModelKey, Sums};
+use journey_customer::kernel::Fact;
+use journey_customer::reporting::JourneyCounts;
 use journey_model::Catalog;
 use journey_types::{CustomerKey, DefinitionVersion, JourneyId, Lsn, StoredFormat};
 

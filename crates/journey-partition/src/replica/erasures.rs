@@ -7,7 +7,8 @@ mod search;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use journey_customer::{CustomerState, Erasure, MergePeriod, RelayBody};
+use journey_customer::identity::{Erasure, MergePeriod};
+use journey_customer::kernel::{CustomerState, RelayBody};
 use journey_model::limits::INACTIVE_FOR_MIN;
 use journey_types::{
     ClusterKey, CustomerId, CustomerKey, Lsn, PartitionId, Sequence, Timestamp, slot_of,

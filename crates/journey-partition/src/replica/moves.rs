@@ -19,7 +19,8 @@ use journey_codec::{
     Arrival, Census, Control, Departure, ExportPosition, Handover, Held, Import, MoveRecord,
     MoveStep, Swept, decode_id_segment,
 };
-use journey_customer::{IdSegment, JourneyCounts};
+use journey_customer::profile::IdSegment;
+use journey_customer::reporting::JourneyCounts;
 use journey_types::{CustomerKey, Lsn, N_SLOTS, SlotRange, slot_of};
 
 pub use self::export::SlotExport;

@@ -9,7 +9,7 @@ use std::iter::Peekable;
 use std::ops::Bound;
 use std::sync::Arc;
 
-use journey_customer::CustomerState;
+use journey_customer::kernel::CustomerState;
 use journey_storage::keys::prefix_bounds;
 use journey_storage::tables::{incident_key, outbox_key};
 use journey_storage::{IndexPlace, Scan, StorageError, Table};

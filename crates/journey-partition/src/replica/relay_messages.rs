@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use journey_codec::decode_id_segment;
-use journey_customer::{RelayBody, RelayMessage};
+use journey_customer::kernel::{RelayBody, RelayMessage};
 use journey_types::CustomerKey;
 
 use super::Replica;

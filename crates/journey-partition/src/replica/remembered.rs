@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use journey_customer::{CustomerState, Timeline, TimelineItem};
+use journey_customer::kernel::CustomerState;
+use journey_customer::reporting::{Timeline, TimelineItem};
 use journey_types::Timestamp;
 
 /// A customer with the timeline segments that are stored separately from its state.

@@ -30,7 +30,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use bytes::Bytes;
 use journey_codec::Control;
-use journey_customer::JourneyCounts;
+use journey_customer::reporting::JourneyCounts;
 use journey_storage::keys::prefix_bounds;
 use journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX;
 use journey_storage::{Engine, MemoryEngine, Put, Row, Scan, StorageError, Table, Tree};

@@ -15,7 +15,7 @@ use std::sync::Arc;
 use std::vec;
 
 use journey_codec::Moves;
-use journey_customer::CustomerState;
+use journey_customer::kernel::CustomerState;
 use journey_types::{CustomerKey, N_SLOTS, Slot, SlotRange};
 
 use super::place::Place;

@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use journey_codec::{Control, Moves};
-use journey_customer::{CustomerState, JourneyCounts};
+use journey_customer::kernel::CustomerState;
+use journey_customer::reporting::JourneyCounts;
 use journey_types::{CatalogRevision, Lsn};
 
 use super::Replica;

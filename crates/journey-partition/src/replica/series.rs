@@ -15,7 +15,8 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use journey_codec::{HashChain, encode_series_day};
-use journey_customer::{Fact, SeriesDay, SeriesUpdate};
+use journey_customer::kernel::Fact;
+use journey_customer::reporting::{SeriesDay, SeriesUpdate};
 use journey_types::report::{REPORT_RETENTION_DEFAULT, UtcDay};
 use journey_types::{JourneyId, Lsn, StoredFormat, Timestamp};
 use xxhash_rust::xxh3::xxh3_128;

@@ -29,7 +29,8 @@ mod wire;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 
-use journey_customer::{CustomerState, SeriesDay};
+use journey_customer::kernel::CustomerState;
+use journey_customer::reporting::SeriesDay;
 use journey_types::{BackupMark, Lsn};
 
 pub use self::check::SnapshotCheck;

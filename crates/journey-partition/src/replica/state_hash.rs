@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use journey_codec::{Control, HashChain, control_hash, counts_hash, state_hash};
-use journey_customer::JourneyCounts;
+use journey_customer::reporting::JourneyCounts;
 use xxhash_rust::xxh3::xxh3_128;
 
 use super::Replica;

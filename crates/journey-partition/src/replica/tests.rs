@@ -14,7 +14,9 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use journey_codec::{Batch, JournalEntry, Record};
-use journey_customer::{EffectFact, Fact, FactBody, ProfileFact};
+use journey_customer::kernel::{Fact, FactBody};
+use journey_customer::messaging::EffectFact;
+use journey_customer::profile::ProfileFact;
 use journey_storage::limits::{
     ENCRYPTED_ROW_OVERHEAD_BYTES, STATE_SEGMENT_SIZE_BYTES, STATE_VALUE_SIZE_BYTES_MAX,
 };
@@ -392,7 +394,7 @@ fn a_state_of_the_leader_is_taken_over_as_it_is_and_held_against_its_facts() {
         })
     };
     let mut decided = replica.customer(&turn.customer).unwrap().unwrap();
-    journey_customer::apply(Arc::make_mut(&mut decided), &turn.events[0]);
+    journey_customer::kernel::apply(Arc::make_mut(&mut decided), &turn.events[0]);
     let entry = DecidedEntry::new(batch(&replica), vec![Body::of(Arc::clone(&decided))]);
     let next = replica.applied().next();
     replica.apply_decided(next, &entry, &Bytes::new()).unwrap();
@@ -403,7 +405,7 @@ fn a_state_of_the_leader_is_taken_over_as_it_is_and_held_against_its_facts() {
     let mut turn = turn.clone();
     turn.events[0].sequence = turn.events[0].sequence.next();
     let mut otherwise = Arc::clone(&decided);
-    journey_customer::apply(Arc::make_mut(&mut otherwise), &turn.events[0]);
+    journey_customer::kernel::apply(Arc::make_mut(&mut otherwise), &turn.events[0]);
     Arc::make_mut(&mut otherwise).profile.lifecycle = None;
     let mut entry = batch(&replica);
     if let JournalEntry::Batch(batch) = &mut entry {

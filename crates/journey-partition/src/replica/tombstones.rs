@@ -11,7 +11,8 @@
 use std::sync::Arc;
 
 use journey_codec::Turn;
-use journey_customer::{CustomerState, Fact, FactBody, IdentityFact, TombstoneData};
+use journey_customer::identity::{IdentityFact, TombstoneData};
+use journey_customer::kernel::{CustomerState, Fact, FactBody};
 use journey_types::{CustomerKey, Lsn, Sequence};
 
 use super::Replica;

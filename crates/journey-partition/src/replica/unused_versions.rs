@@ -14,7 +14,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use journey_customer::JourneyCounts;
+use journey_customer::reporting::JourneyCounts;
 use journey_model::Catalog;
 use journey_types::{CatalogRevision, DefinitionVersion, JourneyId, N_SLOTS, Timestamp};
 

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use journey_customer::CustomerState;
+use journey_customer::kernel::CustomerState;
 use journey_types::{CustomerKey, N_SLOTS, SlotRange, WorkspaceId};
 
 use super::place::Place;

@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use journey_customer::{Command, CustomerState, EffectStatus};
+use journey_customer::kernel::{Command, CustomerState};
+use journey_customer::messaging::EffectStatus;
 use journey_model::Catalog;
 use journey_storage::MemoryEngine;
 use journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX;
@@ -77,7 +78,7 @@ impl PartitionFork {
             Arc::clone(catalog)
         };
         let options = SoloOptions {
-            decide: journey_customer::decide,
+            decide: journey_customer::kernel::decide,
             cluster_key,
             start: self.now().max(replica.lock().control().stamp),
             catalog,

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use journey_customer::{RelayBody, RelayMessage, Reply};
+use journey_customer::kernel::{RelayBody, RelayMessage, Reply};
 use journey_types::CustomerKey;
 
 use super::SoloPartition;

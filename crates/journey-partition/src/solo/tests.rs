@@ -15,7 +15,10 @@ mod usage;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_customer::{Command, EffectFact, FactBody, IngestMode, InstanceFact, Reply, decide};
+use journey_customer::journeys::InstanceFact;
+use journey_customer::kernel::{Command, FactBody, Reply, decide};
+use journey_customer::messaging::EffectFact;
+use journey_customer::profile::IngestMode;
 use journey_model::{Catalog, PublishedDocument, Source, check};
 use journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX;
 use journey_storage::{CrashPoint, MemoryEngine};

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use journey_consensus::SettingKind::FeatureGate;
-use journey_customer::engagement::METRIC_PREFIX;
+use journey_customer::messaging::engagement::METRIC_PREFIX;
 use journey_model::{CheckReport, Diagnostic, HistoryCall, Source};
 use journey_node::archive::summaries_start::SUMMARIES_START;
 use journey_node::node::{Node, within};

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use journey_analysis::audiences::count::check_sendable;
 use journey_analysis::requests::{admitted_workspace, no_journey};
-use journey_customer::CustomerState;
+use journey_customer::kernel::CustomerState;
 use journey_model::{Catalog, EntryTrigger, Plan};
 use journey_node::catalogs;
 use journey_node::convert::customer_key;

@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use journey_analysis::scan::next_batch;
-use journey_customer::{Command, CustomerState, OutboxRow, Reply};
+use journey_customer::kernel::{Command, CustomerState, Reply};
+use journey_customer::messaging::OutboxRow;
 use journey_model::Catalog;
 use journey_node::error::{ServerError, internal};
 use journey_node::node::Node;

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use journey_customer::{Command, TaskAssignment};
+use journey_customer::kernel::{Command, TaskAssignment};
 use journey_node::access::grant::Grant;
 use journey_node::error::ServerError;
 use journey_node::node::Node;

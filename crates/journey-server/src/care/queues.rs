@@ -3,7 +3,8 @@
 
 use journey_analysis::customer::waits::held_by_operation;
 use journey_analysis::requests::admitted_workspace;
-use journey_customer::{CustomerState, EffectStatus, OutboxRow, WorkBody, WorkKind};
+use journey_customer::kernel::CustomerState;
+use journey_customer::messaging::{EffectStatus, OutboxRow, WorkBody, WorkKind};
 use journey_model::{Normaliser, StepKind};
 use journey_node::convert::id_text;
 use journey_node::error::{ServerError, internal};

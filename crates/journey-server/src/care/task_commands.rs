@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use journey_customer::{Command, CustomerState, Outcome, Reply};
+use journey_customer::kernel::{Command, CustomerState, Reply};
+use journey_customer::messaging::Outcome;
 use journey_node::error::ServerError;
 use journey_node::former_incarnation::check_origin;
 use journey_node::node::Node;

@@ -1,7 +1,8 @@
 //! Converts the reply of a contact turn to API messages.
 
-use journey_customer::{
-    ContactReply, Denial, DenialReason, Reservation, ReservationStatus, describe_reason,
+use journey_customer::kernel::describe_reason;
+use journey_customer::messaging::{
+    ContactReply, Denial, DenialReason, Reservation, ReservationStatus,
 };
 use journey_proto::internal::ContactTurnResponse;
 use journey_proto::v1 as wire;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
-use journey_customer::{
+use journey_customer::messaging::{
     ContactAction, ContactCall, EXTERNAL_SENDER_PREFIX, PlannedContact, ReservationId,
 };
 use journey_model::{Catalog, DocumentKind, Policies, SERVICE_PURPOSE};

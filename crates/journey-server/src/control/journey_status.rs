@@ -1,7 +1,7 @@
 //! A journey's control state, number of enrolled customers and effects held by workers.
 
 use journey_analysis::counts::sum_here;
-use journey_customer::EffectStatus;
+use journey_customer::messaging::EffectStatus;
 use journey_model::{Instruction, JourneyControl};
 use journey_node::error::{ServerError, internal};
 use journey_node::limits::CUSTOMERS_READ_AT_ONCE;

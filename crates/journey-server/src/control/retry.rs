@@ -5,7 +5,7 @@ use std::sync::Arc;
 use journey_analysis::counts::sum_here;
 use journey_analysis::requests::published_id;
 use journey_analysis::scan::next_batch;
-use journey_customer::{Command, ParkedInstances, Reply};
+use journey_customer::kernel::{Command, ParkedInstances, Reply};
 use journey_model::Catalog;
 use journey_node::error::{ServerError, internal};
 use journey_node::node::Node;

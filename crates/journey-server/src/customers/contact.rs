@@ -1,6 +1,7 @@
 //! A customer's consent and remaining frequency caps in wire form.
 
-use journey_customer::{ConsentStatus, Contact, CustomerState, cap_uses};
+use journey_customer::kernel::CustomerState;
+use journey_customer::messaging::{ConsentStatus, Contact, cap_uses};
 use journey_model::Catalog;
 use journey_proto::v1 as wire;
 use journey_types::Timestamp;

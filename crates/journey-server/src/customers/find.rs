@@ -10,7 +10,8 @@ use std::sync::Arc;
 
 use futures::future::try_join_all;
 use journey_analysis::requests::admitted_workspace;
-use journey_customer::{Address, ConsentReader, CustomerState};
+use journey_customer::kernel::CustomerState;
+use journey_customer::messaging::{Address, ConsentReader};
 use journey_model::Normaliser;
 use journey_node::error::ServerError;
 use journey_node::node::Node;

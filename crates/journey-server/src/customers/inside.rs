@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use journey_analysis::counts::sum_here;
 use journey_analysis::requests::published_id;
-use journey_customer::{CustomerState, Instance};
+use journey_customer::journeys::Instance;
+use journey_customer::kernel::CustomerState;
 use journey_model::Catalog;
 use journey_node::error::ServerError;
 use journey_partition::PartitionHandle;

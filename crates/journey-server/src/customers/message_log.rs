@@ -3,7 +3,8 @@
 use futures::future::BoxFuture;
 use journey_analysis::customer::explain::messages::{MessageView, statuses};
 use journey_analysis::requests::{admitted_workspace, published_id, selects};
-use journey_customer::{CustomerState, LogEntry, OutboxRow, TrackedMessage};
+use journey_customer::kernel::CustomerState;
+use journey_customer::messaging::{LogEntry, OutboxRow, TrackedMessage};
 use journey_model::{
     Catalog, Composition, DocumentKind, MessageLinks, Rendered, SERVICE_PURPOSE, readable,
 };

@@ -3,7 +3,7 @@
 use std::ops::ControlFlow::{Break, Continue};
 use std::sync::Arc;
 
-use journey_customer::CustomerState;
+use journey_customer::kernel::CustomerState;
 use journey_node::convert::requested_customer;
 use journey_node::error::ServerError;
 use journey_node::router::scope::{RequestScope, peer_request};

@@ -7,8 +7,10 @@ use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use journey_analysis::requests::{admitted_workspace, no_journey};
-use journey_customer::CustomerState;
-use journey_customer::parallel_run::{Comparison, FindingKind, RunRecordKind, TOLERANCE_DEFAULT};
+use journey_customer::kernel::CustomerState;
+use journey_customer::messaging::parallel_run::{
+    Comparison, FindingKind, RunRecordKind, TOLERANCE_DEFAULT,
+};
 use journey_model::{Catalog, ParallelRun, Plan};
 use journey_node::catalogs;
 use journey_node::error::{ServerError, internal};

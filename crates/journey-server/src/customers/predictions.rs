@@ -1,6 +1,7 @@
 //! The churn risk and lifetime value in a customer's profile.
 
-use journey_customer::{CustomerState, Learned};
+use journey_customer::insight::Learned;
+use journey_customer::kernel::CustomerState;
 use journey_model::Catalog;
 use journey_proto::v1 as wire;
 use journey_types::Timestamp;

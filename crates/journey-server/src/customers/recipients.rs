@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use journey_analysis::reports::invalid;
 use journey_analysis::requests::selects;
-use journey_customer::CustomerState;
+use journey_customer::kernel::CustomerState;
 use journey_node::error::ServerError;
 use journey_node::node::Node;
 use journey_proto::v1 as wire;

@@ -4,7 +4,8 @@ use std::sync::OnceLock;
 
 use futures::future::BoxFuture;
 use journey_analysis::requests::{admitted_workspace, compile_condition, unrecorded_history};
-use journey_customer::{ConsentReader, CustomerState};
+use journey_customer::kernel::CustomerState;
+use journey_customer::messaging::ConsentReader;
 use journey_model::{Catalog, Expression, Normaliser};
 use journey_node::error::ServerError;
 use journey_node::node::Node;

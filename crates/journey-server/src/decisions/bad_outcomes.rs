@@ -1,6 +1,6 @@
 //! Reports the signals of bad outcomes.
 
-use journey_customer::{Learned, OutcomeReport};
+use journey_customer::insight::{Learned, OutcomeReport};
 use journey_model::{BAD_OUTCOMES, Catalog};
 use journey_proto::v1 as wire;
 use journey_types::WorkspaceId;

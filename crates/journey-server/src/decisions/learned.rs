@@ -1,7 +1,7 @@
 //! Summarizes the learned models for users.
 
 use journey_analysis::requests::admitted_workspace;
-use journey_customer::Learned;
+use journey_customer::insight::Learned;
 use journey_model::DecisionPoint;
 use journey_node::error::ServerError;
 use journey_node::learned::{gather, models};

@@ -1,6 +1,6 @@
 //! Tests the enrollment result of each customer.
 
-use journey_customer::Rejection;
+use journey_customer::kernel::Rejection;
 use journey_types::{Incarnation, InstanceNumber, Lsn};
 
 use super::*;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_customer::{ConsentAnswer, ConsentScope};
+use journey_customer::messaging::{ConsentAnswer, ConsentScope};
 use journey_node::api_metrics::code_name;
 use journey_node::convert::requested_customer;
 use journey_node::error::ServerError;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use futures::future::join_all;
-use journey_customer::RelayBody;
+use journey_customer::kernel::RelayBody;
 use journey_node::archive::moved;
 use journey_node::error::{ServerError, internal};
 use journey_node::identity::backup_erasure::erase_from_place;

@@ -8,9 +8,10 @@ use std::sync::Arc;
 
 use data_encoding::HEXLOWER;
 use journey_analysis::archive::reading;
-use journey_customer::{
-    Address, Aggregate, ConsentReader, CustomerState, ReservationStatus, TimelineItem,
-};
+use journey_customer::kernel::CustomerState;
+use journey_customer::messaging::{Address, ConsentReader, ReservationStatus};
+use journey_customer::profile::Aggregate;
+use journey_customer::reporting::TimelineItem;
 use journey_model::{Catalog, SERVICE_PURPOSE};
 use journey_node::archive::moved::{n_founded_partitions, refresh_layout};
 use journey_node::error::internal;

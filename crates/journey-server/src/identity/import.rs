@@ -4,9 +4,10 @@ use std::str::FromStr;
 use std::sync::Arc;
 
 use data_encoding::{HEXLOWER, HEXLOWER_PERMISSIVE};
-use journey_customer::{
-    Aggregate, ConsentAnswer, ConsentScope, EventSummary, Interest, RelayBody, Share, Suppression,
-};
+use journey_customer::identity::Share;
+use journey_customer::kernel::RelayBody;
+use journey_customer::messaging::{ConsentAnswer, ConsentScope, Suppression};
+use journey_customer::profile::{Aggregate, EventSummary, Interest};
 use journey_node::convert::requested_customer;
 use journey_node::error::ServerError;
 use journey_node::node::Node;

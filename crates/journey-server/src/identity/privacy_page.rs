@@ -10,7 +10,8 @@ mod view;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_customer::{ALL_JOURNEYS, ConsentReader, CustomerState, OWN_SOURCE};
+use journey_customer::kernel::{CustomerState, OWN_SOURCE};
+use journey_customer::messaging::{ALL_JOURNEYS, ConsentReader};
 use journey_model::Policies;
 use journey_node::api_metrics::code_name;
 use journey_node::error::ServerError;

@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use journey_customer::{CustomerState, DeadLetter, EffectBody, OutboxRow};
+use journey_customer::kernel::CustomerState;
+use journey_customer::messaging::{DeadLetter, EffectBody, OutboxRow};
 use journey_model::{Composition, MessageLinks, Rendered, SERVICE_PURPOSE};
 use journey_node::access::grant::Workspaces;
 use journey_node::convert::{exact_text, id_text};

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::future::Future;
 
-use journey_customer::CustomerState;
+use journey_customer::kernel::CustomerState;
 use journey_node::limits::PAGE_SIZE_BYTES_MAX;
 use journey_node::node::Node;
 use journey_node::paging::{page_size, token_text};

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use journey_customer::{Command, CustomerState, IncidentRef};
+use journey_customer::kernel::{Command, CustomerState};
+use journey_customer::messaging::IncidentRef;
 use journey_node::convert::id_text;
 use journey_node::error::ServerError;
 use journey_node::node::Node;

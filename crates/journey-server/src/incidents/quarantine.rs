@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use journey_customer::{Command, CustomerState, QuarantinedCommand, Reply};
+use journey_customer::kernel::{Command, CustomerState, Reply};
+use journey_customer::messaging::QuarantinedCommand;
 use journey_node::convert::{exact_text, id_text, requested_customer};
 use journey_node::error::ServerError;
 use journey_node::limits::FORWARD_ANSWER_SIZE_BYTES_MAX;

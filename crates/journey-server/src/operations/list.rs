@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use journey_customer::OperationCounts;
+use journey_customer::journeys::OperationCounts;
 use journey_model::{Catalog, DocumentKind, Operation};
 use journey_node::access::grant::Workspaces;
 use journey_node::error::ServerError;

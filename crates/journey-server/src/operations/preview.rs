@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use journey_analysis::scan::next_batch;
-use journey_customer::{Command, CustomerState, OperationCounts};
+use journey_customer::journeys::OperationCounts;
+use journey_customer::kernel::{Command, CustomerState};
 use journey_model::{Catalog, Operation, OperationDraft, Verb};
 use journey_node::catalogs;
 use journey_node::error::{ServerError, internal};

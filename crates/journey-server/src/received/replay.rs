@@ -6,7 +6,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use journey_customer::browser::protected_trait;
+use journey_customer::kernel::browser::protected_trait;
 use journey_model::Catalog;
 use journey_node::error::ServerError;
 use journey_node::ingest::ingest;

@@ -3,8 +3,9 @@
 use std::collections::BTreeSet;
 
 use futures::{StreamExt as _, TryStreamExt as _, stream};
-use journey_customer::{
-    Address, AddressChange, AddressRequest, AddressSuppression, RelayBody, SuppressionReason,
+use journey_customer::kernel::RelayBody;
+use journey_customer::messaging::{
+    Address, AddressChange, AddressRequest, AddressSuppression, SuppressionReason,
 };
 use journey_model::{Catalog, Policies};
 use journey_node::node::Node;

@@ -1,6 +1,6 @@
 //! Selects the suppressions that a list shows or a removal removes.
 
-use journey_customer::{AddressSuppression, SuppressionReason};
+use journey_customer::messaging::{AddressSuppression, SuppressionReason};
 use journey_node::error::ServerError;
 use journey_proto::v1 as wire;
 use journey_types::{Channel, Timestamp, WorkspaceId};

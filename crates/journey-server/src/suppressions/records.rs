@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use journey_customer::{Address, AddressSuppression, CustomerState, SuppressionReason};
+use journey_customer::kernel::CustomerState;
+use journey_customer::messaging::{Address, AddressSuppression, SuppressionReason};
 use journey_node::error::ServerError;
 use journey_node::node::Node;
 use journey_proto::v1 as wire;

@@ -1,7 +1,8 @@
 //! Removes the suppressions of addresses that match a filter.
 
 use futures::{StreamExt as _, TryStreamExt as _, stream};
-use journey_customer::{AddressChange, AddressRequest, AddressSuppression, RelayBody};
+use journey_customer::kernel::RelayBody;
+use journey_customer::messaging::{AddressChange, AddressRequest, AddressSuppression};
 use journey_node::node::Node;
 use journey_proto::v1 as wire;
 use tonic::Status;

@@ -1,6 +1,6 @@
 //! Resolves a message token: token ─► address record or slot ─► customer ─► effect id.
 
-use journey_customer::CustomerState;
+use journey_customer::kernel::CustomerState;
 use journey_node::error::{ServerError, internal};
 use journey_node::node::Node;
 use journey_node::router::route::Routed;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_customer::SendRequest;
+use journey_customer::messaging::SendRequest;
 use journey_model::SERVICE_PURPOSE;
 use journey_node::error::ServerError;
 use journey_node::ingest::batch::checked;

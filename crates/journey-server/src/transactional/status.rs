@@ -4,7 +4,8 @@ use std::fmt;
 
 use journey_analysis::customer::explain::messages::MessageView;
 use journey_analysis::requests::admitted_workspace;
-use journey_customer::{CustomerState, TrackedMessage, describe_reason};
+use journey_customer::kernel::{CustomerState, describe_reason};
+use journey_customer::messaging::TrackedMessage;
 use journey_node::error::ServerError;
 use journey_node::node::Node;
 use journey_node::router::scope::RequestScope;

@@ -1,6 +1,7 @@
 //! Lets a worker confirm that a dispatch is still valid before acting on it.
 
-use journey_customer::{CustomerState, EffectStatus};
+use journey_customer::kernel::CustomerState;
+use journey_customer::messaging::EffectStatus;
 use journey_node::error::ServerError;
 use journey_node::node::Node;
 use journey_node::router::route::Routed;

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use journey_customer::EffectStatus;
+use journey_customer::messaging::EffectStatus;
 use journey_node::workers::attempt::Attempt;
 use journey_partition::{Dispatch, WorkerCredit};
 use journey_types::{TimeSpan, Timestamp};

@@ -1,6 +1,6 @@
 //! A dispatch in the wire form.
 
-use journey_customer::{EffectBody, EffectStatus};
+use journey_customer::messaging::{EffectBody, EffectStatus};
 use journey_node::convert::exact_text;
 use journey_node::node::Node;
 use journey_node::outgoing::OutgoingMessage;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Instant;
 
-use journey_customer::OutboxRow;
+use journey_customer::messaging::OutboxRow;
 use journey_node::node::Node;
 use journey_node::outgoing::ATTACHMENTS_LOAD_MAX;
 use journey_node::workers::unsent::Unsent;

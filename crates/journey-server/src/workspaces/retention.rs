@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use journey_analysis::scan::next_batch;
-use journey_customer::{Expiry, UnfinishedWork};
+use journey_customer::identity::{Expiry, UnfinishedWork};
 use journey_node::error::{ServerError, internal};
 use journey_node::node::Node;
 use journey_node::paging::{

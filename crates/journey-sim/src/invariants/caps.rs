@@ -4,7 +4,8 @@
 
 use std::collections::BTreeMap;
 
-use journey_customer::{EffectFact, FactBody, Outcome};
+use journey_customer::kernel::FactBody;
+use journey_customer::messaging::{EffectFact, Outcome};
 use journey_types::TimeSpan;
 
 use super::carried::{Carried, OnSplit};

@@ -3,7 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use journey_customer::{FactBody, IdentityChange, IdentityFact, RelayBody};
+use journey_customer::identity::{IdentityChange, IdentityFact};
+use journey_customer::kernel::{FactBody, RelayBody};
 use journey_types::{CustomerId, CustomerKey};
 
 use crate::oracle::Journaled;

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use journey_customer::{EffectFact, Outcome};
+use journey_customer::messaging::{EffectFact, Outcome};
 use journey_types::Timestamp;
 
 use crate::oracle::Oracle;

@@ -1,6 +1,7 @@
 //! No message is dispatched after an opt-out, or without an opt-in if its purpose requires one.
 
-use journey_customer::{Fact, FactBody, HistoryFact};
+use journey_customer::kernel::{Fact, FactBody};
+use journey_customer::profile::HistoryFact;
 use journey_types::{Timestamp, Value};
 
 use super::carried::{Carried, OnSplit};

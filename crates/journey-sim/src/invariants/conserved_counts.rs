@@ -3,7 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use journey_customer::{CustomerState, FactBody, InstanceFact, JourneyCounts};
+use journey_customer::journeys::InstanceFact;
+use journey_customer::kernel::{CustomerState, FactBody};
+use journey_customer::reporting::JourneyCounts;
 
 use super::erased::tombstones;
 use crate::oracle::Oracle;

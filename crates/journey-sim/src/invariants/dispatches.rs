@@ -8,7 +8,8 @@
 
 use std::fmt;
 
-use journey_customer::{EffectFact, FactBody, OutboxRow};
+use journey_customer::kernel::FactBody;
+use journey_customer::messaging::{EffectFact, OutboxRow};
 use journey_types::Timestamp;
 
 use crate::oracle::{EffectId, Journaled, Oracle};

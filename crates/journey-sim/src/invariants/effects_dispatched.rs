@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use journey_customer::EffectFact;
+use journey_customer::messaging::EffectFact;
 
 use crate::oracle::Oracle;
 use crate::world::World;

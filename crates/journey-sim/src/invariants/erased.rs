@@ -4,7 +4,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use journey_customer::{EffectFact, FactBody, HistoryFact, IdentityFact, InstanceFact};
+use journey_customer::identity::IdentityFact;
+use journey_customer::journeys::InstanceFact;
+use journey_customer::kernel::FactBody;
+use journey_customer::messaging::EffectFact;
+use journey_customer::profile::HistoryFact;
 use journey_partition::SharedReplica;
 use journey_storage::{Scan, Table};
 use journey_types::CustomerKey;

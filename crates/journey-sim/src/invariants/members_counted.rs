@@ -3,7 +3,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use journey_customer::{EntrySource, FactBody, InstanceFact};
+use journey_customer::journeys::{EntrySource, InstanceFact};
+use journey_customer::kernel::FactBody;
 use journey_types::ConditionId;
 
 use crate::oracle::Oracle;

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use journey_customer::{FactBody, TurnFact};
+use journey_customer::kernel::{FactBody, TurnFact};
 
 use crate::options::CLUSTER_KEY;
 use crate::oracle::{Oracle, RangeSnapshot};

@@ -3,7 +3,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use journey_customer::{EffectFact, EntryFact, EntrySource, FactBody, IdentityFact, InstanceFact};
+use journey_customer::identity::IdentityFact;
+use journey_customer::journeys::{EntryFact, EntrySource, InstanceFact};
+use journey_customer::kernel::FactBody;
+use journey_customer::messaging::EffectFact;
 use journey_model::Operation;
 use journey_types::{CustomerKey, JourneyId};
 

@@ -3,7 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use journey_customer::{FactBody, HistoryFact};
+use journey_customer::kernel::FactBody;
+use journey_customer::profile::HistoryFact;
 
 use crate::oracle::Oracle;
 use crate::traffic::ORDERED_SOURCE;

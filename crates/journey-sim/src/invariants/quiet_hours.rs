@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use journey_customer::{FactBody, IdentityFact, ProfileFact};
+use journey_customer::identity::IdentityFact;
+use journey_customer::kernel::FactBody;
+use journey_customer::profile::ProfileFact;
 use journey_types::Value;
 
 use super::dispatches::Dispatch;

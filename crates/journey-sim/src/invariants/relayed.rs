@@ -3,7 +3,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use journey_customer::{FactBody, IdentityFact, RelayBody};
+use journey_customer::identity::IdentityFact;
+use journey_customer::kernel::{FactBody, RelayBody};
 use journey_types::Fingerprint;
 
 use crate::options::CLUSTER_KEY;

@@ -4,7 +4,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use journey_customer::{AddressFact, FactBody, HistoryFact, IdentityFact};
+use journey_customer::identity::IdentityFact;
+use journey_customer::kernel::FactBody;
+use journey_customer::messaging::AddressFact;
+use journey_customer::profile::HistoryFact;
 use journey_types::Value;
 
 use super::dispatches::Dispatch;

@@ -3,7 +3,9 @@
 
 use std::collections::BTreeMap;
 
-use journey_customer::{ArmedTimers, FactBody, IdentityFact, InstanceFact, TimerKind};
+use journey_customer::identity::IdentityFact;
+use journey_customer::journeys::{ArmedTimers, InstanceFact, TimerKind};
+use journey_customer::kernel::FactBody;
 use journey_types::{InstanceNumber, Timestamp};
 
 use crate::oracle::{Journaled, Oracle};

@@ -2,7 +2,8 @@
 //! created and erased customers add up over the cluster.
 
 use journey_codec::Held;
-use journey_customer::{FactBody, IdentityFact};
+use journey_customer::identity::IdentityFact;
+use journey_customer::kernel::FactBody;
 
 use crate::oracle::Oracle;
 use crate::world::World;

@@ -1,6 +1,6 @@
 //! Checks every response and dispatch against the applied state at the moment when it is sent.
 
-use journey_customer::{Command, Rejection, RelayBody, Reply};
+use journey_customer::kernel::{Command, Rejection, RelayBody, Reply};
 use journey_partition::{Answer, Dispatch, Refusal, TicketId};
 use journey_types::CustomerKey;
 

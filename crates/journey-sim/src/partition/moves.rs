@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use journey_codec::{JournalEntry, MoveStep, Record, state_hash};
-use journey_customer::CustomerState;
+use journey_customer::kernel::CustomerState;
 use journey_partition::{CustomerScan, Input, Refusal, TicketId};
 use journey_types::CustomerKey;
 

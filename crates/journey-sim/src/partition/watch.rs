@@ -4,7 +4,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use journey_codec::{JournalEntry, Record};
-use journey_customer::{EffectFact, Fact, FactBody, InstanceFact, TurnFact};
+use journey_customer::journeys::InstanceFact;
+use journey_customer::kernel::{Fact, FactBody, TurnFact};
+use journey_customer::messaging::EffectFact;
 use journey_partition::ProposalId;
 use journey_partition::core::limits::{DISPATCH_AFTER_TURN_MAX, TIMER_FIRES_PER_BATCH_MAX};
 use journey_types::{CustomerKey, EffectKey, Timestamp};

@@ -5,7 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use journey_customer::{Command, IngestMode};
+use journey_customer::kernel::Command;
+use journey_customer::profile::IngestMode;
 use journey_node::local_partitions::LocalPartition;
 use journey_partition::{Answer, PartitionError};
 use journey_types::{CustomerEvent, CustomerKey, PartitionId, TimeSpan};

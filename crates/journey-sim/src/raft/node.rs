@@ -7,7 +7,8 @@ use journey_archive::Archives;
 use journey_consensus::{
     Consensus, ConsensusOptions, GroupId, LogStorage, PeerAddress, ReplicaDirectory, ReplicaId,
 };
-use journey_customer::{DeliverySettings, decide};
+use journey_customer::kernel::decide;
+use journey_customer::messaging::DeliverySettings;
 use journey_membership::partition_leadership::PartitionLeadership;
 use journey_node::job::Job as _;
 use journey_node::local_partitions::{LocalPartition, LocalPartitionOptions, LocalPartitions};

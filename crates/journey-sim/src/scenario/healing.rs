@@ -1,6 +1,6 @@
 //! The liveness phase: the faults stop, and time runs until the cluster has nothing left to do.
 
-use journey_customer::Command;
+use journey_customer::kernel::Command;
 use journey_partition::Input;
 use journey_types::{TimeSpan, Timestamp};
 

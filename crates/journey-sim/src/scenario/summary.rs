@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use journey_customer::{
-    AddressFact, ContactFact, CustomerState, EffectFact, FactBody, HistoryFact, IdentityChange,
-    IdentityFact, InstanceFact, Outcome, RelayBody,
-};
+use journey_customer::identity::{IdentityChange, IdentityFact};
+use journey_customer::journeys::InstanceFact;
+use journey_customer::kernel::{CustomerState, FactBody, RelayBody};
+use journey_customer::messaging::{AddressFact, ContactFact, EffectFact, Outcome};
+use journey_customer::profile::HistoryFact;
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::catalog::{DISTANT_JOURNEY, LAUNCHED_JOURNEY};

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use journey_customer::IngestMode;
+use journey_customer::profile::IngestMode;
 use journey_node::error::internal;
 use journey_node::node::Node;
 use journey_node::router::scope::RequestScope;

@@ -4,7 +4,7 @@
 
 use std::sync::Arc;
 
-use journey_customer::IngestMode;
+use journey_customer::profile::IngestMode;
 use journey_discovery::limits::EXAMPLES_MAX;
 use journey_discovery::{Conformance, LivedQuestion, LivedTotals, Selection, Survey};
 use journey_dry_run::{

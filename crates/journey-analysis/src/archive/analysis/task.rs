@@ -2,7 +2,7 @@
 //!
 //! Any of them can return `UNIMPLEMENTED`, which makes the client run the analysis itself.
 
-use journey_customer::IngestMode;
+use journey_customer::profile::IngestMode;
 use journey_discovery::Survey;
 use journey_partition::IsOver;
 use journey_types::{CustomerEvent, Timestamp};

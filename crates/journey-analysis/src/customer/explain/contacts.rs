@@ -1,8 +1,8 @@
 //! Explains the contacts of external tools: the stored reservations, and the denials in the timeline.
 
-use journey_customer::{
-    CustomerState, Reservation, ReservationStatus, TimelineItem, describe_reason,
-};
+use journey_customer::kernel::{CustomerState, describe_reason};
+use journey_customer::messaging::{Reservation, ReservationStatus};
+use journey_customer::reporting::TimelineItem;
 
 use super::instant;
 

@@ -1,6 +1,8 @@
 //! Explains a journey's triggers and whether the customer has met them.
 
-use journey_customer::{SkipReason, TimelineItem, TriggerCondition};
+use journey_customer::journeys::TriggerCondition;
+use journey_customer::kernel::SkipReason;
+use journey_customer::reporting::TimelineItem;
 use journey_model::{Again, EntryRule, EntryTrigger, Plan};
 use journey_types::EventName;
 

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use journey_customer::{
-    CustomerState, Digest, EffectStatus, OutboxRow, TimelineItem, TrackedMessage, describe_reason,
-};
+use journey_customer::kernel::{CustomerState, describe_reason};
+use journey_customer::messaging::{Digest, EffectStatus, OutboxRow, TrackedMessage};
+use journey_customer::reporting::TimelineItem;
 use journey_model::Catalog;
 use journey_proto::v1 as wire;
 use journey_proto::v1::customer_message::Wait;

@@ -1,6 +1,7 @@
 //! Explains a running instance's current step, waits, deadlines and next steps.
 
-use journey_customer::{EntrySource, Instance, TimerKind, describe_reason};
+use journey_customer::journeys::{EntrySource, Instance, TimerKind};
+use journey_customer::kernel::describe_reason;
 use journey_model::{Plan, Step, StepKind, Target, WaitTrigger};
 use journey_types::Timestamp;
 

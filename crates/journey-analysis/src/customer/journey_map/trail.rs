@@ -6,7 +6,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use journey_customer::{Instance, TimelineItem};
+use journey_customer::journeys::Instance;
+use journey_customer::reporting::TimelineItem;
 use journey_model::{Plan, Step, StepKind};
 use journey_types::{Sequence, Timestamp};
 

@@ -8,7 +8,9 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use journey_codec::{Batch, JournalEntry, Record, SessionOpened, Turn};
-use journey_customer::{CustomerState, Fact, FactBody, HistoryFact, IdentityFact, IngestMode};
+use journey_customer::identity::IdentityFact;
+use journey_customer::kernel::{CustomerState, Fact, FactBody};
+use journey_customer::profile::{HistoryFact, IngestMode};
 use journey_partition::{ArchiveSink as _, Replica, ReplicaOptions, Shredding};
 use journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX;
 use journey_storage::{EncryptionKeys, Engine as _, MemoryEngine};

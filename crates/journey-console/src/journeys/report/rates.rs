@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use journey_client::broadcast::WHOLE_RANGE;
 use journey_client::wire;
-use journey_customer::engagement::{CLICKED, OPENED};
+use journey_customer::messaging::engagement::{CLICKED, OPENED};
 use journey_model::{Catalog, DocumentKind};
 use journey_types::ChannelKind;
 use journey_types::report::{Dimension, Interval, Metric, Report};

@@ -1,6 +1,6 @@
 //! The customers behind a number of a report, to export or to save as a segment.
 
-use journey_customer::engagement::METRIC_PREFIX;
+use journey_customer::messaging::engagement::METRIC_PREFIX;
 use journey_types::report::{Dimension, Metric};
 use maud::{Markup, html};
 

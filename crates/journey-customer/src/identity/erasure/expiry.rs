@@ -8,7 +8,7 @@ use journey_types::Timestamp;
 use crate::kernel::CustomerState;
 use crate::messaging::{Contact, Incidents, Suppression};
 
-/// The result of [`crate::Command::Expire`] for a customer who matches a retention rule.
+/// The result of [`crate::kernel::Command::Expire`] for a customer who matches a retention rule.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Expiry {
     /// The name of the first matching rule.

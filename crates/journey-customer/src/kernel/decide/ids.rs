@@ -10,7 +10,7 @@ use crate::profile::Lookup;
 
 /// Returns the command's id and its lookup result, or `None` if the command has no id or all ids
 /// are in memory. The caller reads the stored rows if needed and passes the result in
-/// [`crate::DecideContext::rows_of_ids`].
+/// [`crate::kernel::DecideContext::rows_of_ids`].
 #[must_use]
 pub fn look_up_id(
     state: &CustomerState,

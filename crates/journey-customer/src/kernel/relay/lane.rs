@@ -61,7 +61,8 @@ mod tests {
     use journey_types::{ClusterKey, CustomerId, WorkspaceId};
 
     use super::*;
-    use crate::{Address, AddressRequest, RelayMessage};
+    use crate::kernel::RelayMessage;
+    use crate::messaging::{Address, AddressRequest};
 
     fn to_address(change: AddressChange) -> RelayBody {
         let workspace = WorkspaceId::new("default").unwrap();

@@ -106,9 +106,9 @@ impl Measure for AddressStatus {
 /// A part of the bytes of one message's attachments.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct AttachmentChunk {
-    /// As [`crate::Envelope::upload`].
+    /// As [`crate::messaging::Envelope::upload`].
     pub upload: Fingerprint,
-    /// The position in [`crate::Envelope::chunks`].
+    /// The position in [`crate::messaging::Envelope::chunks`].
     pub index: u32,
     /// When the chunk is deleted if no customer has released it, as after a failed call.
     pub expires_at: Timestamp,

@@ -114,7 +114,7 @@ impl From<DenialReason> for Denial {
 }
 
 impl DenialReason {
-    /// The stored reason code, which [`crate::describe_reason`] describes.
+    /// The stored reason code, which [`crate::kernel::describe_reason`] describes.
     #[must_use]
     pub fn code(&self) -> String {
         let code = match self {

@@ -110,7 +110,7 @@ fn a_new_address_is_used_again() {
     let suppresses = |address: Option<&str>| {
         contact.suppresses(
             resolved(&channel("email")),
-            address.and_then(crate::Address::new).as_ref(),
+            address.and_then(crate::messaging::Address::new).as_ref(),
         )
     };
     assert!(suppresses(Some("old@shop.example")));

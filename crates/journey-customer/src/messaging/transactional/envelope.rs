@@ -43,7 +43,7 @@ pub struct NamedRecipient {
     pub address: String,
     /// The id of the address.
     pub id: AddressId,
-    /// The other records that can restrict a phone number. See [`crate::Address::ids`].
+    /// The other records that can restrict a phone number. See [`crate::messaging::Address::ids`].
     pub spellings: Vec<AddressId>,
     /// Whether it was the customer's own address on the channel at the time of the call.
     pub is_own: bool,

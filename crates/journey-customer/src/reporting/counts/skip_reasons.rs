@@ -251,7 +251,7 @@ pub struct SkipReasonLine<'c> {
     pub code: &'static str,
     /// The human-readable description.
     pub text: String,
-    /// The recorded cause; see [`crate::SkipReason::detail`].
+    /// The recorded cause; see [`crate::kernel::SkipReason::detail`].
     pub detail: &'c str,
     /// The number of occurrences.
     pub n: u64,

@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use super::people::People;
-use crate::{Command, OutboxRow, Rejection, Reply, TaskAssignment};
+use crate::kernel::{Command, Rejection, Reply, TaskAssignment};
+use crate::messaging::OutboxRow;
 
 const CARE: &str = "
 journey: help

@@ -150,7 +150,8 @@ fn recent_events_are_bounded_and_frequent_ones_are_evicted_first() {
 
 #[test]
 fn events_are_kept_only_with_a_listener_and_an_identity_document() {
-    let is_unused = |people: &People| *people.states["a"].identity == crate::Identity::default();
+    let is_unused =
+        |people: &People| *people.states["a"].identity == crate::identity::Identity::default();
     assert!(is_unused(&after("a cart; a seen")));
     assert!(is_unused(&People::after(CART, "a paid")));
 }

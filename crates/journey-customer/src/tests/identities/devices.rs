@@ -5,8 +5,9 @@ use std::collections::BTreeMap;
 use journey_types::{TimeSpan, Value};
 
 use super::people::People;
+use crate::kernel::{Command, Rejection, Reply};
 use crate::messaging::DEVICES_MAX;
-use crate::{Command, IngestMode, Rejection, Reply};
+use crate::profile::IngestMode;
 
 const POLICY: &str = "
 policy: house
@@ -138,14 +139,14 @@ fn a_message_waits_until_the_owner_of_a_new_device_is_known() {
     let people = after("a device_registered token=t; a news");
     let mut state = people.states["a"].clone();
     let id = *state.contact.devices.keys().next().unwrap();
-    let request = crate::AddressRequest {
+    let request = crate::messaging::AddressRequest {
         id,
         workspace: state.key.workspace.clone(),
         address: None,
-        change: crate::AddressChange::RegisterDevice { at: people.now },
+        change: crate::messaging::AddressChange::RegisterDevice { at: people.now },
     };
-    let body = crate::RelayBody::ToAddress(Box::new(request));
-    let open = crate::RelayMessage::request(&id.record_key().customer, body);
+    let body = crate::kernel::RelayBody::ToAddress(Box::new(request));
+    let open = crate::kernel::RelayMessage::request(&id.record_key().customer, body);
     assert_eq!(state.offerable_effects(|_| false).count(), 1);
     state.identity.outgoing.push_back(open.into());
     assert_eq!(state.offerable_effects(|_| false).count(), 0);

@@ -2,7 +2,7 @@
 
 use super::erasures::expect_nowhere;
 use super::people::People;
-use crate::Command;
+use crate::kernel::Command;
 use crate::tests::script::World;
 
 const JOURNEYS: &str = "

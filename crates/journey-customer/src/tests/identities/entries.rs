@@ -5,8 +5,8 @@ use std::sync::Arc;
 use journey_model::{Instruction, JourneyControl};
 
 use super::people::People;
+use crate::kernel::{Command, Reply};
 use crate::tests::schedule_timers::journey;
-use crate::{Command, Reply};
 
 const UPSELL: &str = r#"
 identity: house

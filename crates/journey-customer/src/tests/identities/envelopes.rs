@@ -8,12 +8,15 @@ use journey_types::{
 
 use super::people::{KEY, People};
 use crate::kernel::limits::FORMER_ADDRESSES_MAX;
-use crate::tests::transactional::{DOCUMENTS, attempts, reset};
-use crate::{
-    Address, AddressChange, AddressRequest, AttachmentChunk, AttachmentInfo, Command,
-    CustomerState, IngestMode, NamedRecipient, OutboxRow, Outcome, Rejection, RelayBody,
-    RelayMessage, Reply, SendRejection, SendRequest,
+use crate::kernel::{
+    Command, CustomerState, Rejection, RelayBody, RelayMessage, Reply, SendRejection,
 };
+use crate::messaging::{
+    Address, AddressChange, AddressRequest, AttachmentChunk, AttachmentInfo, NamedRecipient,
+    OutboxRow, Outcome, SendRequest,
+};
+use crate::profile::IngestMode;
+use crate::tests::transactional::{DOCUMENTS, attempts, reset};
 
 const MAIL: &str = "---\npolicy: mail\nchannels: { email: { suppress_on: [bounced] } }";
 

@@ -8,7 +8,8 @@ use journey_types::{CatalogRevision, Sequence, TimeSpan};
 
 use super::people::{KEY, People};
 use super::{SHOP, all};
-use crate::{Command, CustomerState, EarlierEvents, Reply};
+use crate::kernel::{Command, CustomerState, Reply};
+use crate::profile::EarlierEvents;
 
 /// The whole state as text, including the segments of its timeline.
 fn text_of(state: &CustomerState) -> String {
@@ -99,7 +100,7 @@ fn erasing_either_customer_redacts_ids_and_messages_of_the_other() {
             };
             let reply = people.command("z", &claim).unwrap();
             if matches!(reply, Reply::Claimed { .. }) {
-                let (generation, outcome) = (row.generation, crate::Outcome::Sent);
+                let (generation, outcome) = (row.generation, crate::messaging::Outcome::Sent);
                 let settle = Command::Settle {
                     generation,
                     effect,

@@ -7,8 +7,9 @@ use journey_types::{TimeSpan, WorkspaceId};
 
 use super::people::People;
 use super::{SHOP, all};
+use crate::identity::{TombstoneData, UnfinishedWork};
+use crate::kernel::{Command, Rejection, Reply};
 use crate::tests::script::World;
-use crate::{Command, Rejection, Reply, TombstoneData, UnfinishedWork};
 
 const RULES: &str = "
 ---

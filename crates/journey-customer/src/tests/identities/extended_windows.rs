@@ -7,7 +7,8 @@ use journey_model::Catalog;
 use journey_types::{CustomerEvent, Sequence};
 
 use super::people::People;
-use crate::{Command, EarlierEvents};
+use crate::kernel::Command;
+use crate::profile::EarlierEvents;
 
 /// The events that each customer has accepted, the newest first.
 type Archive = BTreeMap<&'static str, Vec<(Sequence, CustomerEvent)>>;

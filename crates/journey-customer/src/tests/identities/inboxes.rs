@@ -4,8 +4,9 @@ use journey_types::TimeSpan;
 
 use super::erasures::expect_nowhere;
 use super::people::People;
+use crate::kernel::Command;
+use crate::messaging::Outcome;
 use crate::messaging::inbox::MESSAGES_MAX;
-use crate::{Command, Outcome};
 
 const GREETING: &str = r#"
 policy: house

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::people::People;
-use crate::ModelKey;
+use crate::insight::ModelKey;
 use crate::tests::purchases::POLICY;
 use crate::tests::text_scoring::{SCORER, answer};
 

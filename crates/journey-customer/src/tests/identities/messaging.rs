@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use super::people::People;
+use crate::kernel::{Command, Rejection, Reply, SendRejection};
 use crate::tests::parallel_runs::{REST, WELCOME, queued};
 use crate::tests::reservations::{command, summary};
 use crate::tests::transactional::{DOCUMENTS, attempts, reset};
-use crate::{Command, Rejection, Reply, SendRejection};
 
 const HOUSE: &str = "
 policy: house
@@ -59,7 +59,7 @@ fn after_a_split_both_sides_hold_the_place_and_a_second_merge_counts_it_once() {
     assert_eq!(people.states["b"].contact.open_reservations().count(), 1);
     assert_eq!(call(&mut people, "a", "a", "confirm 1"), "confirmed");
     people.script("a merge b");
-    let uses = crate::cap_uses(&people.states["b"], &people.catalog, people.now);
+    let uses = crate::messaging::cap_uses(&people.states["b"], &people.catalog, people.now);
     assert_eq!((uses[0].n_used, uses[0].n_reserved), (1, 0));
 }
 
@@ -148,7 +148,7 @@ fn an_email_identifier_opts_out_its_address_long_after_a_merge() {
 
 #[test]
 fn the_privacy_page_does_not_opt_out_an_address_that_another_customer_has() {
-    for (source, n_queued) in [("app", 0), (crate::OWN_SOURCE, 1)] {
+    for (source, n_queued) in [("app", 0), (crate::kernel::OWN_SOURCE, 1)] {
         let mut people = with_queued_message("a identify email=old@example.org");
         people.script(&format!("a unsubscribed @source={source}"));
         assert_eq!(people.states["c"].outbox.len(), n_queued, "{source}");

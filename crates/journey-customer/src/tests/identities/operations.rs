@@ -1,7 +1,7 @@
 //! Bulk operations and their reverts together with merges and erasures.
 
 use super::people::People;
-use crate::Command;
+use crate::kernel::Command;
 use crate::tests::operations::HELP;
 use crate::tests::reverts::WITH_FALLBACKS;
 use crate::tests::script::World;

@@ -10,12 +10,15 @@ use journey_types::{
     WorkspaceId,
 };
 
+use crate::kernel::{
+    CanaryPlaces, Command, CustomerState, DecideContext, ExpectedValues, Rejection, RelayBody,
+    RelayMessage, Reply, apply, decide,
+};
+use crate::messaging::DeliverySettings;
+use crate::profile::{IngestMode, RowsOfIds};
+use crate::reporting::JourneyCounts;
 use crate::tests::records::Records;
 use crate::tests::script::{World, read_value};
-use crate::{
-    CanaryPlaces, Command, CustomerState, DecideContext, DeliverySettings, ExpectedValues,
-    IngestMode, JourneyCounts, Rejection, RelayBody, RelayMessage, Reply, RowsOfIds, apply, decide,
-};
 
 #[derive(Clone)]
 pub(super) struct People {
@@ -129,8 +132,8 @@ impl People {
             waves: &[],
             expected_values: &ExpectedValues::default(),
             canary_places: &CanaryPlaces::default(),
-            dwell_norms: &crate::DwellTimes::default(),
-            learned: &crate::Learned::default(),
+            dwell_norms: &crate::insight::DwellTimes::default(),
+            learned: &crate::insight::Learned::default(),
             stored_format: StoredFormat::NEWEST,
             restore: Default::default(),
             former_incarnations: &[],

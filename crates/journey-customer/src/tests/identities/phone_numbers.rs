@@ -5,11 +5,12 @@ use std::sync::Arc;
 use journey_types::{AddressId, ChannelKind, WorkspaceId};
 
 use super::people::{KEY, People};
-use crate::tests::script::World;
-use crate::{
-    Address, AddressChange, AddressRecord, AddressRequest, AddressSuppression, CustomerState,
-    RelayBody, RelayMessage, Restrictions, SuppressionReason,
+use crate::kernel::{CustomerState, RelayBody, RelayMessage};
+use crate::messaging::{
+    Address, AddressChange, AddressRecord, AddressRequest, AddressSuppression, Restrictions,
+    SuppressionReason,
 };
+use crate::tests::script::World;
 
 const SHOP: &str = "
 policy: house

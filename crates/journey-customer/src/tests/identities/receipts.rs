@@ -5,8 +5,9 @@ use std::sync::Arc;
 use journey_types::{EffectKey, Generation, TimeSpan};
 
 use super::people::People;
+use crate::kernel::{Command, Reply};
+use crate::messaging::Outcome;
 use crate::tests::transactional::{DOCUMENTS, attempts, reset};
-use crate::{Command, Outcome, Reply};
 
 const ADDRESSES: &str = "a identify email=a@home.example phone='+4915112345678'; b seen";
 

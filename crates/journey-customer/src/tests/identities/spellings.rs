@@ -5,7 +5,8 @@ use std::sync::Arc;
 use super::erasures::expect_nowhere;
 use super::people::People;
 use super::{SHOP, all};
-use crate::{Command, Enrollment};
+use crate::journeys::Enrollment;
+use crate::kernel::Command;
 
 fn after(script: &str) -> People {
     let yaml = SHOP

@@ -6,7 +6,9 @@ use std::sync::Arc;
 use journey_types::{EffectKey, Generation, TimeSpan};
 
 use super::people::People;
-use crate::{Command, Enrollment, Outcome, Reply};
+use crate::journeys::Enrollment;
+use crate::kernel::{Command, Reply};
+use crate::messaging::Outcome;
 
 const TIPS: &str = "
 policy: house

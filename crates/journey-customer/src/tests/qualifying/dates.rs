@@ -3,8 +3,9 @@
 use journey_model::{Catalog, Source, check};
 
 use super::{after, by_condition, outcomes, resting};
+use crate::journeys::InstanceFact;
+use crate::kernel::{Fact, FactBody};
 use crate::tests::script::World;
-use crate::{Fact, FactBody, InstanceFact};
 
 const ENDS_SOON: &str = "customer.traits.ends - now < span('3d')";
 

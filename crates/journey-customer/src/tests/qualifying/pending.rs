@@ -225,7 +225,7 @@ fn the_entries_of_a_deleted_journey_do_not_reach_its_successor() {
     let [yaml, _] = by_condition(GOLD);
     let mut world = after(&yaml, QUALIFY_IN_PAUSE);
     world.adopt(&World::new(&ORDERS.replace("journey: j", "journey: other")));
-    assert!(crate::is_behind(&world.state, &world.catalog, 0));
+    assert!(crate::kernel::is_behind(&world.state, &world.catalog, 0));
     let world = then(world, "visit");
     assert!(world.state.journeys.pending.is_empty() && outcomes(&world).is_empty());
 }

@@ -11,7 +11,7 @@ use journey_model::{
 use journey_types::{DefinitionVersion, JourneyId, StepId, StoredFormat, TimeSpan};
 
 use super::World;
-use crate::JourneyCounts;
+use crate::reporting::JourneyCounts;
 
 impl World {
     pub(super) fn operate(&mut self, verb: &str, words: &str) {
@@ -121,7 +121,7 @@ impl World {
             && !self
                 .facts
                 .iter()
-                .any(|it| matches!(it.body, crate::FactBody::Branch(_)))
+                .any(|it| matches!(it.body, crate::kernel::FactBody::Branch(_)))
         {
             return;
         }

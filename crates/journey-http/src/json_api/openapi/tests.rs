@@ -1,6 +1,6 @@
 //! The OpenAPI description covers every route.
 
-use journey_customer::inbox::InboxMark;
+use journey_customer::messaging::inbox::InboxMark;
 use serde_json::Value as Json;
 
 use super::build;

@@ -6,7 +6,8 @@
 
 use std::sync::Arc;
 
-use journey_customer::{Address, AddressChange, AddressRequest, RelayBody, SendClaim};
+use journey_customer::kernel::RelayBody;
+use journey_customer::messaging::{Address, AddressChange, AddressRequest, SendClaim};
 use journey_types::{AddressId, Timestamp, WorkspaceId};
 
 use super::subscriber::identifier;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use data_encoding::BASE64URL_NOPAD;
-use journey_customer::Address;
+use journey_customer::messaging::Address;
 use journey_model::{FormRow, SignupForm};
 use journey_types::email::domain_of;
 use journey_types::{ClusterKey, Timestamp};

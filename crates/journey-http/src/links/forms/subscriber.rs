@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use journey_customer::{CustomerState, OWN_SOURCE};
+use journey_customer::kernel::{CustomerState, OWN_SOURCE};
 use journey_model::SignupForm;
 use journey_node::outgoing::SIGNUP_TOKEN_KEY;
 use journey_node::router::scope::RequestScope;

@@ -1,6 +1,6 @@
 //! The validation of forms and submissions, the link, the proof of work and the mailbox limit.
 
-use journey_customer::{Address, SendClaim};
+use journey_customer::messaging::{Address, SendClaim};
 use journey_model::{Catalog, SignupForm, Source, check};
 use journey_types::{CatalogRevision, ClusterKey, TimeSpan, Timestamp};
 

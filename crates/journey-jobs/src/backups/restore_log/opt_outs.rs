@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use journey_backup::{Change, ChangeKind, OptOut};
-use journey_customer::CustomerState;
+use journey_customer::kernel::CustomerState;
 use journey_partition::{PartitionError, PartitionHandle};
 use journey_types::{ClusterKey, CustomerKey, Slot, SlotMap, Timestamp, slot_of};
 

@@ -8,9 +8,9 @@ use std::time::Duration;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use journey_backup::{BackupError, Change, ChangeKind, LoggedOptOuts, OptOut, RestoreLog};
 use journey_consensus::{MetadataState, SettingKind};
-use journey_customer::{
-    AddressChange, AddressRequest, AddressSuppression, ConsentScope, RelayBody, RelayLane,
-    SuppressionReason,
+use journey_customer::kernel::{RelayBody, RelayLane};
+use journey_customer::messaging::{
+    AddressChange, AddressRequest, AddressSuppression, ConsentScope, SuppressionReason,
 };
 use journey_node::error::{ServerError, internal};
 use journey_node::ingest::ingest;

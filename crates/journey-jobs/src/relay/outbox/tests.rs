@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use journey_customer::{RelayBody, RelayMessage};
+use journey_customer::kernel::{RelayBody, RelayMessage};
 use journey_types::{BackupMark, CustomerId, WorkspaceId};
 
 use super::*;

@@ -1,6 +1,7 @@
 //! Simulated populations with a known lift go through the real draw, sums and comparison.
 
-use journey_customer::{Count, HoldoutMembership};
+use journey_customer::insight::HoldoutMembership;
+use journey_customer::kernel::Count;
 use journey_model::{Source, check};
 use journey_proto::v1::arm_comparison::Verdict;
 use journey_types::{CatalogRevision, CustomerKey, StoredFormat, Timestamp, draw};

@@ -1,6 +1,8 @@
 //! Tests which requests are admitted, and the errors for rejected requests.
 
-use journey_customer::{Command, IngestMode, Outcome, RelayBody, RelayMessage};
+use journey_customer::kernel::{Command, RelayBody, RelayMessage};
+use journey_customer::messaging::Outcome;
+use journey_customer::profile::IngestMode;
 use journey_types::{
     CustomerEvent, CustomerId, CustomerKey, EffectKey, EventId, EventName, Generation, SourceName,
     Timestamp, WorkspaceId,

@@ -3,9 +3,11 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_customer::{
-    Feedback, JourneyCounts, JourneyPlace, Learned, ModelKey, OperationCounts, SkipReasons, Sums,
-};
+use journey_customer::insight::{Learned, ModelKey, Sums};
+use journey_customer::journeys::OperationCounts;
+use journey_customer::kernel::JourneyPlace;
+use journey_customer::messaging::Feedback;
+use journey_customer::reporting::{JourneyCounts, SkipReasons};
 use journey_types::report::{Report, ReportQuery};
 use journey_types::{DefinitionVersion, JourneyId, Timestamp};
 

@@ -20,7 +20,7 @@ impl PartitionHandle {
     }
 
     /// Holds a running partition after a recovery. The partition notices the release by itself.
-    pub fn hold(&self, restore: journey_customer::RestoreState) {
+    pub fn hold(&self, restore: journey_customer::kernel::RestoreState) {
         self.input(Input::Restore(restore));
     }
 

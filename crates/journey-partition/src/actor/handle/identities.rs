@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use journey_codec::Control;
-use journey_customer::{RelayLane, RelayMessage};
+use journey_customer::kernel::{RelayLane, RelayMessage};
 use journey_types::{BackupMark, CustomerKey, Slot};
 use parking_lot::Mutex;
 use tokio::sync::oneshot;

@@ -2,7 +2,7 @@
 
 use std::sync::atomic::Ordering;
 
-use journey_customer::RelayLane;
+use journey_customer::kernel::RelayLane;
 use tokio::sync::oneshot;
 
 use super::{Closed, PartitionHandle};

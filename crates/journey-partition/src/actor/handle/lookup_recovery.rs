@@ -3,8 +3,8 @@
 //! Every such sender has a resend timer that is due within [`LOOKUP_BACKOFF_MAX`]. The timer
 //! index therefore serves as a durable list of candidates, and no scan of all customers is needed.
 
-use journey_customer::RelayLane;
-use journey_customer::limits::LOOKUP_BACKOFF_MAX;
+use journey_customer::kernel::RelayLane;
+use journey_customer::kernel::limits::LOOKUP_BACKOFF_MAX;
 use journey_storage::IndexPlace;
 use journey_types::Timestamp;
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use journey_codec::{MoveRecord, MoveStep, Moves};
-use journey_customer::CustomerState;
+use journey_customer::kernel::CustomerState;
 use journey_types::CustomerKey;
 use parking_lot::MutexGuard;
 use tokio::sync::oneshot;

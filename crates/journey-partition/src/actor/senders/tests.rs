@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use journey_customer::RelayLane::{Identities, Lookups};
+use journey_customer::kernel::RelayLane::{Identities, Lookups};
 use journey_types::{CustomerId, CustomerKey, WorkspaceId};
 
 use super::{RelaySender, Senders};

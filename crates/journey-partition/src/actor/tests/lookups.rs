@@ -1,7 +1,7 @@
 //! Address lookups that the relay has lost are queued again without their resend timers.
 
 use journey_codec::MoveRecord;
-use journey_customer::RelayLane::Lookups;
+use journey_customer::kernel::RelayLane::Lookups;
 use journey_types::{N_SLOTS, SlotRange, Value};
 
 use super::*;

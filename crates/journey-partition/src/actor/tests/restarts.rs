@@ -2,7 +2,7 @@
 
 use std::sync::LazyLock;
 
-use journey_customer::Learned;
+use journey_customer::insight::Learned;
 
 use super::*;
 
@@ -35,7 +35,7 @@ async fn a_restarted_actor_decides_with_the_learned_models() {
     let (handle, journal) = start_with(10, |state, command, context| {
         let has_models = std::ptr::eq(context.learned, Arc::as_ptr(&MODELS));
         N_TURNS_WITHOUT.fetch_add(usize::from(!has_models), Ordering::AcqRel);
-        journey_customer::decide(state, command, context)
+        journey_customer::kernel::decide(state, command, context)
     })
     .await;
     handle.offer_learned(Arc::clone(&MODELS));

@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use journey_customer::Command;
+use journey_customer::kernel::Command;
 use proptest::prelude::*;
 
 use super::*;

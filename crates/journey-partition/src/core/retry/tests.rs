@@ -1,6 +1,6 @@
 //! Tests of retry backoff.
 
-use journey_customer::RetryBudget;
+use journey_customer::messaging::RetryBudget;
 use journey_types::{
     CustomerId, CustomerKey, EffectKey, Generation, TimeSpan, Timestamp, WorkspaceId,
 };

@@ -1,6 +1,6 @@
 //! No answer leaves before what it depends on is applied.
 
-use journey_customer::Reply;
+use journey_customer::kernel::Reply;
 
 use super::harness::{CoreHarness, ingest};
 use crate::core::{Answer, Input, Refusal};

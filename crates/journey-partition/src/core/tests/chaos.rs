@@ -4,7 +4,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use journey_codec::{JournalEntry, SessionOpened};
-use journey_customer::{EffectFact, FactBody, HistoryFact, InstanceFact, Outcome, Reply};
+use journey_customer::journeys::InstanceFact;
+use journey_customer::kernel::{FactBody, Reply};
+use journey_customer::messaging::{EffectFact, Outcome};
+use journey_customer::profile::HistoryFact;
 use journey_types::{CustomerKey, EventId, TimeSpan, Timestamp};
 
 use super::harness::{CoreHarness, ingest, key};

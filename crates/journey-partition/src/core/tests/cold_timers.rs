@@ -3,7 +3,8 @@
 
 use std::collections::BTreeSet;
 
-use journey_customer::{FactBody, InstanceFact};
+use journey_customer::journeys::InstanceFact;
+use journey_customer::kernel::FactBody;
 use journey_types::{CustomerKey, TimeSpan, Timestamp};
 
 use super::harness::{CoreHarness, ingest};

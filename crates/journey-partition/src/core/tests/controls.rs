@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
-use journey_customer::{Ending, FactBody, InstanceFact, Outcome};
+use journey_customer::journeys::{Ending, InstanceFact};
+use journey_customer::kernel::FactBody;
+use journey_customer::messaging::Outcome;
 use journey_model::{Catalog, Instruction, JourneyControl};
 use journey_types::{JourneyId, TimeSpan};
 

@@ -1,7 +1,8 @@
 //! Effects whose retry budget is used up.
 
-use journey_customer::limits::DEAD_LETTERS_MAX;
-use journey_customer::{Command, IncidentRef, Outcome, Reply};
+use journey_customer::kernel::limits::DEAD_LETTERS_MAX;
+use journey_customer::kernel::{Command, Reply};
+use journey_customer::messaging::{IncidentRef, Outcome};
 use journey_types::TimeSpan;
 
 use super::harness::{CoreHarness, key};

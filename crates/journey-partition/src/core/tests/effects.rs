@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use journey_customer::{EffectFact, EffectStatus, FactBody, Outcome, Reply};
+use journey_customer::kernel::{FactBody, Reply};
+use journey_customer::messaging::{EffectFact, EffectStatus, Outcome};
 use journey_types::TimeSpan;
 
 use super::harness::CoreHarness;

@@ -5,9 +5,11 @@ use std::ops::Bound;
 use std::sync::Arc;
 
 use journey_codec::{Held, JournalEntry, Record};
-use journey_customer::{
-    CanaryPlaces, CustomerState, ExpectedValues, Fact, FactBody, IdPlace, IncidentFact, apply,
+use journey_customer::kernel::{
+    CanaryPlaces, CustomerState, ExpectedValues, Fact, FactBody, apply,
 };
+use journey_customer::messaging::IncidentFact;
+use journey_customer::profile::IdPlace;
 use journey_model::Catalog;
 use journey_storage::IndexPlace;
 use journey_types::{

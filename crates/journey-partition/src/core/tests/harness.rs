@@ -5,11 +5,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use journey_codec::JournalEntry;
-use journey_customer::{
-    Command, CustomerState, DecideContext, Decision, DeliverySettings, EffectFact, Fact, FactBody,
-    HistoryFact, IngestMode, InstanceFact, MessageGranted, Outcome, ProfileFact, Rejection,
-    TurnFact, apply, decide,
+use journey_customer::journeys::InstanceFact;
+use journey_customer::kernel::{
+    Command, CustomerState, DecideContext, Decision, Fact, FactBody, Rejection, TurnFact, apply,
+    decide,
 };
+use journey_customer::messaging::{DeliverySettings, EffectFact, MessageGranted, Outcome};
+use journey_customer::profile::{HistoryFact, IngestMode, ProfileFact};
 use journey_model::{Catalog, PublishedDocument, Source, check};
 use journey_types::{
     CatalogRevision, Channel, ClusterKey, ContentId, ContentVersion, CustomerEvent, CustomerId,

@@ -88,7 +88,7 @@ fn a_partition_that_cannot_dispatch_holds_no_credit() {
     let mut harness = CoreHarness::leading();
     let credit = with_backlog(&mut harness);
     send_transactional(&mut harness, "ann");
-    harness.input(Input::Restore(journey_customer::RestoreState {
+    harness.input(Input::Restore(journey_customer::kernel::RestoreState {
         is_held: true,
         ..Default::default()
     }));

@@ -1,7 +1,8 @@
 //! Leadership that goes and comes back: what a new leader takes over at once, and what only when
 //! its time has come.
 
-use journey_customer::{EffectFact, FactBody, Outcome, Reply};
+use journey_customer::kernel::{FactBody, Reply};
+use journey_customer::messaging::{EffectFact, Outcome};
 use journey_types::TimeSpan;
 
 use super::harness::CoreHarness;

@@ -1,6 +1,7 @@
 //! Mailboxes, fairness between customers, passivation.
 
-use journey_customer::{FactBody, HistoryFact, Reply, TurnFact};
+use journey_customer::kernel::{FactBody, Reply, TurnFact};
+use journey_customer::profile::HistoryFact;
 use journey_types::TimeSpan;
 use journey_types::limits::CUSTOMER_MAILBOX_MAX;
 

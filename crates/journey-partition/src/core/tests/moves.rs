@@ -11,7 +11,9 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use journey_codec::{MoveRecord, MoveStep};
-use journey_customer::{Command, DeliverySettings, JourneyCounts, Reply};
+use journey_customer::kernel::{Command, Reply};
+use journey_customer::messaging::DeliverySettings;
+use journey_customer::reporting::JourneyCounts;
 use journey_model::{Catalog, PublishedDocument, Source, check};
 use journey_storage::limits::{BLOCK_VALUE_SIZE_BYTES_MAX, STATE_VALUE_SIZE_BYTES_MAX};
 use journey_storage::{EncryptedEngine, Engine, MemoryEngine};
@@ -97,7 +99,7 @@ impl Partition {
         let replica = Arc::new(Mutex::new(replica.unwrap()));
         replica.lock().init_slots(N_FOUNDED);
         let options = CoreOptions {
-            decide: journey_customer::decide,
+            decide: journey_customer::kernel::decide,
             cluster_key: CLUSTER_KEY,
             former_incarnations: [].into(),
             hosted_customers_max: 100,

@@ -1,6 +1,6 @@
 //! Submissions of one producer keep their order over failures that are not final (G3).
 
-use journey_customer::Command;
+use journey_customer::kernel::Command;
 use journey_types::CustomerKey;
 use journey_types::limits::CUSTOMER_MAILBOX_MAX;
 

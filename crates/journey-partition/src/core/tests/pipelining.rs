@@ -2,7 +2,8 @@
 //! the session.
 
 use journey_codec::{JournalEntry, Record};
-use journey_customer::{Command, FactBody, HistoryFact, Reply, TurnFact};
+use journey_customer::kernel::{Command, FactBody, Reply, TurnFact};
+use journey_customer::profile::HistoryFact;
 use journey_types::{CustomerKey, TimeSpan};
 
 use super::harness::{CoreHarness, ingest, key};

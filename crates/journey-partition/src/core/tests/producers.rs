@@ -1,6 +1,6 @@
 //! Numbered events take effect once, however late they come again.
 
-use journey_customer::Reply;
+use journey_customer::kernel::Reply;
 use journey_types::limits::{PRODUCERS_MAX, REJECTED_RECORDS_MAX};
 use journey_types::{
     Advance, Position, ProducerId, RejectedRecord, Taken, TimeSpan, Timestamp, Watermark,

@@ -3,7 +3,8 @@
 
 use std::sync::Arc;
 
-use journey_customer::{EntrySource, FactBody, InstanceFact};
+use journey_customer::journeys::{EntrySource, InstanceFact};
+use journey_customer::kernel::FactBody;
 use journey_model::{Catalog, JourneyControl, SchedulePublish};
 use journey_types::{CatalogRevision, JourneyId, StoredFormat, TimeSpan};
 

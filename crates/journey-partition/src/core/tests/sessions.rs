@@ -1,7 +1,7 @@
 //! Sessions and the chain.
 
 use journey_codec::JournalEntry;
-use journey_customer::Reply;
+use journey_customer::kernel::Reply;
 use journey_types::CatalogRevision;
 
 use super::harness::{CoreHarness, catalog};

@@ -3,7 +3,9 @@
 use std::sync::Arc;
 
 use journey_codec::{JournalEntry, Record};
-use journey_customer::{Command, CustomerState, DecideContext, Decision, Rejection, decide};
+use journey_customer::kernel::{
+    Command, CustomerState, DecideContext, Decision, Rejection, decide,
+};
 use journey_model::Catalog;
 use journey_types::StoredFormat;
 

@@ -1,7 +1,9 @@
 //! Very many timers due at one instant, and a clock that steps back and forth.
 
 use journey_codec::{JournalEntry, Record};
-use journey_customer::{FactBody, HistoryFact, InstanceFact};
+use journey_customer::journeys::InstanceFact;
+use journey_customer::kernel::FactBody;
+use journey_customer::profile::HistoryFact;
 use journey_types::{CustomerKey, TimeSpan, Timestamp};
 
 use super::harness::{CLUSTER_KEY, CoreHarness, ingest_in};

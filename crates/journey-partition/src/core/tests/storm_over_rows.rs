@@ -9,7 +9,9 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use journey_codec::{JournalEntry, Record};
-use journey_customer::{DeliverySettings, FactBody, InstanceFact};
+use journey_customer::journeys::InstanceFact;
+use journey_customer::kernel::FactBody;
+use journey_customer::messaging::DeliverySettings;
 use journey_storage::limits::{STATE_SEGMENT_SIZE_BYTES, STATE_VALUE_SIZE_BYTES_MAX};
 use journey_storage::{Engine, SledEngine, SledOptions};
 use journey_types::{ClusterKey, PartitionId, TimeSpan, Timestamp};
@@ -87,7 +89,7 @@ impl Line {
         });
         let replica: SharedReplica = Arc::new(Mutex::new(replica.unwrap()));
         let options = CoreOptions {
-            decide: journey_customer::decide,
+            decide: journey_customer::kernel::decide,
             cluster_key: CLUSTER_KEY,
             former_incarnations: [].into(),
             hosted_customers_max: size.hosted_max,

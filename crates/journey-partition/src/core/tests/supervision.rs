@@ -1,6 +1,6 @@
 //! Panics of one customer's turn.
 
-use journey_customer::{Command, Reply};
+use journey_customer::kernel::{Command, Reply};
 use journey_types::TimeSpan;
 
 use super::harness::{CoreHarness, ingest, key};

@@ -1,6 +1,8 @@
 //! Timers and stamps.
 
-use journey_customer::{FactBody, HistoryFact, InstanceFact};
+use journey_customer::journeys::InstanceFact;
+use journey_customer::kernel::FactBody;
+use journey_customer::profile::HistoryFact;
 use journey_types::{TimeSpan, Timestamp};
 
 use super::harness::{CoreHarness, key};
@@ -232,7 +234,7 @@ fn a_customer_with_many_timers_is_armed_with_the_earliest() {
 #[test]
 fn the_restore_hold_stops_timers_and_claims_but_not_events() {
     let mut harness = watched();
-    harness.input(Input::Restore(journey_customer::RestoreState {
+    harness.input(Input::Restore(journey_customer::kernel::RestoreState {
         is_held: true,
         ..Default::default()
     }));

@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use journey_customer::{EntrySource, FactBody, InstanceFact, RelayBody, RelayMessage};
+use journey_customer::journeys::{EntrySource, InstanceFact};
+use journey_customer::kernel::{FactBody, RelayBody, RelayMessage};
 use journey_model::{Catalog, Instruction, JourneyControl};
 use journey_types::{JourneyId, TimeSpan};
 

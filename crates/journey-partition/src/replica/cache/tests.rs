@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use journey_customer::{CustomerState, IdSegment};
+use journey_customer::kernel::CustomerState;
+use journey_customer::profile::IdSegment;
 use journey_types::{ClusterKey, CustomerId, Fingerprint, WorkspaceId};
 
 use super::*;

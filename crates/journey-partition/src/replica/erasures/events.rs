@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use journey_customer::MergePeriod;
+use journey_customer::identity::MergePeriod;
 use journey_types::{ClusterKey, CustomerId, CustomerKey, Sequence, Timestamp};
 
 use super::hash;

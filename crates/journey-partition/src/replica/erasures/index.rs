@@ -15,7 +15,8 @@
 use std::collections::BTreeMap;
 use std::ops::Bound;
 
-use journey_customer::{CustomerState, Erasure};
+use journey_customer::identity::Erasure;
+use journey_customer::kernel::CustomerState;
 use journey_storage::keys::prefix_bounds;
 use journey_storage::{Put, Scan};
 use journey_types::{ClusterKey, CustomerKey, Slot, slot_of};

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use journey_customer::CustomerState;
+use journey_customer::kernel::CustomerState;
 use journey_types::Slot;
 
 use super::index::{self, Entry};

@@ -8,7 +8,8 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use journey_codec::{Batch, JournalEntry, Record, SessionOpened, Turn};
-use journey_customer::{Fact, FactBody, IdentityFact, TombstoneData};
+use journey_customer::identity::{IdentityFact, TombstoneData};
+use journey_customer::kernel::{Fact, FactBody};
 use journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX;
 use journey_storage::{CrashPoint, Engine, MemoryEngine, Put, Scan, Tree};
 use journey_types::{BatchNumber, SessionId, WorkspaceId, slot_of};
@@ -86,7 +87,7 @@ impl Partition {
             stamp: Timestamp::from_unix_ms(i64::try_from(n_entries).unwrap()).max(state.stamp),
             body: body.into(),
         };
-        journey_customer::apply(state, &fact);
+        journey_customer::kernel::apply(state, &fact);
         let (customer, events) = (customer(number), vec![fact]);
         self.log.push(JournalEntry::Batch(Batch {
             session: SessionId::new(1),

@@ -9,7 +9,8 @@ use journey_codec::{
     Census, Control, Departure, ExportPosition, Handover, Import, MoveRecord, MoveStep,
     MovedCustomer,
 };
-use journey_customer::{CustomerState, JourneyCounts};
+use journey_customer::kernel::CustomerState;
+use journey_customer::reporting::JourneyCounts;
 use journey_types::{ClusterKey, CustomerKey, Producers, Slot, SourcePartition};
 
 use crate::error::PartitionError;

@@ -17,7 +17,7 @@ use bytes::Bytes;
 use journey_codec::{
     CustomerRows, Head, HeadList, PackedCustomer, PartId, decode_head, encode_customer,
 };
-use journey_customer::CustomerState;
+use journey_customer::kernel::CustomerState;
 use journey_storage::keys::MalformedKey;
 use journey_storage::tables::{incident_key, outbox_key, timer_key};
 use journey_storage::{IndexPlace, Put, Scan, Table, chunked};

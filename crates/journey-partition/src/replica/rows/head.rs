@@ -14,7 +14,7 @@
 
 use bytes::{Buf as _, Bytes};
 use journey_codec::{PART_ID_SIZE_BYTES, PackedCustomer, PartId};
-use journey_customer::CustomerState;
+use journey_customer::kernel::CustomerState;
 use journey_types::{Lsn, Timestamp};
 
 const FORMAT_VERSION: u8 = 1;

@@ -8,7 +8,8 @@ use std::ops::Range;
 
 use bytes::Bytes;
 use journey_codec::{decode_id_segment, encode_id_segment};
-use journey_customer::{CustomerState, IdPlace};
+use journey_customer::kernel::CustomerState;
+use journey_customer::profile::IdPlace;
 use journey_storage::{Put, Scan, Table};
 use journey_types::{Fingerprint, Timestamp};
 

@@ -4,7 +4,7 @@ use std::ops::Bound;
 
 use bytes::Bytes;
 use journey_codec::{decode_series_day, encode_series_day};
-use journey_customer::SeriesDay;
+use journey_customer::reporting::SeriesDay;
 use journey_storage::keys::prefix_bounds;
 use journey_storage::{Put, Table};
 use journey_types::report::UtcDay;

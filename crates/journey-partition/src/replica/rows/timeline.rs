@@ -4,7 +4,8 @@
 //! Retention is 90 days or 64 KiB per customer, whichever limit is reached first.
 
 use journey_codec::{decode_timeline_segment, encode_timeline_segment};
-use journey_customer::{CustomerState, Timeline};
+use journey_customer::kernel::CustomerState;
+use journey_customer::reporting::Timeline;
 use journey_storage::{Put, Scan, Table};
 use journey_types::Timestamp;
 

@@ -8,7 +8,9 @@ use journey_codec::{
     CustomerRows, PartId, decode_head_key, decode_id_segment, decode_timeline_segment,
     encode_and_hash_customer, encode_customer,
 };
-use journey_customer::{CustomerState, IdSegment, TimelineSegment};
+use journey_customer::kernel::CustomerState;
+use journey_customer::profile::IdSegment;
+use journey_customer::reporting::TimelineSegment;
 use journey_types::{ClusterKey, CustomerKey, Lsn};
 
 use super::Rows;

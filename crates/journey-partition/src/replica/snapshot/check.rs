@@ -7,7 +7,7 @@ use journey_codec::{
     Control, HASH_VERSION, HashChain, decode_checkpoint, decode_counts, decode_series_day,
     state_hash,
 };
-use journey_customer::JourneyCounts;
+use journey_customer::reporting::JourneyCounts;
 use journey_types::ClusterKey;
 
 use super::records::{SnapshotEnd, SnapshotRecord, header_of};

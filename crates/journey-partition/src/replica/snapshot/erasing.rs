@@ -13,7 +13,7 @@ use crate::replica::rows::Rows;
 
 impl SnapshotRecord {
     /// Removes the data of erased customers from another customer's record. See
-    /// [`journey_customer::CustomerState::redact_copy`].
+    /// [`journey_customer::kernel::CustomerState::redact_copy`].
     ///
     /// # Errors
     /// When the record cannot be decoded.

@@ -6,8 +6,8 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use journey_codec::{Control, HASH_VERSION, HashChain, state_hash};
-use journey_customer::CustomerState;
-use journey_customer::JourneyCounts;
+use journey_customer::kernel::CustomerState;
+use journey_customer::reporting::JourneyCounts;
 use journey_types::{Lsn, N_SLOTS, PartitionId, Timestamp};
 use xxhash_rust::xxh3::Xxh3;
 

@@ -3,12 +3,15 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_customer::{
-    ArmedTimer, Closing, CustomerState, Departure, EffectFact, EffectStatus, Ending, EntrySource,
-    Fact, FactBody, Feed, HistoryFact, IncidentFact, IncidentRef, IngestMode, InstanceEntered,
-    InstanceFact, InstanceRef, MessageGranted, Outcome, ProfileFact, QuarantinedCommand, TimerKind,
-    TurnFact, WaitState,
+use journey_customer::journeys::{
+    ArmedTimer, Departure, Ending, EntrySource, InstanceEntered, InstanceFact, TimerKind, WaitState,
 };
+use journey_customer::kernel::{CustomerState, Fact, FactBody, InstanceRef, TurnFact};
+use journey_customer::messaging::{
+    Closing, EffectFact, EffectStatus, IncidentFact, IncidentRef, MessageGranted, Outcome,
+    QuarantinedCommand,
+};
+use journey_customer::profile::{Feed, HistoryFact, IngestMode, ProfileFact};
 use journey_types::{
     AggregateId, Channel, ContentId, ContentVersion, CustomerEvent, CustomerKey, DefinitionVersion,
     EventId, EventName, Fingerprint, Generation, JourneyId, SourceName, StepId, TimeSpan,
@@ -57,7 +60,7 @@ pub(super) fn draw_turn(state: &mut CustomerState, stamp: Timestamp, draw: &mut 
             stamp,
             body,
         };
-        journey_customer::apply(state, &event);
+        journey_customer::kernel::apply(state, &event);
         events.push(event);
     }
     events

@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use journey_codec::{Batch, Record};
-use journey_customer::{CustomerState, Fact, FactBody, HistoryFact, Lookup, RowsOfIds, apply};
+use journey_customer::kernel::{CustomerState, Fact, FactBody, apply};
+use journey_customer::profile::{HistoryFact, Lookup, RowsOfIds};
 use journey_types::limits::DEDUPE_WINDOW;
 use journey_types::{CustomerKey, Fingerprint, Timestamp};
 

@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use journey_codec::{JournalEntry, Record};
-use journey_customer::{FactBody, InstanceFact, InstanceRef};
+use journey_customer::journeys::InstanceFact;
+use journey_customer::kernel::{FactBody, InstanceRef};
 use journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX;
 use journey_storage::{CrashPoint, MemoryEngine, Scan};
 use journey_types::report::{Interval, Metric, ReportQuery, ReportRange, UtcDay};

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use journey_codec::{BackupMarked, Batch, CatalogAdopted, JournalEntry, Record, SessionOpened};
-use journey_customer::CustomerState;
+use journey_customer::kernel::CustomerState;
 use journey_storage::limits::{
     BLOCK_VALUE_SIZE_BYTES_MAX, ENCRYPTED_ROW_OVERHEAD_BYTES, STATE_VALUE_SIZE_BYTES_MAX,
 };

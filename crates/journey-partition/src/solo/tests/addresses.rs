@@ -5,10 +5,10 @@ mod shared;
 
 use std::sync::Arc;
 
-use journey_customer::limits::ADDRESS_HOLDERS_MAX;
-use journey_customer::{
-    Address, AddressChange, AddressRequest, CustomerState, IngestMode, RelayBody, RelayMessage,
-};
+use journey_customer::kernel::limits::ADDRESS_HOLDERS_MAX;
+use journey_customer::kernel::{CustomerState, RelayBody, RelayMessage};
+use journey_customer::messaging::{Address, AddressChange, AddressRequest};
+use journey_customer::profile::IngestMode;
 use journey_types::{ClusterKey, CustomerEvent, CustomerKey, MessageStatus, Value};
 
 use super::{catalog, key, options, purchase};

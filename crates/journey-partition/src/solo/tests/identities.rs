@@ -8,10 +8,10 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use journey_codec::{decode_entry, decode_relay_message, encode_relay_message};
-use journey_customer::{
-    Command, CustomerState, DeliverySettings, IngestMode, JourneyCounts, RelayBody, RelayMessage,
-    decide,
-};
+use journey_customer::kernel::{Command, CustomerState, RelayBody, RelayMessage, decide};
+use journey_customer::messaging::DeliverySettings;
+use journey_customer::profile::IngestMode;
+use journey_customer::reporting::JourneyCounts;
 use journey_model::Catalog;
 use journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX;
 use journey_storage::{CrashPoint, EncryptedEngine, Engine, MemoryEngine, Scan, Table};

@@ -11,9 +11,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::sync::Arc;
 
-use journey_customer::{
-    Command, EffectFact, FactBody, IngestMode, Outcome, RelayBody, RelayMessage,
-};
+use journey_customer::kernel::{Command, FactBody, RelayBody, RelayMessage};
+use journey_customer::messaging::{EffectFact, Outcome};
+use journey_customer::profile::IngestMode;
 use journey_model::{Catalog, Instruction};
 use journey_types::{
     CatalogRevision, CustomerEvent, EffectOrigin, Incarnation, JourneyId, TimeSpan, Value, draw,

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use journey_customer::JourneyCounts;
+use journey_customer::reporting::JourneyCounts;
 use journey_model::{Catalog, DocumentKind, PublishedDocument};
 use journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX;
 use journey_storage::{CrashPoint, MemoryEngine};

@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
-use journey_customer::{Fact, IngestMode, SeriesDay, SeriesUpdate};
+use journey_customer::kernel::Fact;
+use journey_customer::profile::IngestMode;
+use journey_customer::reporting::{SeriesDay, SeriesUpdate};
 use journey_types::report::{
     Dimension, Funnel, Interval, Metric, Report, ReportQuery, ReportRange,
 };

@@ -7,10 +7,12 @@
 use std::fmt::Write as _;
 use std::sync::Arc;
 
-use journey_customer::{
-    Command, ContactAction, ContactCall, ContactReply, IngestMode, Outcome, PlannedContact, Reply,
-    Reservation, ReservationId, ReservationStatus,
+use journey_customer::kernel::{Command, Reply};
+use journey_customer::messaging::{
+    ContactAction, ContactCall, ContactReply, Outcome, PlannedContact, Reservation, ReservationId,
+    ReservationStatus,
 };
+use journey_customer::profile::IngestMode;
 use journey_model::Catalog;
 use journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX;
 use journey_storage::{CrashPoint, MemoryEngine};

@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use journey_customer::{CustomerState, OUTCOMES};
+use journey_customer::insight::OUTCOMES;
+use journey_customer::kernel::CustomerState;
 use journey_node::error::internal;
 use journey_node::node::Node;
 use journey_proto::v1 as wire;

@@ -1,7 +1,8 @@
 //! The inferences that the privacy page must not spell out. The page names only their kinds, and the
 //! export has their values.
 
-use journey_customer::{CustomerState, Struggles};
+use journey_customer::insight::Struggles;
+use journey_customer::kernel::CustomerState;
 use journey_model::{STRUGGLE_EVENTS, TEXT_SCORED};
 
 /// The kinds of automated estimates that are stored for the customer.

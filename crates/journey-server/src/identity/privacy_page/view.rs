@@ -3,10 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use journey_analysis::customer::milestones::{eta_to_wire, milestones_to_wire};
-use journey_customer::{
-    ALSO_KNOWN_AS, ConsentReader, CustomerState, DEFAULT_TRAIT_SET_AT, Instance, TimelineItem,
-    TimerKind,
-};
+use journey_customer::journeys::{Instance, TimerKind};
+use journey_customer::kernel::CustomerState;
+use journey_customer::messaging::ConsentReader;
+use journey_customer::profile::{ALSO_KNOWN_AS, DEFAULT_TRAIT_SET_AT};
+use journey_customer::reporting::TimelineItem;
 use journey_model::{
     Catalog, DefaultReasons, Plan, SERVICE_PURPOSE, Step, StepKind, Target, WaitTrigger,
     zone_of_traits,

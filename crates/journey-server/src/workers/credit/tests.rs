@@ -1,7 +1,6 @@
 //! Tests the credit accounting of a worker stream.
 
-use journey_customer::OutboxRow;
-use journey_customer::{EffectBody, WorkBody, WorkKind};
+use journey_customer::messaging::{EffectBody, OutboxRow, WorkBody, WorkKind};
 use journey_partition::WorkerId;
 use journey_types::{CustomerKey, Generation};
 use journey_types::{DefinitionVersion, Destination, EffectKey, InstanceNumber, WorkspaceId};

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use journey_customer::{Command, RelayBody, RelayMessage, Reply};
+use journey_customer::kernel::{Command, RelayBody, RelayMessage, Reply};
 use journey_model::{Catalog, Instruction, JourneyControl};
 use journey_storage::{Scan, Table};
 use journey_types::{CustomerKey, JourneyId, TimeSpan, slot_of};

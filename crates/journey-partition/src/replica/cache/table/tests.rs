@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use journey_customer::CustomerState;
+use journey_customer::kernel::CustomerState;
 use journey_types::{CustomerId, CustomerKey, WorkspaceId};
 
 use super::*;

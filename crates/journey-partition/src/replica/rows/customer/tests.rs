@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use journey_customer::{
-    ArmedTimer, CustomerState, EntrySource, Fact, FactBody, HistoryFact, IngestMode,
-    InstanceEntered, InstanceFact, ProfileFact, TimerKind, WaitState,
+use journey_customer::journeys::{
+    ArmedTimer, EntrySource, InstanceEntered, InstanceFact, TimerKind, WaitState,
 };
+use journey_customer::kernel::{CustomerState, Fact, FactBody};
+use journey_customer::profile::{HistoryFact, IngestMode, ProfileFact};
 use journey_storage::{CrashPoint, Engine as _, MemoryEngine};
 use journey_types::{
     ClusterKey, CustomerEvent, CustomerId, DefinitionVersion, EventId, EventName, Fingerprint,
@@ -45,7 +46,7 @@ fn apply(state: &mut CustomerState, body: FactBody) {
         stamp: Timestamp::from_unix_ms(1_000_000),
         body,
     };
-    journey_customer::apply(state, &event);
+    journey_customer::kernel::apply(state, &event);
 }
 
 fn event() -> Arc<CustomerEvent> {

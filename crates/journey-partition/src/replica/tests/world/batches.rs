@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use journey_codec::{Batch, JournalEntry, Record, Turn};
-use journey_customer::{CustomerState, Fact, FactBody, IdentityFact, TombstoneData};
+use journey_customer::identity::{IdentityFact, TombstoneData};
+use journey_customer::kernel::{CustomerState, Fact, FactBody};
 use journey_storage::Engine;
 use journey_types::{BatchNumber, CustomerKey, Lsn, SessionId, TimeSpan};
 
@@ -62,7 +63,7 @@ impl<E: Engine + Clone> World<E> {
                 stamp: self.stamp,
                 body,
             };
-            journey_customer::apply(head, &fact);
+            journey_customer::kernel::apply(head, &fact);
             events.push(fact);
         }
         let batch = self.numbered(vec![Record::Turn(Turn { customer, events })]);
@@ -189,7 +190,7 @@ impl<E: Engine + Clone> World<E> {
         let blank = || Arc::new(CustomerState::new(key.clone()));
         let mut state = committed.unwrap_or_else(blank).as_ref().clone();
         for event in &turn.events {
-            journey_customer::apply(&mut state, event);
+            journey_customer::kernel::apply(&mut state, event);
         }
         let is_packed = state.last_sequence.get() % 2 == 0;
         let mut body = Body::of(Arc::new(state));

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use journey_customer::CustomerState;
+use journey_customer::kernel::CustomerState;
 use journey_storage::tables::{outbox_key, timer_key};
 use journey_storage::{Engine, Scan, Table};
 use journey_types::Timestamp;

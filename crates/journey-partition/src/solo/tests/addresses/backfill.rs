@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use journey_codec::{Batch, CatalogAdopted, JournalEntry, Record, SessionOpened, Turn};
-use journey_customer::{ContactFact, EffectFact, Fact, FactBody};
+use journey_customer::kernel::{Fact, FactBody};
+use journey_customer::messaging::{ContactFact, EffectFact};
 use journey_storage::MemoryEngine;
 use journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX;
 use journey_types::{

@@ -1,6 +1,7 @@
 //! Customers who share an address: one copy of a broadcast, separate consent, and its status.
 
-use journey_customer::{ConsentReader, ConsentSource, RelayBody};
+use journey_customer::kernel::RelayBody;
+use journey_customer::messaging::{ConsentReader, ConsentSource};
 use journey_types::{MessageStatus, TimeSpan};
 
 use super::{HOME, KEY, NEWS, Shop};

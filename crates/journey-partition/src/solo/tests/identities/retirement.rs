@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use journey_customer::RelayBody;
+use journey_customer::kernel::RelayBody;
 use journey_model::{Catalog, DocumentKind, PublishedDocument};
 use journey_storage::CrashPoint;
 use journey_types::{CatalogRevision, DefinitionVersion, TimeSpan};
