@@ -99,7 +99,8 @@ impl Api {
         let mut entry_points = public.clone();
         entry_points.retain(|declaration| !used_internally.contains(declaration.owner()));
         let used_publicly = self.types_used_by(entry_points);
-        let is_public = |owner| used_publicly.contains(owner) || !used_internally.contains(owner);
+        let is_public =
+            |owner: &str| used_publicly.contains(owner) || !used_internally.contains(owner);
         public
             .into_iter()
             .filter(|declaration| is_public(declaration.owner()))
@@ -137,8 +138,9 @@ fn internal_rpcs_and_their_own_types_are_not_public() {
          message Item { Page page = 1; }",
     );
     assert_eq!(api.names().len(), 5);
+    let public: Vec<String> = api.public_names().into_iter().collect();
     assert_eq!(
-        Vec::from_iter(api.public_names()),
+        public,
         [
             "Page: string text = 1",
             "Shop: rpc Get(Page) returns (Page)"
