@@ -34,7 +34,6 @@ mod stopped_node;
 mod test_hooks;
 
 pub use config::{Config, ConfigError};
-pub use journey_jobs::connectors::status::ConnectorStatus;
 pub use journey_node::clock::{SystemClock, monotonic_now};
 pub use journey_node::node_error::NodeError;
 pub use node::{NodeStats, RunningNode};

@@ -10,7 +10,8 @@ mod stored;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
-use journey_delivery::{EndpointConfig, LostAnswer, Rate};
+use journey_delivery::{EndpointConfig, LostAnswer};
+use journey_types::Rate;
 use serde::{Deserialize, Deserializer, de};
 
 pub(crate) use check::{channel_problems, problems};

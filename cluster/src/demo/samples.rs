@@ -36,7 +36,7 @@ pub(super) fn first_link(content: &str) -> Option<&'static str> {
     let start = format!("\ncontent: {}\n", content.rsplit('/').next()?);
     let mut files = SAMPLES.iter().map(|it| it.1).chain([NEWSLETTERS]);
     let (_, text) = files.find_map(|it| it.split_once(&start))?;
-    journey_model::urls_in(text).next().map(|at| &text[at])
+    journey_content::urls_in(text).next().map(|at| &text[at])
 }
 
 /// Publishes the samples if the node has no journey. Later starts keep the user's edits.

@@ -5,7 +5,7 @@ use std::net::{Ipv4Addr, Shutdown, SocketAddr, TcpListener, TcpStream};
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
-use journey_jobs::connectors::DEV_INBOX;
+use journey_node::connectors::DEV_INBOX;
 
 use crate::arguments::DevArguments;
 use crate::mail_catcher::MailCatcher;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use journey_delivery::{BreakerOptions, FlowOptions, KINDS, Provider};
 use journey_jobs::connectors::Connector;
-use journey_jobs::connectors::status::SharedStatus;
+use journey_node::connectors::status::SharedStatus;
 use journey_node::connectors::{
     ConfiguredConnector, ConnectorOpener, ConnectorRegistry, ConnectorSettings, Connectors,
 };

@@ -7,7 +7,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use journey_jobs::connectors::DEV_INBOX;
+use journey_node::connectors::DEV_INBOX;
 use journey_node::job::{Job, JobSpec, Next, StopStage};
 use journey_node::node::Node;
 use journey_node::node_error::NodeError;

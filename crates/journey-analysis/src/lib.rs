@@ -22,5 +22,3 @@ pub mod requests;
 pub mod scan;
 pub mod segments;
 pub mod shared_audiences;
-
-pub use journey_dry_run::compose_sample;

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use journey_model::{AggregateNeed, Catalog, Expression, Position, Site};
+use journey_expression::{AggregateNeed, Expression, Position, Site};
+use journey_model::Catalog;
 use journey_node::convert::workspace_id;
 use journey_node::error::ServerError;
 use journey_node::limits::FORWARD_ANSWER_SIZE_BYTES_MAX;

@@ -17,8 +17,7 @@ use std::process::ExitCode;
 use journey_client::parallel_run::is_parallel_run;
 use journey_client::wire::diagnostic::Severity;
 use journey_client::{Client, Pages, wire};
-use journey_model::{DirectiveText, Verb};
-use journey_types::{DefinitionVersion, Timestamp};
+use journey_types::{DefinitionVersion, DirectiveText, Timestamp, Verb};
 use serde_json::json;
 
 use self::control::ControlAction;

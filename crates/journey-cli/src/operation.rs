@@ -11,7 +11,8 @@ use std::time::Duration;
 use anyhow::Context as _;
 use journey_client::wire::MessageStatus;
 use journey_client::{Pages, wire};
-use journey_model::{DirectiveText, Verb, read_change_set};
+use journey_model::read_change_set;
+use journey_types::{DirectiveText, Verb};
 use journey_wire::{add_effect, directive_from_wire, directive_to_wire};
 
 pub(crate) use self::printed::changes_table;

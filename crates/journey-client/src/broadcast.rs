@@ -7,7 +7,7 @@ mod results;
 mod state;
 
 use data_encoding::HEXLOWER;
-use journey_model::CopyProblem;
+use journey_content::CopyProblem;
 use journey_proto::v1 as wire;
 use ring::digest::{SHA256, digest};
 

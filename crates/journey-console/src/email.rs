@@ -2,7 +2,7 @@
 
 mod frames;
 
-use journey_model::Rendered;
+use journey_content::Rendered;
 use maud::{Markup, html};
 
 pub(crate) use self::frames::{FRAMES, Frames};

@@ -99,7 +99,8 @@ impl FromRequestParts<App> for Visit {
         let in_query = Query::<Vec<(String, String)>>::try_from_uri(&parts.uri);
         let accept = parts.headers.get(ACCEPT);
         let session = parts.extensions.get::<Session>();
-        let time_zone = cookie(&parts.headers, "time-zone").filter(|it| journey_model::is_zone(it));
+        let time_zone =
+            cookie(&parts.headers, "time-zone").filter(|it| journey_expression::is_zone(it));
         Ok(Self {
             asked: Arc::new(Asked {
                 in_path,

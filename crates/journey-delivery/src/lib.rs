@@ -74,7 +74,6 @@ pub use error::EndpointError;
 pub use flow::{Flow, FlowOptions};
 pub use http_client::HttpOptions;
 pub use inbound::{Inbound, Keyword, Medium};
-pub use journey_types::Rate;
 pub use json_request::PostedForm;
 pub use key::{Availability, FileKey, Key, Requirement, ValueType};
 pub use kind::{EndpointConfig, Kind};

@@ -1,6 +1,7 @@
 //! Composes a message outside a dispatch, for previews and test messages.
 
-use journey_model::{Catalog, Composition, MessageLinks, Plan, Rendered, SERVICE_PURPOSE};
+use journey_content::{Composition, MessageLinks, Rendered};
+use journey_model::{Catalog, Plan, SERVICE_PURPOSE};
 use journey_types::Channel;
 
 /// Applies the layout to the stored fields of a message. The links for unsubscribing, preferences

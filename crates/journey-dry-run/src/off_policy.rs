@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use journey_model::{
+use journey_expression::{
     CustomerScope, DEFAULT_ZONE, Derived, Expression, NoHistory, Position, Scope, Site,
 };
 use journey_types::{CustomerEvent, Value};

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use journey_model::{
-    Catalog, Content, CustomerScope, Derived, DocumentKind, EntryTrigger, InstanceScope, NoHistory,
-    Plan, Rendered, Scope, StepKind, fill_recipient, readable, resolve_zone, zone_of_traits,
+use journey_content::{Content, Rendered, fill_recipient, readable};
+use journey_expression::{
+    CustomerScope, Derived, InstanceScope, NoHistory, Scope, resolve_zone, zone_of_traits,
 };
+use journey_model::{Catalog, DocumentKind, EntryTrigger, Plan, StepKind};
 use journey_model::{DefaultReasons, SERVICE_PURPOSE};
 use journey_types::sms::{SmsLength, TEMPLATE_ID};
 use journey_types::{
@@ -142,8 +143,8 @@ impl PreviewReader {
                 }
                 let written = content.render_variant(channel, position, &scope);
                 let (stored, error) = match written {
-                    Ok(stored) if stored.contains_key(journey_model::SKIP_REASON) => {
-                        let reason = &stored[journey_model::SKIP_REASON];
+                    Ok(stored) if stored.contains_key(journey_content::SKIP_REASON) => {
+                        let reason = &stored[journey_content::SKIP_REASON];
                         (
                             None,
                             Some(format!("the template skips this message: {reason}")),

@@ -2,9 +2,10 @@
 
 use std::fmt::Display;
 
+use journey_content::{Rendered, fill_recipient, readable};
 use journey_customer::kernel::{Fact, FactBody};
 use journey_customer::messaging::{EffectFact, message_address};
-use journey_model::{Policies, Rendered, fill_recipient, readable};
+use journey_model::Policies;
 use journey_types::Timestamp;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 

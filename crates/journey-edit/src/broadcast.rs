@@ -17,7 +17,7 @@ mod schedule;
 mod steps;
 
 use jiff::Timestamp;
-use journey_model::CopyProblem;
+use journey_content::CopyProblem;
 use journey_types::limits::AUTHORED_ID_SIZE_BYTES_MAX;
 use journey_types::{ChannelKind, JourneyId, TimeSpan};
 

@@ -6,7 +6,7 @@ mod guards;
 use std::sync::Arc;
 
 use journey_consensus::AuditNote;
-use journey_model::{Canary, Directive, JourneyControl, Verb};
+use journey_model::{Canary, Directive, JourneyControl};
 use journey_node::control::write;
 use journey_node::error::ServerError;
 use journey_node::job::{Job, JobSpec, Next, Scope, next_change};
@@ -14,7 +14,7 @@ use journey_node::node::Node;
 use journey_node::operations::{Asker, documents_of};
 use journey_node::router::scope::RequestScope;
 use journey_node::{control, results};
-use journey_types::{JourneyId, PartitionId};
+use journey_types::{JourneyId, PartitionId, Verb};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tonic::Status;

@@ -23,13 +23,12 @@ use std::time::Duration;
 
 use journey_delivery::{ConnectorEndpoint, FlowOptions};
 use journey_node::connectors::ConfiguredConnector;
-pub use journey_node::connectors::{DEV_INBOX, status};
+use journey_node::connectors::status::SharedStatus;
 use journey_node::job::{Job, JobSpec, Next, next_change};
 use journey_node::node::Node;
 use journey_types::{ConnectorId, Destination, TimeSpan, WorkspaceId};
 use tokio_util::sync::CancellationToken;
 
-use self::status::SharedStatus;
 use self::worker::{ConnectorWorker, DRAIN_MAX};
 
 /// A configured connector.

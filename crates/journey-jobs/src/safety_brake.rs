@@ -10,7 +10,7 @@ use std::time::Duration;
 use journey_consensus::AuditNote;
 use journey_customer::messaging::Feedback;
 use journey_model::{
-    BrakeTrip, Catalog, Directive, SAFE_DEFAULTS_ADVICE, SAFE_DEFAULTS_WARNING, SafetyBrake, Verb,
+    BrakeTrip, Catalog, Directive, SAFE_DEFAULTS_ADVICE, SAFE_DEFAULTS_WARNING, SafetyBrake,
 };
 use journey_node::control::write;
 use journey_node::coordinator::SharedValue;
@@ -21,7 +21,7 @@ use journey_node::node::Node;
 use journey_node::operations::{Asker, documents_of};
 use journey_partition::PartitionHandle;
 use journey_proto::internal::{EvaluatedBrakes, Topic};
-use journey_types::{JourneyId, Timestamp};
+use journey_types::{JourneyId, Timestamp, Verb};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tonic::Status;

@@ -37,8 +37,8 @@ pub use check::{CheckReport, CheckedDocument, CheckedSchedule, Surroundings, che
 pub use diagnostic::{Diagnostic, Severity, Source};
 pub use document::body_format::document_format;
 pub use document::care::{
-    BAD_OUTCOMES, BadOutcome, CareField, CareRules, Contagion, Detector, DetectorRule, EMOTIONS,
-    Failure, IntentRule, Restraint, SENTIMENT, STRUGGLE_BEGINS_AT, STRUGGLE_EVENTS, Scorer, Signal,
+    BAD_OUTCOMES, BadOutcome, CareRules, Contagion, Detector, DetectorRule, EMOTIONS, Failure,
+    IntentRule, Restraint, SENTIMENT, STRUGGLE_BEGINS_AT, STRUGGLE_EVENTS, Scorer, Signal,
     TEXT_SCORED, customer_text, is_named_after,
 };
 pub use document::context::{
@@ -53,7 +53,7 @@ pub use document::json_schema::json_schema;
 pub use document::kind::DocumentKind;
 pub use document::learning::{
     DECISION_CLOSED, DECISION_OUTCOME, DecideStep, DecisionPoint, Features, InboundPoint, Learn,
-    LearnedField, LearningRules, OUTCOME_IGNORED, PredictionRule, PurchasePolicy, shape_of,
+    LearningRules, OUTCOME_IGNORED, PredictionRule, PurchasePolicy, shape_of,
 };
 pub use document::map;
 pub use document::map::{MapDocument, RowEnd, line_size_bytes, n_line_ends};
@@ -71,22 +71,6 @@ pub use document::segment::Segment;
 pub use document::touchpoint_map::{
     LinkedSteps, Mood, Persona, Touchpoint, TouchpointLink, TouchpointMap, TouchpointStage,
 };
-pub use journey_content::{
-    Brand, CallRequest, Composition, Content, ContentProblem, ContentSite, CopyProblem,
-    DIGEST_BODY_HTML, LocaleChoice, LocaleFit, MessageLinks, MissingRecipient, PUBLIC_REASON,
-    Partials, Rendered, RequestShape, SKIP_REASON, TemplateLibrary, ToneChoice, Variant,
-    canonical_locale, fill_recipient, has_link_placeholders, has_request, readable,
-    rewrite_anchors, urls_in,
-};
-pub use journey_expression::{
-    AggregateNeed, Budget, CalendarPeriod, CustomerScope, DEFAULT_ZONE, DailyTime, Dependencies,
-    Derived, DerivedReader, EvaluationError, EventTotals, Expression, ExpressionProblem,
-    HistoryCall, HistoryReader, InstanceScope, JourneysReader, NoHistory, Position, PropertyType,
-    Scope, Site, TimeValue, TriggerKinds, WeekdaySet, Window, ZONE_TRAITS, ZoneChoice,
-    aggregate_id, is_zone, local_hour_and_weekday, read_time, resolve_zone, unknown_zone_of_traits,
-    until_local, zone_of_traits,
-};
-pub use journey_types::{DirectiveText, Verb};
 pub use json_event::problem::{LineProblem, bad_id, occurred_at};
 pub use json_event::{IgnoredFields, JsonEventReader, LineDefaults};
 pub use plan::diff::differences;

@@ -2,9 +2,6 @@
 
 use journey_types::TimeSpan;
 
-pub use journey_expression::SOURCE_SIZE_BYTES_MAX;
-pub use journey_types::limits::PRIORITY_MAX;
-
 /// Number of operations that are kept for inspection and revert. Each is a metadata document that
 /// is compiled with every catalog. A new operation overwrites the oldest.
 pub const OPERATIONS_KEPT_MAX: u32 = 250;

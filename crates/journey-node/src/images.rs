@@ -3,7 +3,7 @@
 //! A record has two lines: the API's `Image` as JSON, and the file in Base64.
 
 use journey_consensus::{MetadataState, SettingKind};
-use journey_model::Rendered;
+use journey_content::Rendered;
 use journey_proto::v1::Image;
 use journey_types::WorkspaceId;
 

@@ -4,8 +4,9 @@ mod links;
 
 use std::collections::BTreeSet;
 
+use journey_content::{Rendered, rewrite_anchors};
 use journey_customer::messaging::engagement::is_email;
-use journey_model::{Rendered, TrackingPolicy, rewrite_anchors};
+use journey_model::TrackingPolicy;
 use journey_partition::Dispatch;
 use journey_types::{ClusterKey, Link, LinkKind, percent_encode};
 

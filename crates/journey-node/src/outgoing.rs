@@ -10,12 +10,13 @@ mod inbox;
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
+use journey_content::{
+    Composition, MessageLinks, MissingRecipient, Rendered, fill_recipient, has_link_placeholders,
+    has_request,
+};
 use journey_customer::journeys::EntrySource;
 use journey_customer::messaging::{OutboxRow, message_address};
-use journey_model::{
-    Catalog, Composition, MessageLinks, MissingRecipient, Rendered, SERVICE_PURPOSE,
-    fill_recipient, has_link_placeholders, has_request,
-};
+use journey_model::{Catalog, SERVICE_PURPOSE};
 use journey_partition::Dispatch;
 use journey_types::{Channel, Link, LinkKind};
 

@@ -14,7 +14,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use journey_analysis::requests::published_id;
 use journey_consensus::NewDocument;
-use journey_model::{Catalog, CheckReport, ConditionOwner, Directive, SchedulePublish, Verb};
+use journey_model::{Catalog, CheckReport, ConditionOwner, Directive, SchedulePublish};
 use journey_node::access::grant::Workspaces;
 use journey_node::catalogs;
 use journey_node::control::{document_of, write};
@@ -24,7 +24,7 @@ use journey_node::operations::{Asker, documents_of};
 use journey_node::router::scope::RequestScope;
 use journey_partition::core::limits::DISPATCH_AFTER_TURN_MAX;
 use journey_proto::v1 as wire;
-use journey_types::{JourneyId, Timestamp};
+use journey_types::{JourneyId, Timestamp, Verb};
 use tokio::time::Instant;
 use tonic::Status;
 

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use journey_analysis::counts::redaction::redact_counts;
 use journey_analysis::requests::published_id;
 use journey_analysis::{absent_traits, segments, shared_audiences};
-use journey_model::{Verb, check_within};
+use journey_model::check_within;
 use journey_node::access::grant::Workspaces;
 use journey_node::node::Node;
 use journey_node::operations::Asker;
@@ -18,6 +18,7 @@ use journey_node::router::scope::RequestScope;
 use journey_node::{catalogs, results, retirement};
 use journey_proto::v1 as wire;
 use journey_proto::v1::journey_service_server::JourneyService;
+use journey_types::Verb;
 use tonic::{Request, Response, Status};
 
 use self::publish::{checked, publish, refuse_canaries, sources_of};

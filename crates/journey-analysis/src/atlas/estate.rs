@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use futures::future::try_join_all;
 use journey_customer::kernel::CustomerState;
-use journey_model::{Catalog, Instruction, Plan, Verb};
+use journey_model::{Catalog, Instruction, Plan};
 use journey_node::limits::FORWARD_ANSWER_SIZE_BYTES_MAX;
 use journey_node::node::Node;
 use journey_node::results;
@@ -14,7 +14,7 @@ use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
 use journey_proto::v1::arm_comparison::Verdict;
 use journey_proto::v1::atlas_service_client::AtlasServiceClient;
-use journey_types::JourneyId;
+use journey_types::{JourneyId, Verb};
 use tonic::Status;
 
 use super::limits::HOLDOUTS_MAX;

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use journey_model::{Catalog, Directive, JourneyControl, Source, Verb, check};
+use journey_model::{Catalog, Directive, JourneyControl, Source, check};
 use journey_proto::v1::{AtlasAdvice, JourneyCounts, ObstacleCount, Segment, StepCounts};
-use journey_types::{CatalogRevision, JourneyId};
+use journey_types::{CatalogRevision, JourneyId, Verb};
 
 use super::estate::Portfolio;
 use super::overview::line;

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use journey_model::AggregateNeed;
+use journey_expression::AggregateNeed;
 use journey_node::error::{ServerError, internal};
 use journey_node::node::Node;
 use journey_node::router::scope::RequestScope;

@@ -7,7 +7,8 @@ use std::sync::Arc;
 
 use journey_customer::kernel::CustomerState;
 use journey_customer::messaging::Reach;
-use journey_model::{AggregateNeed, Catalog, Expression};
+use journey_expression::{AggregateNeed, Expression};
+use journey_model::Catalog;
 use journey_node::error::{ServerError, internal};
 use journey_node::node::Node;
 use journey_node::paging::not_of_this_list;

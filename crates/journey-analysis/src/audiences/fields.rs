@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use journey_archive::{Archive, ArchiveError, ArchivedEvent};
-use journey_model::{Catalog, PropertyType, TimeValue};
+use journey_expression::{PropertyType, TimeValue};
+use journey_model::Catalog;
 use journey_node::error::{ServerError, internal};
 use journey_node::node::Node;
 use journey_node::router::scope::RequestScope;

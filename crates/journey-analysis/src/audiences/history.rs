@@ -8,9 +8,9 @@ use std::sync::Arc;
 
 use journey_customer::kernel::{Command, CustomerState};
 use journey_customer::profile::EarlierEvents;
+use journey_expression::{AggregateNeed, Expression};
 use journey_model::{
-    AggregateNeed, AggregateSpec, Catalog, DECISION_CLOSED, Expression, OUTCOME_IGNORED,
-    STRUGGLE_EVENTS, StepKind,
+    AggregateSpec, Catalog, DECISION_CLOSED, OUTCOME_IGNORED, STRUGGLE_EVENTS, StepKind,
 };
 use journey_node::archive::backfill_requests::BackfillRequest;
 use journey_node::error::ServerError;

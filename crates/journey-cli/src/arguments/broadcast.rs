@@ -4,8 +4,8 @@ use std::path::PathBuf;
 
 use clap::builder::{NonEmptyStringValueParser, PossibleValuesParser};
 use clap::{ArgGroup, Args, Subcommand};
+use journey_content::CopyProblem;
 use journey_edit::broadcast::{DEFAULT_PURPOSE, Goal, id_of};
-use journey_model::CopyProblem;
 use journey_types::{SegmentId, TimeSpan};
 
 /// `journeyctl broadcast …`

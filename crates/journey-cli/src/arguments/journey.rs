@@ -4,8 +4,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
-use journey_model::Verb;
-use journey_types::{StepId, Value, read_json};
+use journey_types::{StepId, Value, Verb, read_json};
 
 use super::operation::{
     AccelerationArguments, CareArguments, FilterArguments, InsideArguments, LaunchArguments,

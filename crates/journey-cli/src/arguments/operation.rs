@@ -4,9 +4,9 @@ use std::path::PathBuf;
 
 use clap::builder::NonEmptyStringValueParser;
 use clap::{Args, Subcommand};
-use journey_model::limits::PRIORITY_MAX;
-use journey_model::{CanarySize, DirectiveText, Verb};
-use journey_types::{StepId, TimeSpan};
+use journey_model::CanarySize;
+use journey_types::limits::PRIORITY_MAX;
+use journey_types::{DirectiveText, StepId, TimeSpan, Verb};
 
 use super::number;
 

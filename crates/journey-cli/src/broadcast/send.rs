@@ -6,9 +6,10 @@ use anyhow::Context as _;
 use journey_client::broadcast::{self, State};
 use journey_client::wire::diagnostic::Severity;
 use journey_client::{Client, wire};
+use journey_content::CopyProblem;
 use journey_edit::broadcast::{Audience, Broadcast, Goal, Schedule, check_message, name_of};
 use journey_edit::{Value, document};
-use journey_model::{CopyProblem, SERVICE_PURPOSE, document_format};
+use journey_model::{SERVICE_PURPOSE, document_format};
 use serde_json::json;
 
 use super::{Status, proofread, settings_json};

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use journey_client::{ClientError, Pages, wire};
-use journey_model::Verb;
+use journey_types::Verb;
 use serde_json::json;
 
 use crate::arguments::{AskerArguments, CareArguments, ControlArguments, RetryArguments};

@@ -7,7 +7,8 @@ use std::process::ExitCode;
 
 use anyhow::Context as _;
 use journey_client::wire;
-use journey_model::{DirectiveText, Operation, Verb};
+use journey_model::Operation;
+use journey_types::{DirectiveText, Verb};
 use journey_wire::add_effect;
 
 use super::enroll::{self, Read};

@@ -5,7 +5,7 @@ use std::process::ExitCode;
 use anyhow::Context as _;
 use journey_client::parallel_run::{BROKEN_RULES, DIFFERENCES, count_of, verdict, warnings};
 use journey_client::{Pages, timestamp_to_wire, wire};
-use journey_model::TimeValue;
+use journey_expression::TimeValue;
 use journey_types::Timestamp;
 use serde_json::json;
 

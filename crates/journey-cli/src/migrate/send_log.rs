@@ -9,7 +9,8 @@ use futures::{StreamExt as _, TryStreamExt as _, stream};
 use journey_client::{Client, Pages, wire};
 use journey_customer::messaging::parallel_run::EXTERNAL_MESSAGE_SENT;
 use journey_event_files::{BadLine, InputFile, LoggedSend, read_send_log};
-use journey_model::{LineProblem, ParallelRun, is_zone};
+use journey_expression::is_zone;
+use journey_model::{LineProblem, ParallelRun};
 use journey_types::{
     CustomerEvent, CustomerId, CustomerKey, IdentifierKind, Value, WorkspaceId, draw,
 };

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use journey_client::{UNKNOWN_DIRECTIVE, directives_of, wire};
-use journey_model::{DirectiveText, Verb};
+use journey_types::{DirectiveText, Verb};
 
 use crate::output::{Output, counted, instant, people_text, table_text};
 use crate::partial;

@@ -4,7 +4,8 @@
 use std::collections::BTreeSet;
 
 use journey_client::wire;
-use journey_model::{Catalog, EntryTrigger, Plan, StepKind, ZONE_TRAITS};
+use journey_expression::ZONE_TRAITS;
+use journey_model::{Catalog, EntryTrigger, Plan, StepKind};
 use journey_types::IDENTIFY;
 use serde::Serialize;
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use journey_model::TimeValue;
+use journey_expression::TimeValue;
 use journey_types::Value;
 use serde::Serialize;
 

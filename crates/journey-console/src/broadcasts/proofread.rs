@@ -7,8 +7,8 @@ use axum::extract::State;
 use journey_client::add_proofreading;
 use journey_client::broadcast::{problem_groups, proofread_request};
 use journey_client::wire::{ProofreadRequest, ProofreadResponse};
+use journey_content::{CopyProblem, Rendered};
 use journey_edit::broadcast::Broadcast;
-use journey_model::{CopyProblem, Rendered};
 use maud::{Markup, html};
 
 use super::step_address;

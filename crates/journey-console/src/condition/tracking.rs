@@ -1,10 +1,9 @@
 //! Explains why the opens or clicks of a message are not recorded.
 
+use journey_content::{Content, urls_in};
 use journey_customer::messaging::engagement::{CLICKED, OPENED};
 use journey_edit::condition::message_name;
-use journey_model::{
-    Catalog, Content, DocumentKind, Plan, SERVICE_PURPOSE, TrackingPolicy, urls_in,
-};
+use journey_model::{Catalog, DocumentKind, Plan, SERVICE_PURPOSE, TrackingPolicy};
 use journey_types::{ContentId, JourneyId};
 use maud::{Markup, html};
 

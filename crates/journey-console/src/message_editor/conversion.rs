@@ -1,6 +1,7 @@
 //! Converts the body of an email to another format. Template tags stay as they were written.
 
-use journey_model::{Brand, document_format};
+use journey_content::Brand;
+use journey_model::document_format;
 use pulldown_cmark::html::push_html;
 use pulldown_cmark::{Event, Options, Parser};
 

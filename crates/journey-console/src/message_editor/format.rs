@@ -1,7 +1,8 @@
 //! The format of an email's body, and the buttons that change it.
 
+use journey_content::Brand;
 use journey_edit::Value;
-use journey_model::{Brand, document_format};
+use journey_model::document_format;
 use maud::{Markup, html};
 
 use super::controls::{EDITABLE, body_key};

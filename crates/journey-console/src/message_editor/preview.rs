@@ -2,9 +2,10 @@
 
 use journey_client::Client;
 use journey_client::wire::FindCustomersRequest;
+use journey_content::Content;
 use journey_dry_run::{Compiled, Preview, PreviewReader};
 use journey_edit::Value;
-use journey_model::{Content, Diagnostic, DocumentKind, Severity, Source, check};
+use journey_model::{Diagnostic, DocumentKind, Severity, Source, check};
 use journey_types::sms::{TEMPLATE_ID, VARIABLE_PREFIX};
 use journey_types::{ChannelKind, ContentId};
 use maud::{Markup, html};
@@ -144,7 +145,7 @@ fn message(preview: &Preview, frames: &Frames) -> Markup {
     if preview.kind == ChannelKind::Email {
         return email::composed(fields, frames, "preview");
     }
-    if journey_model::has_request(fields) {
+    if journey_content::has_request(fields) {
         return html! { div.bubble { (crate::write::messages::fields(fields.iter())) } };
     }
     let field = |name: &str| fields.get(name).map_or("", String::as_str);

@@ -1,8 +1,8 @@
 //! The editor changes only what was typed, and reports each problem at its field.
 
+use journey_content::Brand;
 use journey_dry_run::{Compiled, PreviewReader};
 use journey_edit::{Value, document, replace};
-use journey_model::Brand;
 use journey_types::{ChannelKind, Timestamp};
 
 use super::format::Format;

@@ -103,7 +103,7 @@ pub(super) fn remove(content: &mut Value, idx: usize) -> Result<(), Fault> {
 }
 
 fn language_tag(locale: &str) -> Result<String, Fault> {
-    journey_model::canonical_locale(locale).ok_or_else(|| {
+    journey_content::canonical_locale(locale).ok_or_else(|| {
         Fault::unusable(format!(
             "“{locale}” is not a language code. Enter a code such as de, fr or pt-BR."
         ))

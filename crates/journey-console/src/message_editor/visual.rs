@@ -1,7 +1,8 @@
 //! The place of the visual editor on the page. The editor is in `assets/scripts/email/`.
 
+use journey_content::Brand;
 use journey_edit::Value;
-use journey_model::{Brand, Catalog};
+use journey_model::Catalog;
 use maud::{Markup, html};
 use serde_json::json;
 

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use journey_content::Content;
 use journey_dry_run::{Preview, PreviewReader};
-use journey_model::Content;
 use maud::{Markup, html};
 use tokio::task::spawn_blocking;
 

@@ -1,6 +1,6 @@
 //! The line by which people recognize a message: its subject, or else the start of its text.
 
-use journey_model::Content;
+use journey_content::Content;
 
 /// About the length of a subject that a mail client shows.
 const HEADLINE_CHARS_MAX: usize = 80;

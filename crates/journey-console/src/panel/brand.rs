@@ -1,6 +1,6 @@
 //! The controls of a brand: the sender, the appearance and the public URL.
 
-use journey_model::Brand;
+use journey_content::Brand;
 use maud::html;
 
 use super::controls::field;

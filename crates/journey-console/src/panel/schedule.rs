@@ -1,6 +1,6 @@
 //! The controls of a schedule trigger. Common schedules need no cron expression.
 
-use journey_model::WeekdaySet;
+use journey_expression::WeekdaySet;
 
 use super::controls::field;
 use super::form::Form;

@@ -1,7 +1,7 @@
 //! The controls for durations, times of day, weekdays and time zones, and those of a `delay`.
 
 use journey_edit::Value;
-use journey_model::WeekdaySet;
+use journey_expression::WeekdaySet;
 use maud::html;
 
 use super::controls::{Field, field};

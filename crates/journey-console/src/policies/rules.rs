@@ -3,10 +3,11 @@
 use futures::future::try_join_all;
 use journey_client::wire::{Document, GetDocumentRequest, ListDocumentsRequest};
 use journey_client::{Client, ClientError};
+use journey_expression::{CalendarPeriod, ZoneChoice};
 use journey_model::{
-    CalendarPeriod, Cap, CapScope, Catalog, CatalogError, ChannelRule, DocumentKind,
-    ExclusiveGroup, HoldAction, Policies, PublishedDocument, PurposeRule, QuietHours,
-    SAFE_DEFAULTS_ADVICE, SAFE_DEFAULTS_WARNING, SuppressionCause, ZoneChoice,
+    Cap, CapScope, Catalog, CatalogError, ChannelRule, DocumentKind, ExclusiveGroup, HoldAction,
+    Policies, PublishedDocument, PurposeRule, QuietHours, SAFE_DEFAULTS_ADVICE,
+    SAFE_DEFAULTS_WARNING, SuppressionCause,
 };
 use journey_types::{CatalogRevision, Channel, ChannelKind, WorkspaceId};
 use maud::{Markup, html};

@@ -5,7 +5,7 @@ use std::time::Duration;
 use journey_client::ClientError;
 use journey_client::wire::{CountAudienceRequest, CountAudienceResponse};
 use journey_edit::condition::{Condition, Subject};
-use journey_model::{Expression, Position, Site};
+use journey_expression::{Expression, Position, Site};
 use maud::{Markup, html};
 
 use crate::app::App;

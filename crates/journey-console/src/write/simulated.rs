@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use journey_content::Rendered;
 use journey_dry_run::{Entry, Findings, JourneyReport, SentMessage, StepReport, compose_sample};
-use journey_model::{Catalog, Rendered};
+use journey_model::Catalog;
 use journey_types::{Channel, ChannelKind};
 use maud::{Markup, html};
 

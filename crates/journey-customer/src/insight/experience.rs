@@ -16,7 +16,8 @@ mod texts;
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt;
 
-use journey_model::{CareField, CareRules, Detector, EMOTIONS};
+use journey_expression::CareField;
+use journey_model::{CareRules, Detector, EMOTIONS};
 use journey_types::{EventName, SourceName, TimeSpan, Timestamp, Value};
 
 pub use self::counts::{CareCounts, NextMove, StepCare, SurveyCounts};

@@ -6,7 +6,8 @@ pub(crate) mod events;
 
 use std::collections::BTreeMap;
 
-use journey_model::{ExitTrigger, Expression, WaitTrigger};
+use journey_expression::Expression;
+use journey_model::{ExitTrigger, WaitTrigger};
 use journey_types::{EffectKey, InstanceNumber, Timestamp};
 
 use super::instance::fact::InstanceFact;

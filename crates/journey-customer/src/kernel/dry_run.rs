@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use journey_model::{Catalog, EvaluationError, Expression, Plan};
+use journey_expression::{EvaluationError, Expression};
+use journey_model::{Catalog, Plan};
 use journey_types::{AddressId, Channel, ClusterKey, JourneyId};
 
 use super::command::Command;

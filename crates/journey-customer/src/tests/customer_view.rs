@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use journey_model::{DefaultReasons, PUBLIC_REASON, PUBLIC_REASON_SIZE_BYTES_MAX};
+use journey_content::PUBLIC_REASON;
+use journey_model::{DefaultReasons, PUBLIC_REASON_SIZE_BYTES_MAX};
 
 use super::script::World;
 use crate::insight::{Choice, Question};

@@ -36,7 +36,7 @@ fn entries_after(trigger: &str, script: &str) -> Vec<String> {
 
 #[test]
 fn each_zone_trait_selects_the_customers_clock() {
-    for name in journey_model::ZONE_TRAITS {
+    for name in journey_expression::ZONE_TRAITS {
         let script = format!("event identify {name}=America/New_York; day 2026-01-07");
         assert_eq!(
             entries_after(DAILY, &script),

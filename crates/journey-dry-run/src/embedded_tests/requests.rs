@@ -1,8 +1,9 @@
 //! Compares the HTTP requests of a journey with those that its test expects.
 
+use journey_content::{Rendered, has_request};
 use journey_customer::kernel::{Fact, FactBody};
 use journey_customer::messaging::EffectFact;
-use journey_model::{ExpectedRequest, Rendered, has_request};
+use journey_model::ExpectedRequest;
 use journey_types::http_request::{BODY, HEADERS, METHOD, PATH, header_lines};
 use journey_types::{JourneyId, StepId, read_json};
 

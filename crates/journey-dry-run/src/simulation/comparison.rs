@@ -3,9 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use journey_content::Rendered;
 use journey_customer::journeys::InstanceFact;
 use journey_customer::kernel::{Fact, FactBody};
-use journey_model::Rendered;
 use journey_types::{CustomerKey, Timestamp};
 use serde::{Deserialize, Serialize};
 

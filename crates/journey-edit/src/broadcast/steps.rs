@@ -3,7 +3,7 @@
 //! Only a launch can be paced, and its pace is not part of any document. Batches also work for a
 //! schedule, and they are saved with the draft.
 
-use journey_model::CopyProblem;
+use journey_content::CopyProblem;
 use journey_types::TimeSpan;
 
 use crate::value::Value;

@@ -32,7 +32,7 @@ fn elaborate(is_local: bool) -> Broadcast {
             within: "3d".to_owned(),
             revenue: "order \"total\"".to_owned(),
         }),
-        excluded: journey_model::CopyProblem::ALL.into(),
+        excluded: journey_content::CopyProblem::ALL.into(),
         ..Broadcast::new(ID, "Spring: 20% off", "default")
     }
 }

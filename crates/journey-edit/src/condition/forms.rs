@@ -1,6 +1,6 @@
 //! Writes a row in the first form of its operator, and reads a term in any form.
 
-use journey_model::TimeValue;
+use journey_expression::TimeValue;
 use journey_types::{ContentId, EventName, TimeSpan};
 
 use super::Row;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use journey_model::{CustomerScope, Derived, Expression, NoHistory, Position, Scope, Site};
+use journey_expression::{CustomerScope, Derived, Expression, NoHistory, Position, Scope, Site};
 use journey_types::{CustomerId, Timestamp, Value};
 use proptest::prelude::*;
 use proptest::sample::select;

@@ -1,6 +1,6 @@
 //! Expressions as authors write them.
 
-use journey_model::{Expression, Position, Site};
+use journey_expression::{Expression, Position, Site};
 
 use crate::target::{Target, outcome_of, shape_of};
 

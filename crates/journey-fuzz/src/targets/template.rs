@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use journey_model::{
-    Catalog, Content, ContentSite, CustomerScope, Derived, NoHistory, Scope, Source, Variant, check,
-};
+use journey_content::{Content, ContentSite, Variant};
+use journey_expression::{CustomerScope, Derived, NoHistory, Scope};
+use journey_model::{Catalog, Source, check};
 use journey_types::{CatalogRevision, Channel, ContentVersion, CustomerId, Timestamp, Value};
 
 use crate::target::{Target, outcome_of, shape_of};

@@ -4,7 +4,7 @@ use axum::http::StatusCode;
 use axum::http::header::{CONTENT_SECURITY_POLICY, HeaderName, REFERRER_POLICY, RETRY_AFTER};
 use axum::response::{IntoResponse as _, Response};
 use data_encoding::BASE64;
-use journey_model::Brand;
+use journey_content::Brand;
 use journey_node::outgoing::LinkScope;
 use journey_types::Channel;
 use maud::{DOCTYPE, Markup, PreEscaped, html};

@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_model::{Catalog, JsonEventReader, LineProblem, zone_of_traits};
+use journey_expression::zone_of_traits;
+use journey_model::{Catalog, JsonEventReader, LineProblem};
 use journey_node::node::Node;
 use journey_proto::v1 as wire;
 use journey_types::{CustomerEvent, DEFAULT_TRAITS, Timestamp, Value, json_of_map};

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use journey_customer::kernel::Command;
 use journey_customer::messaging::EffectStatus;
 use journey_delivery::{AttemptClass, ConnectorEndpoint, Delivery, Health};
+use journey_node::connectors::status::ConnectorFailure;
 use journey_node::node::Node;
 use journey_node::outgoing::ComposeError;
 use journey_node::workers::settle::SettledOne;
@@ -15,7 +16,6 @@ use journey_types::{CustomerKey, Timestamp};
 use super::bounces::{events_of, raise};
 use super::convert::{delivery_of, effect_id_of, settle_command, try_of};
 use super::sender_problem::SenderProblem;
-use super::status::ConnectorFailure;
 use crate::limits::SETTLE_BACKOFF;
 
 /// How an attempt went.

@@ -9,6 +9,7 @@ use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
 use journey_delivery::{BreakerOptions, ConnectorEndpoint, FlowOptions};
 use journey_model::Catalog;
+use journey_node::connectors::status::SharedStatus;
 use journey_node::job::{Job, JobSpec, Next, RESTART_QUICKLY, next_change};
 use journey_node::node::Node;
 use journey_types::{Destination, TimeSpan, WorkspaceId};
@@ -16,7 +17,6 @@ use tokio::time::sleep;
 use tokio_util::sync::{CancellationToken, DropGuard};
 
 use super::Connector;
-use super::status::SharedStatus;
 use super::worker::{ConnectorWorker, DRAIN_MAX};
 
 /// With the kind, this makes [`journey_customer::messaging::inbox::WORKER`].

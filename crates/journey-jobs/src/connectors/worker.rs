@@ -5,6 +5,8 @@ use std::time::{Duration, Instant};
 
 use journey_delivery::{AttemptClass, BreakerState, ConnectorEndpoint, Flow, Health};
 use journey_node::clock::monotonic_now;
+use journey_node::connectors::DEV_INBOX;
+use journey_node::connectors::status::SharedStatus;
 use journey_node::node::Node;
 use journey_node::workers::subscription::NodeSubscription;
 use journey_node::workers::unsent::Unsent;
@@ -14,11 +16,10 @@ use tokio::task::{JoinError, JoinSet};
 use tokio_util::sync::CancellationToken;
 use tracing::Instrument as _;
 
+use super::Connector;
 use super::attempt::{FinishedAttempt, carry_out};
 use super::convert::effect_id_of;
 use super::sender_problem::SenderProblemLog;
-use super::status::SharedStatus;
-use super::{Connector, DEV_INBOX};
 
 /// After so long without any sign, credit that lies neither here nor there is taken for lost with a
 /// partition's actor that failed.

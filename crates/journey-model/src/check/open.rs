@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use journey_expression::Budget;
+use journey_expression::{Budget, SOURCE_SIZE_BYTES_MAX};
 
 use super::{File, Part};
 use crate::diagnostic::Source;
@@ -11,7 +11,7 @@ use crate::document::context::CONTEXT_ID;
 use crate::document::header;
 use crate::document::kind::DocumentKind;
 use crate::document::owners::workspace_of;
-use crate::limits::{DOCUMENT_TEXT_SIZE_BYTES_MAX, SOURCE_SIZE_BYTES_MAX};
+use crate::limits::DOCUMENT_TEXT_SIZE_BYTES_MAX;
 use crate::yaml::{NodeValue, documents};
 
 /// The estimated memory of an empty document.

@@ -23,7 +23,6 @@ pub use self::scorer::{Scorer, TEXT_SCORED};
 pub use self::sentiment::{SENTIMENT, customer_text};
 use crate::document::policy::JourneyPattern;
 use crate::plan::{EntryRule, EntryTrigger, Plan};
-pub use journey_expression::CareField;
 
 /// The emotion dimensions. Every four-element array here uses this order.
 pub const EMOTIONS: [&str; 4] = ["valence", "trust", "effort", "urgency"];

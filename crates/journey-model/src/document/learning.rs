@@ -12,7 +12,6 @@ pub use self::purchases::PurchasePolicy;
 use crate::document::canonical::{map, text, texts};
 use crate::plan::canonical::value_source;
 use crate::plan::{JourneyPolicy, Plan, StepKind, Target, ValueSource};
-pub use journey_expression::LearnedField;
 
 /// The event that reports the outcome of a decision.
 pub const DECISION_OUTCOME: &str = "decision_outcome";

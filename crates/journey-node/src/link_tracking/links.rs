@@ -16,7 +16,7 @@ pub(super) fn add_pixel(html: &mut String, url: &str) {
 pub(super) fn rewrite_text(text: &str, rewrite: impl Fn(&str) -> Option<String>) -> String {
     let mut out = String::with_capacity(text.len());
     let mut copied = 0;
-    for url in journey_model::urls_in(text) {
+    for url in journey_content::urls_in(text) {
         if let Some(replacement) = rewrite(&text[url.clone()]) {
             out.extend([&text[copied..url.start], &replacement]);
             copied = url.end;

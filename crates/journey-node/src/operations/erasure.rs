@@ -8,7 +8,8 @@ use std::collections::BTreeSet;
 
 use journey_consensus::NewDocument;
 use journey_customer::messaging::Address;
-use journey_model::{Catalog, Directive, DocumentKind, Expression, Operation, Site};
+use journey_expression::{Expression, Site};
+use journey_model::{Catalog, Directive, DocumentKind, Operation};
 use journey_proto::v1 as wire;
 use journey_types::{CustomerId, CustomerKey, JourneyId, WorkspaceId};
 use tonic::{Code, Status};

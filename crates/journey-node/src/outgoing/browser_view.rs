@@ -3,12 +3,11 @@
 //! A message that depends only on the customer's profile is rendered again, so that a newsletter is
 //! not stored once for each recipient. Any other message is read from the message log.
 
+use journey_content::{Composition, Rendered, SKIP_REASON};
 use journey_customer::kernel::CustomerState;
 use journey_customer::messaging::OutboxRow;
-use journey_model::{
-    Catalog, Composition, CustomerScope, Derived, NoHistory, Rendered, SKIP_REASON, Scope,
-    resolve_zone, zone_of_traits,
-};
+use journey_expression::{CustomerScope, Derived, NoHistory, Scope, resolve_zone, zone_of_traits};
+use journey_model::Catalog;
 use journey_types::{ContentId, EffectId, Link, Timestamp};
 
 use super::LinkScope;

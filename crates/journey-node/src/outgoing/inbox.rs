@@ -1,11 +1,10 @@
 //! Completes the messages of an in-app inbox when they are read: adds their ids and signed links,
 //! and removes URLs that could run a script.
 
+use journey_content::{Composition, MessageLinks, PUBLIC_REASON, has_link_placeholders};
 use journey_customer::kernel::CustomerState;
 use journey_customer::messaging::inbox::InboxMessage;
-use journey_model::{
-    Composition, DefaultReasons, MessageLinks, PUBLIC_REASON, has_link_placeholders,
-};
+use journey_model::DefaultReasons;
 use journey_proto::v1 as wire;
 use journey_types::{Channel, EffectId, EffectKey, MessageToken, TokenLookup, draw};
 use journey_wire::timestamp_to_wire;

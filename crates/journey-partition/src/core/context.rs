@@ -12,7 +12,8 @@ use journey_customer::kernel::{
 };
 use journey_customer::messaging::{ProofreadCopy, Reach};
 use journey_customer::profile::RowsOfIds;
-use journey_model::{Catalog, EvaluationError, Expression, Plan};
+use journey_expression::{EvaluationError, Expression};
+use journey_model::{Catalog, Plan};
 use journey_types::{Channel, ClusterKey, JourneyId, StoredFormat, Timestamp};
 
 use crate::core::{CoreOptions, MemoryBounds, PartitionCore};

@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 
 use journey_consensus::SettingKind::FeatureGate;
 use journey_customer::messaging::engagement::METRIC_PREFIX;
-use journey_model::{CheckReport, Diagnostic, HistoryCall, Source};
+use journey_expression::HistoryCall;
+use journey_model::{CheckReport, Diagnostic, Source};
 use journey_node::archive::summaries_start::SUMMARIES_START;
 use journey_node::node::{Node, within};
 use journey_proto::v1 as wire;

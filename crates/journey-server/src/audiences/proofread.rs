@@ -172,7 +172,7 @@ impl Call<'_> {
         let is_example = !self.request.customer_id.is_empty();
         if let Some(stored) = copy.rendered.filter(|_| is_example) {
             let (catalog, purpose) = (self.catalog.within(&self.workspace), &plan.policy.purpose);
-            let fields = journey_analysis::compose_sample(catalog, &copy.channel, &stored, purpose);
+            let fields = journey_dry_run::compose_sample(catalog, &copy.channel, &stored, purpose);
             page.message.extend(fields);
         }
     }

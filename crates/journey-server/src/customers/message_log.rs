@@ -3,11 +3,10 @@
 use futures::future::BoxFuture;
 use journey_analysis::customer::explain::messages::{MessageView, statuses};
 use journey_analysis::requests::{admitted_workspace, published_id, selects};
+use journey_content::{Composition, MessageLinks, Rendered, readable};
 use journey_customer::kernel::CustomerState;
 use journey_customer::messaging::{LogEntry, OutboxRow, TrackedMessage};
-use journey_model::{
-    Catalog, Composition, DocumentKind, MessageLinks, Rendered, SERVICE_PURPOSE, readable,
-};
+use journey_model::{Catalog, DocumentKind, SERVICE_PURPOSE};
 use journey_node::error::ServerError;
 use journey_node::node::Node;
 use journey_node::paging::{Page, not_of_this_list, page_size, token_parts, token_text};

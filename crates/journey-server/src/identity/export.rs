@@ -440,7 +440,7 @@ fn was_split(state: &CustomerState) -> bool {
 fn logged_messages(state: &CustomerState) -> Value {
     let messages = state.contact.messages.values().filter_map(|message| {
         let entry = message.log.as_deref().filter(|_| !was_split(state))?;
-        let fields = journey_model::readable(&entry.rendered).into_iter();
+        let fields = journey_content::readable(&entry.rendered).into_iter();
         Some(object([
             ("journey", text(&message.journey)),
             ("channel", optional(message.channel.as_ref())),

@@ -3,9 +3,10 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use journey_content::{Composition, MessageLinks, Rendered};
 use journey_customer::kernel::CustomerState;
 use journey_customer::messaging::{DeadLetter, EffectBody, OutboxRow};
-use journey_model::{Composition, MessageLinks, Rendered, SERVICE_PURPOSE};
+use journey_model::SERVICE_PURPOSE;
 use journey_node::access::grant::Workspaces;
 use journey_node::convert::{exact_text, id_text};
 use journey_node::error::ServerError;

@@ -8,13 +8,13 @@ use journey_analysis::counts::{
 use journey_analysis::graph::graph_to_wire;
 use journey_analysis::requests::{no_journey, service};
 use journey_consensus::StoredDocument;
-use journey_model::{Catalog, DirectiveText, DocumentKind, EntryRule, EntryTrigger, JourneyGraph};
+use journey_model::{Catalog, DocumentKind, EntryRule, EntryTrigger, JourneyGraph};
 use journey_node::error::ServerError;
 use journey_node::node::Node;
 use journey_node::paging::{Page, page_size, token_parts, token_text};
 use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
-use journey_types::{DefinitionVersion, JourneyId, Timestamp};
+use journey_types::{DefinitionVersion, DirectiveText, JourneyId, Timestamp};
 use journey_wire::timestamp_to_wire;
 use tonic::{Code, Response, Status};
 

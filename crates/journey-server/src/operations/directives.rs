@@ -3,15 +3,13 @@
 use std::collections::BTreeSet;
 
 use journey_analysis::requests::published_id;
+use journey_expression::{AggregateNeed, Expression, Site};
 use journey_model::limits::RULES_PER_LIST_MAX;
-use journey_model::{
-    AggregateNeed, Catalog, Directive, DirectiveText, DocumentKind, Expression, OperationDraft,
-    Site, Verb,
-};
+use journey_model::{Catalog, Directive, DocumentKind, OperationDraft};
 use journey_node::access::grant::Workspaces;
 use journey_node::error::{ServerError, Violation};
 use journey_proto::v1 as wire;
-use journey_types::{JourneyId, StepId};
+use journey_types::{DirectiveText, JourneyId, StepId, Verb};
 use journey_wire::directive_from_wire;
 
 use super::list::theirs;

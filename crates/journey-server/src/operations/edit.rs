@@ -4,9 +4,10 @@ use std::sync::Arc;
 
 use data_encoding::HEXLOWER;
 use journey_consensus::MetadataState;
+use journey_expression::Expression;
 use journey_model::{
-    CanarySettings, Catalog, CheckReport, ConditionOwner, DocumentKind, Expression, OperationDraft,
-    Plan, PublishedDocument, TOMBSTONE_HASH, check_within, differences,
+    CanarySettings, Catalog, CheckReport, ConditionOwner, DocumentKind, OperationDraft, Plan,
+    PublishedDocument, TOMBSTONE_HASH, check_within, differences,
 };
 use journey_node::access::grant::{Grant, Workspaces};
 use journey_node::catalogs;

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use journey_model::{Instruction, Operation, Verb};
+use journey_model::{Instruction, Operation};
 use journey_node::access::grant::Workspaces;
 use journey_node::catalogs;
 use journey_node::control::{document_of as control_document, write};
@@ -14,6 +14,7 @@ use journey_node::operations::{Asker, document_of, documents_of};
 use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
 use journey_proto::v1::start_operation_response::State;
+use journey_types::Verb;
 use tokio::time::Instant;
 use tonic::Status;
 

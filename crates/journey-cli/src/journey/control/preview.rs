@@ -4,7 +4,7 @@ use std::fmt;
 use std::process::ExitCode;
 
 use journey_client::wire;
-use journey_model::{DirectiveText, Verb};
+use journey_types::{DirectiveText, Verb};
 use journey_wire::n_entered;
 
 use super::{ControlAction, intention};

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 
-use journey_model::zone_of_traits;
+use journey_expression::zone_of_traits;
 use journey_types::{TimeSpan, Value};
 
 use super::holdings::Holdings;

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use journey_model::{Expression, SENTIMENT, TEXT_SCORED, customer_text};
+use journey_expression::Expression;
+use journey_model::{SENTIMENT, TEXT_SCORED, customer_text};
 use journey_types::{CustomerEvent, IDENTIFY, JourneyId, SourceName, TimeSpan, Timestamp, Value};
 
 use super::fact::CareFact;

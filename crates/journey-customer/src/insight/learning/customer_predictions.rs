@@ -5,7 +5,8 @@
 
 use std::collections::BTreeMap;
 
-use journey_model::{Expression, PurchasePolicy};
+use journey_expression::Expression;
+use journey_model::PurchasePolicy;
 use journey_types::{TimeSpan, Timestamp, Value};
 
 use super::Purchases;

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use journey_model::{DecisionPoint, Expression, ValueSource, shape_of};
+use journey_expression::Expression;
+use journey_model::{DecisionPoint, ValueSource, shape_of};
 use journey_types::{InstanceNumber, Value};
 
 use super::trials::amount;

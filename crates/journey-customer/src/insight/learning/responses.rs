@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use journey_model::{Ask, local_hour_and_weekday};
+use journey_expression::local_hour_and_weekday;
+use journey_model::Ask;
 use journey_types::{CustomerEvent, Value};
 
 use super::Habit;

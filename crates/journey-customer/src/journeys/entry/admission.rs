@@ -351,7 +351,7 @@ impl<'a> Turn<'a> {
         EvaluationSubject {
             entry: entry.event(),
             input: entry.input(),
-            instance: Some(journey_model::InstanceScope {
+            instance: Some(journey_expression::InstanceScope {
                 key,
                 step: &plan.step(plan.start).id,
                 shift: TimeSpan::ZERO,

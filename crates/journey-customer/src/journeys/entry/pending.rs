@@ -9,8 +9,8 @@
 
 use std::sync::Arc;
 
-use journey_model::{Directive, ExitTrigger, Plan, Verb};
-use journey_types::{CustomerEvent, InstanceNumber, JourneyId, Timestamp, Value};
+use journey_model::{Directive, ExitTrigger, Plan};
+use journey_types::{CustomerEvent, InstanceNumber, JourneyId, Timestamp, Value, Verb};
 
 use super::admission::{Candidate, PAUSED, kept_key};
 use super::{EntrySource, PendingEntry};

@@ -4,7 +4,8 @@
 //! when the time zone or the date changes. The entry and the advance of the timer are facts of one
 //! turn, so a failover can neither repeat nor lose a run.
 
-use journey_model::{CustomerRuns, Plan, resolve_zone, zone_of_traits};
+use journey_expression::{resolve_zone, zone_of_traits};
+use journey_model::{CustomerRuns, Plan};
 use journey_types::{JourneyId, Sequence, Timestamp};
 
 use super::admission::PAUSED;

@@ -5,7 +5,8 @@
 
 use std::collections::BTreeMap;
 
-use journey_model::{Eta, MILESTONES, Milestone, Plan, TimeValue};
+use journey_expression::TimeValue;
+use journey_model::{Eta, MILESTONES, Milestone, Plan};
 use journey_types::{CustomerEvent, InstanceNumber, Sequence, Timestamp, Value};
 
 use super::Instance;

@@ -6,8 +6,8 @@
 
 use std::ops::Range;
 
-use journey_model::{Catalog, Directive, Operation, Verb};
-use journey_types::{InstanceNumber, JourneyId, StepId, Timestamp};
+use journey_model::{Catalog, Directive, Operation};
+use journey_types::{InstanceNumber, JourneyId, StepId, Timestamp, Verb};
 
 use super::InstanceChange;
 use super::controls::STOPPED;

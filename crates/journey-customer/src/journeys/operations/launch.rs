@@ -6,9 +6,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_model::{Directive, DocumentKind, Operation, Verb};
+use journey_model::{Directive, DocumentKind, Operation};
 use journey_types::{
-    EnrollmentId, Fingerprint, InstanceNumber, JourneyId, TimeSpan, Timestamp, draw,
+    EnrollmentId, Fingerprint, InstanceNumber, JourneyId, TimeSpan, Timestamp, Verb, draw,
 };
 
 use super::InstanceChange;

@@ -3,10 +3,9 @@
 use std::collections::BTreeMap;
 use std::mem::discriminant;
 
-use journey_model::{
-    EventMatch, Expression, MigrationChoice, Operation, Plan, Step, StepKind, TimerRule, Verb,
-};
-use journey_types::{DefinitionVersion, StepId, TimeSpan, Timestamp};
+use journey_expression::Expression;
+use journey_model::{EventMatch, MigrationChoice, Operation, Plan, Step, StepKind, TimerRule};
+use journey_types::{DefinitionVersion, StepId, TimeSpan, Timestamp, Verb};
 
 use super::InstanceChange;
 use super::fact::{OverrideFact, Placement};

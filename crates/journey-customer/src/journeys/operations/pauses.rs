@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use journey_model::{Directive, Operation, Verb};
-use journey_types::{InstanceNumber, JourneyId, StepId, TimeSpan};
+use journey_model::{Directive, Operation};
+use journey_types::{InstanceNumber, JourneyId, StepId, TimeSpan, Verb};
 
 use super::fact::OverrideFact;
 use super::{InstanceChange, InstancePause};

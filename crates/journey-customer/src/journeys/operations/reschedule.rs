@@ -8,9 +8,9 @@
 
 use std::collections::BTreeMap;
 
-use journey_model::{Directive, Operation, Verb};
+use journey_model::{Directive, Operation};
 use journey_types::limits::DELAY_MAX;
-use journey_types::{InstanceNumber, TimeSpan, Timestamp};
+use journey_types::{InstanceNumber, TimeSpan, Timestamp, Verb};
 
 use super::InstanceChange;
 use super::fact::OverrideFact;

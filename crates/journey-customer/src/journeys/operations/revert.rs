@@ -191,7 +191,7 @@ impl<'a> Turn<'a> {
                 .get(number)
                 .into_iter()
                 .flat_map(|it| it.verbs_of(&saved.journey));
-            if !verbs.any(journey_model::Verb::expires) {
+            if !verbs.any(journey_types::Verb::expires) {
                 self.shift_wait(saved, *number, *by);
             }
         }

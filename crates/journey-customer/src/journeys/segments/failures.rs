@@ -1,6 +1,7 @@
 //! Reports why the condition of a `qualify`, segment or schedule trigger does not let a customer in.
 
-use journey_model::{Catalog, ConditionOwner, EntryTrigger, Expression, Plan, StandingCondition};
+use journey_expression::Expression;
+use journey_model::{Catalog, ConditionOwner, EntryTrigger, Plan, StandingCondition};
 use journey_types::{ClusterKey, SegmentId, Timestamp};
 
 use super::pending::SEGMENT_ENTERED;

@@ -1,6 +1,7 @@
 //! `delay`: waits for a time.
 
-use journey_model::{Delay, until_local};
+use journey_expression::until_local;
+use journey_model::Delay;
 
 use super::{StepFailure, due};
 use crate::journeys::instance::{ArmedTimer, ArmedTimers, Departure, TimerKind};

@@ -1,6 +1,7 @@
 //! Computes due times: windows, time zones and the maximum delay.
 
-use journey_model::{Delay, Expression, Step, StepKind, WaitTrigger, Window, ZoneChoice};
+use journey_expression::{Expression, Window, ZoneChoice};
+use journey_model::{Delay, Step, StepKind, WaitTrigger};
 use journey_types::limits::DELAY_MAX;
 use journey_types::{TimeSpan, Timestamp};
 

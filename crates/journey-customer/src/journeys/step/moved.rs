@@ -1,7 +1,8 @@
 //! Recomputes a step's timers after a migration or a pause. After a pause, they are set as if the
 //! customer had reached the step later by the length of the pause.
 
-use journey_model::{Delay, StepKind, WaitTrigger, Window, until_local};
+use journey_expression::{Window, until_local};
+use journey_model::{Delay, StepKind, WaitTrigger};
 use journey_types::{TimeSpan, Timestamp};
 
 use super::{StepFailure, due};

@@ -1,6 +1,7 @@
 //! `when` branches and `when` exits, evaluated only if one of their inputs has changed.
 
-use journey_model::{ExitTrigger, Expression, StepKind, WaitBranch, WaitTrigger};
+use journey_expression::Expression;
+use journey_model::{ExitTrigger, StepKind, WaitBranch, WaitTrigger};
 
 use crate::journeys::instance::{Departure, Ending};
 use crate::kernel::{Changes, ConditionPlace, EvaluationSubject, Position, Turn};

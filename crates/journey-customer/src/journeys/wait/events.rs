@@ -6,8 +6,9 @@
 use std::ops::Range;
 use std::sync::Arc;
 
+use journey_expression::Expression;
 use journey_model::{
-    EventMatch, ExitTrigger, Expression, Goal, MatchKey, Plan, StepKind, WaitBranch, WaitTrigger,
+    EventMatch, ExitTrigger, Goal, MatchKey, Plan, StepKind, WaitBranch, WaitTrigger,
 };
 use journey_types::{Amount, CustomerEvent, InstanceNumber, MessageStatus, Timestamp, Value};
 

@@ -1,6 +1,7 @@
 //! `FireTimers`: fires due timers in order of due time.
 
-use journey_model::{Expression, StepKind, Target};
+use journey_expression::Expression;
+use journey_model::{StepKind, Target};
 use journey_types::{InstanceNumber, Timestamp};
 use smallvec::SmallVec;
 

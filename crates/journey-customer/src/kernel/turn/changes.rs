@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use journey_model::{ConditionInput, Dependencies, StandingConditions};
+use journey_expression::Dependencies;
+use journey_model::{ConditionInput, StandingConditions};
 use journey_types::{AggregateId, ConditionId, InstanceNumber, JourneyId};
 
 use crate::kernel::packed_map::PackedMap;

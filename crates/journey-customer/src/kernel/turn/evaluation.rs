@@ -3,11 +3,12 @@
 use std::cell::{Cell, OnceCell, RefCell};
 use std::collections::BTreeMap;
 
-use journey_model::{
+use journey_expression::{
     CareField, CustomerScope, DerivedReader, EvaluationError, EventTotals, Expression,
-    HistoryReader, InstanceScope, JourneysReader, LearnedField, Plan, Scope, ZONE_TRAITS,
-    resolve_zone, unknown_zone_of_traits, zone_of_traits,
+    HistoryReader, InstanceScope, JourneysReader, LearnedField, Scope, ZONE_TRAITS, resolve_zone,
+    unknown_zone_of_traits, zone_of_traits,
 };
+use journey_model::Plan;
 use journey_types::{
     AggregateId, CustomerEvent, EventName, JourneyId, StepId, TimeSpan, Timestamp, Value,
 };

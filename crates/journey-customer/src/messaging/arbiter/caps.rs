@@ -12,10 +12,9 @@
 
 use std::collections::BTreeMap;
 
+use journey_expression::{DEFAULT_ZONE, zone_of_traits};
 use journey_model::limits::DEFER_SPAN_DEFAULT;
-use journey_model::{
-    Cap, CapScope, Catalog, DEFAULT_ZONE, HoldAction, InboundPoint, zone_of_traits,
-};
+use journey_model::{Cap, CapScope, Catalog, HoldAction, InboundPoint};
 use journey_types::{CapId, Channel, JourneyId, TimeSpan, Timestamp};
 
 use super::candidate::Candidate;

@@ -1,6 +1,7 @@
 //! Quiet hours, from all policies and from the journey itself.
 
-use journey_model::{HoldAction, QuietHours, ZoneChoice};
+use journey_expression::ZoneChoice;
+use journey_model::{HoldAction, QuietHours};
 use journey_types::{Channel, TimeSpan, Timestamp};
 
 use super::candidate::Candidate;

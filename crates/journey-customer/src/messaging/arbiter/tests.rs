@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_model::{Catalog, Content, PublishedDocument, Source, StepKind, check};
+use journey_content::Content;
+use journey_model::{Catalog, PublishedDocument, Source, StepKind, check};
 use journey_types::{
     CatalogRevision, Channel, ClusterKey, CustomerEvent, CustomerId, CustomerKey, EventId,
     EventName, Generation, InstanceNumber, SourceName, StoredFormat, TimeSpan, Timestamp, Value,

@@ -1,8 +1,9 @@
 //! Timing rules. A question is asked once, within its budget, and never during a struggle.
 //! `placement: best` waits for the hour at which the customer usually responds.
 
+use journey_expression::{DailyTime, WeekdaySet, local_hour_and_weekday, until_local};
+use journey_model::HoldAction;
 use journey_model::limits::DEFER_SPAN_DEFAULT;
-use journey_model::{DailyTime, HoldAction, WeekdaySet, local_hour_and_weekday, until_local};
 use journey_types::{Channel, TimeSpan, Timestamp, Value};
 
 use super::candidate::Candidate;

@@ -4,7 +4,8 @@
 
 use std::collections::BTreeMap;
 
-use journey_model::{CallRequest, CallStep, Scorer, StepKind, TaskStep};
+use journey_content::CallRequest;
+use journey_model::{CallStep, Scorer, StepKind, TaskStep};
 use journey_types::limits::VARS_SIZE_BYTES_MAX;
 use journey_types::{
     DefinitionVersion, Destination, EffectKey, EventName, InstanceNumber, JourneyId, StepId,

@@ -3,7 +3,7 @@
 //! Report counters outlive an erasure, and a rendered URL can contain personal data. A link is
 //! therefore labeled with the content's own text, up to its first template tag.
 
-use journey_model::urls_in;
+use journey_content::urls_in;
 use journey_types::report::OTHER_LINKS;
 use journey_types::{CustomerEvent, Value, percent_encode};
 

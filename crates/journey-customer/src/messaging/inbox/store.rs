@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use journey_model::{InboxRule, PUBLIC_REASON};
+use journey_content::PUBLIC_REASON;
+use journey_model::InboxRule;
 use journey_types::{CustomerEvent, EffectKey, MessageStatus};
 
 use super::{InboxMark, InboxMessage};

@@ -5,7 +5,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use journey_model::{Content, DIGEST_BODY_HTML, MessageStep, StepKind};
+use journey_content::{Content, DIGEST_BODY_HTML};
+use journey_model::{MessageStep, StepKind};
 use journey_types::{CapId, Channel, Timestamp, Value};
 
 use super::rulings::SkipCause;
@@ -317,7 +318,7 @@ impl<'a> Turn<'a> {
             };
             let rendered = self.render_newest_possible(&asked.content, scope, render);
             let (mut rendered, note) = rendered.ok()?;
-            if let Some(reason) = rendered.remove(journey_model::SKIP_REASON) {
+            if let Some(reason) = rendered.remove(journey_content::SKIP_REASON) {
                 skip_reason = Some(reason);
                 return None;
             }

@@ -9,7 +9,8 @@
 
 use std::sync::Arc;
 
-use journey_model::{SERVICE_PURPOSE, resolve_zone, zone_of_traits};
+use journey_expression::{resolve_zone, zone_of_traits};
+use journey_model::SERVICE_PURPOSE;
 use journey_types::{Channel, Fingerprint, JourneyId, MessageStatus, Timestamp, draw};
 
 use super::{redirect, skip_granted, withdraw};

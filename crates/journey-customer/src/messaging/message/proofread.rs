@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_model::{CopyProblem, Plan, Rendered, SKIP_REASON};
+use journey_content::{CopyProblem, Rendered, SKIP_REASON};
+use journey_model::Plan;
 use journey_types::{Channel, EnrollmentId, InstanceNumber, TimeSpan};
 
 use crate::journeys::{Enrollment, EntrySource};

@@ -3,9 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_model::{
-    Content, CopyProblem, LocaleFit, MessageAwait, PUBLIC_REASON, Rendered, SKIP_REASON,
-};
+use journey_content::{Content, CopyProblem, LocaleFit, PUBLIC_REASON, Rendered, SKIP_REASON};
+use journey_model::MessageAwait;
 use journey_types::limits::EMIT_DEPTH_MAX;
 use journey_types::{
     Channel, ContentId, ContentVersion, InstanceNumber, MessageStatus, Timestamp, Value,

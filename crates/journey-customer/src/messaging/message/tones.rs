@@ -3,7 +3,8 @@
 //! Tones are ranked by an upper confidence bound: the response rate, plus a bonus that shrinks as
 //! the tone is used. The ranking has no randomness, so a message renders the same way every time.
 
-use journey_model::{Content, EvaluationError, Rendered, Scope, ToneChoice};
+use journey_content::{Content, Rendered, ToneChoice};
+use journey_expression::{EvaluationError, Scope};
 use journey_types::report::Metric;
 use journey_types::{Channel, CustomerEvent, EffectKey, draw};
 

@@ -3,7 +3,7 @@
 //! Unlike aggregates, summaries are kept whether or not a published document reads them. A
 //! condition such as "no purchase in 90 days" is therefore right whenever it is published.
 
-use journey_model::aggregate_id;
+use journey_expression::aggregate_id;
 use journey_types::limits::OCCURRED_AHEAD_MAX;
 use journey_types::{AggregateId, CustomerEvent, EventName, TimeSpan, Timestamp, Value};
 

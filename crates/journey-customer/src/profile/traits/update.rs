@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use journey_model::{IdentityRules, ZONE_TRAITS};
+use journey_expression::ZONE_TRAITS;
+use journey_model::IdentityRules;
 use journey_types::{
     ANONYMOUS_ID, CustomerEvent, DEFAULT_TRAITS, IDENTIFY, PLACEHOLDER_ID, Timestamp, Value,
 };

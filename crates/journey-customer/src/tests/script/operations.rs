@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use journey_model::{
-    CanarySettings, Directive, DocumentKind, Instruction, Operation, OperationDraft, Source, Verb,
+    CanarySettings, Directive, DocumentKind, Instruction, Operation, OperationDraft, Source,
     read_change_set,
 };
-use journey_types::{DefinitionVersion, JourneyId, StepId, StoredFormat, TimeSpan};
+use journey_types::{DefinitionVersion, JourneyId, StepId, StoredFormat, TimeSpan, Verb};
 
 use super::World;
 use crate::reporting::JourneyCounts;

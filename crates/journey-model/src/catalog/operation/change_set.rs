@@ -9,11 +9,11 @@
 //! ```
 
 use journey_expression::one_of;
+use journey_types::limits::PRIORITY_MAX;
 use journey_types::{DefinitionVersion, DirectiveText, TimeSpan, Verb};
 
 use crate::diagnostic::problems::Problems;
 use crate::diagnostic::{Diagnostic, Source};
-use crate::limits::PRIORITY_MAX;
 use crate::reader::{Fields, Known, Reader};
 use crate::yaml::{Node, documents};
 

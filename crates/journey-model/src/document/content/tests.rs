@@ -6,12 +6,11 @@ mod intact;
 mod requests;
 
 use journey_content::fixture::channel;
+use journey_content::{Composition, MessageLinks, Rendered};
 use journey_expression::fixture::Fixture;
 use journey_types::{CatalogRevision, Value, WorkspaceId};
 
-use crate::{
-    Catalog, Composition, MessageLinks, PublishedDocument, Rendered, Source, TOMBSTONE_HASH, check,
-};
+use crate::{Catalog, PublishedDocument, Source, TOMBSTONE_HASH, check};
 
 /// Every published version, and the catalog of them.
 #[derive(Default)]

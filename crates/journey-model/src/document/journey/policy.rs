@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use journey_expression::nearest;
+use journey_types::limits::PRIORITY_MAX;
 use journey_types::{CapId, Value};
 
 use super::holdout;
@@ -11,7 +12,6 @@ use crate::document::care::Restraint;
 use crate::document::policy::hours::read_quiet_hours;
 use crate::document::policy::names::read_purpose;
 use crate::document::policy::{SERVICE_PURPOSE, of_hours};
-use crate::limits::PRIORITY_MAX;
 use crate::plan::{JourneyPolicy, Plan, StepKind};
 use crate::reader::{Fields, Reader, optional};
 use crate::yaml::Node;

@@ -1,7 +1,8 @@
 //! The messages and offers that a customer received, each with its reason as it was recorded.
 
+use journey_content::PUBLIC_REASON;
 use journey_customer::reporting::TimelineItem;
-use journey_model::{Catalog, DefaultReasons, EntryTrigger, PUBLIC_REASON, Plan};
+use journey_model::{Catalog, DefaultReasons, EntryTrigger, Plan};
 use journey_proto::v1 as wire;
 use journey_types::DefinitionVersion;
 use journey_wire::timestamp_to_wire;

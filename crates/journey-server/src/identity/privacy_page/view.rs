@@ -8,9 +8,9 @@ use journey_customer::kernel::CustomerState;
 use journey_customer::messaging::ConsentReader;
 use journey_customer::profile::{ALSO_KNOWN_AS, DEFAULT_TRAIT_SET_AT};
 use journey_customer::reporting::TimelineItem;
+use journey_expression::zone_of_traits;
 use journey_model::{
     Catalog, DefaultReasons, Plan, SERVICE_PURPOSE, Step, StepKind, Target, WaitTrigger,
-    zone_of_traits,
 };
 use journey_proto::v1 as wire;
 use journey_types::{Timestamp, Value};

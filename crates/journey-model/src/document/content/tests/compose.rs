@@ -1,9 +1,10 @@
 //! From the stored fields to the message that is sent.
 
 use journey_content::fixture::{channel, render};
+use journey_content::{Composition, MessageLinks, Rendered, has_link_placeholders, readable};
 
 use super::{Published, mail};
-use crate::{Catalog, Composition, MessageLinks, Rendered, has_link_placeholders, readable};
+use crate::Catalog;
 
 const UNSUBSCRIBE: &str = "https://example.com/unsubscribe";
 const SECTION: &str = "<mj-section><mj-column><mj-text>Hi {{ customer.traits.name }}</mj-text>\

@@ -1,10 +1,9 @@
 //! Customer data stays text in every format.
 
-use journey_content::escape;
 use journey_content::fixture::channel;
+use journey_content::{Composition, escape, has_link_placeholders};
 
 use super::{Published, mail};
-use crate::{Composition, has_link_placeholders};
 
 const NAME: &str = "{{ customer.traits.name }}";
 

@@ -1,7 +1,9 @@
 //! An email that passes `check` is sent as it was written.
 
+use journey_content::{Rendered, rewrite_anchors};
+
 use super::{Published, mail};
-use crate::{Catalog, Rendered, Source, check, rewrite_anchors};
+use crate::{Catalog, Source, check};
 
 fn sent(field: &str, source: &str, traits: &[(&str, &str)]) -> Rendered {
     let published = Published::of(&mail(&[(field, source)]));

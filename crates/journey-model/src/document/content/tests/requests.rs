@@ -1,14 +1,12 @@
 //! Request templates from YAML to the bytes that are sent, and their diagnostics.
 
+use journey_content::{MissingRecipient, Rendered, fill_recipient, readable};
 use journey_expression::fixture::Fixture;
 use journey_types::http_request::{BODY, HEADERS, METHOD, PATH};
 use journey_types::{CatalogRevision, Channel, Value, read_json};
 use proptest::prelude::*;
 
-use crate::{
-    Catalog, CheckReport, MissingRecipient, Rendered, Source, StepKind, check, fill_recipient,
-    readable,
-};
+use crate::{Catalog, CheckReport, Source, StepKind, check};
 
 fn checked(yaml: &str) -> CheckReport {
     check(&[Source::new("a.yaml", yaml)], &Catalog::default())
