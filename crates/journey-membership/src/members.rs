@@ -137,16 +137,6 @@ impl MemberApi {
 #[tonic::async_trait]
 #[journey_macros::without_lifetime_bounds]
 impl Members for MemberApi {
-    type BackUpPartitionStream = ReceiverStream<Result<wire::BackupPart, Status>>;
-
-    async fn back_up_partition(
-        &self,
-        request: Request<wire::BackUpPartitionRequest>,
-    ) -> Result<Response<Self::BackUpPartitionStream>, Status> {
-        let chunks = self.mark(request.into_inner()).await?;
-        Ok(respond_with(|parts| marked_partition::send(chunks, parts)))
-    }
-
     type WriteBackupPartitionStream = ReceiverStream<Result<wire::BackupPart, Status>>;
 
     async fn write_backup_partition(
