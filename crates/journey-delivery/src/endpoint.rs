@@ -3,8 +3,10 @@
 use std::any::Any;
 use std::collections::BTreeMap;
 use std::fmt::Debug;
+use std::sync::Arc;
 
 use async_trait::async_trait;
+use futures::future::BoxFuture;
 use journey_types::{Timestamp, Value};
 use serde::Deserialize;
 
@@ -13,6 +15,7 @@ use crate::check::StageResult;
 use crate::delivery::{Delivery, Try};
 use crate::kind::Kind;
 use crate::mail::EmailExtras;
+use crate::redaction::Redactor;
 use crate::verdict::{Attempt, AttemptClass, NO_ANSWER, Verdict};
 
 /// The client of one provider.
@@ -58,6 +61,7 @@ pub struct ConnectorEndpoint {
     pub is_stored: bool,
     /// The provider's client.
     pub client: Box<dyn Endpoint>,
+    pub(crate) redactor: Arc<Redactor>,
 }
 
 impl Try {
@@ -88,7 +92,9 @@ impl ConnectorEndpoint {
                 self.kind.name
             ));
         }
-        let mut attempt = self.client.deliver(delivery, this, now).await;
+        let mut attempt = self
+            .redacted(self.client.deliver(delivery, this, now))
+            .await;
         let is_lost = matches!(&attempt.verdict, Verdict::FailedForNow { reason, .. }
             if reason.starts_with(NO_ANSWER));
         // The class stays, so the failure still counts toward the circuit breaker.
@@ -111,9 +117,11 @@ impl ConnectorEndpoint {
         sends: bool,
         now: Timestamp,
     ) -> Vec<StageResult> {
-        let mut results = self.client.check(delivery, sends, now).await;
-        if self.is_stored {
-            for result in &mut results {
+        let check = self.client.check(delivery, sends, now);
+        let mut results = self.redactor.scope(check).await;
+        for result in &mut results {
+            self.redactor.redact_text(&mut result.detail);
+            if self.is_stored {
                 result.detail = self.kind.stored_wording(&result.detail);
                 result.fix = self.kind.stored_wording(&result.fix);
             }
@@ -121,7 +129,25 @@ impl ConnectorEndpoint {
         results
     }
 
-    /// The provider's client, if it has this type.
+    /// Runs a request of the provider's client, and removes the connector's secrets from its outcome.
+    ///
+    /// # Cancel safety
+    /// As safe as `request`.
+    pub async fn redacted(&self, request: BoxFuture<'_, Attempt>) -> Attempt {
+        let mut attempt = self.redactor.scope(request).await;
+        match &mut attempt.verdict {
+            Verdict::FailedForNow { reason, .. } | Verdict::FailedForGood { reason } => {
+                self.redactor.redact_text(reason);
+            }
+            Verdict::Delivered {
+                result: Some(result),
+            } => self.redactor.redact_value(result),
+            Verdict::Delivered { result: None } | Verdict::Sent => {}
+        }
+        attempt
+    }
+
+    /// The provider's client, if it has this type. Run its requests with [`Self::redacted`].
     #[must_use]
     pub fn client_as<T: Endpoint>(&self) -> Option<&T> {
         (&*self.client as &dyn Any).downcast_ref()

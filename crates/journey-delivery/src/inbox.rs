@@ -1,6 +1,8 @@
 //! The endpoint of the in-app inbox. It sends nothing: the customer's actor stores a message when
 //! the message is settled. It has no configuration, so it is not among the providers.
 
+use std::sync::Arc;
+
 use async_trait::async_trait;
 use journey_types::Timestamp;
 use toml::Table;
@@ -55,6 +57,7 @@ impl ConnectorEndpoint {
             is_stored: false,
             lost_answer: LostAnswer::Retry,
             client: Box::new(InAppInbox),
+            redactor: Arc::default(),
         }
     }
 }

@@ -12,6 +12,7 @@ use crate::limits::{HTTP_TIMEOUT_DEFAULT, HTTP_TIMEOUT_MAX};
 use crate::mail::MailOptions;
 use crate::preset::Preset;
 use crate::provider::Provider;
+use crate::redaction::{Redactor, SecretSetting};
 use crate::settings::KeyGroup;
 use crate::setup::{Problems, Setup};
 
@@ -73,6 +74,7 @@ pub struct EndpointConfig {
     /// The connector's kind.
     pub kind: &'static Kind,
     settings: Arc<dyn Settings>,
+    secrets: Arc<[SecretSetting]>,
 }
 
 impl Debug for Kind {
@@ -154,7 +156,15 @@ impl Kind {
         Ok(EndpointConfig {
             kind: self,
             settings: (self.settings.parse)(table)?,
+            secrets: self.secret_settings(table).into(),
         })
+    }
+
+    /// The values of all keys that are declared as secret.
+    pub(crate) fn secret_settings(&self, table: &toml::Table) -> Vec<SecretSetting> {
+        let keys = self.keys().into_iter();
+        keys.filter_map(|key| SecretSetting::read(&key, table))
+            .collect()
     }
 }
 
@@ -199,6 +209,7 @@ impl EndpointConfig {
                 lost_answer,
                 is_stored: setup.is_stored,
                 client,
+                redactor: Arc::new(Redactor::new(&self.secrets)),
             }),
             (_, problems) => Err(problems),
         }

@@ -60,6 +60,7 @@ mod preset;
 mod probe;
 mod providers;
 mod push;
+mod redaction;
 mod secrets;
 mod settings;
 mod setup;

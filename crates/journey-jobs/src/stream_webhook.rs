@@ -151,9 +151,8 @@ impl StreamSender {
         let records: Vec<String> = records.into_iter().map(stream_record_json).collect();
         let body = format!(r#"{{"kind":"stream","records":[{}]}}"#, records.join(","));
         let number = self.n_failures.saturating_add(1);
-        let attempt = webhook
-            .post(body.into_bytes(), number, self.node.now())
-            .await;
+        let request = webhook.post(body.into_bytes(), number, self.node.now());
+        let attempt = self.endpoint.redacted(Box::pin(request)).await;
         let connector = self.connector.as_str();
         if attempt.verdict.failure().is_some() {
             let class = attempt.class.name();

@@ -36,6 +36,7 @@ async fn attempt(
         lost_answer,
         is_stored: false,
         client: Box::new(Failing(reason)),
+        redactor: Arc::default(),
     };
     endpoint.deliver(delivery, this, Timestamp::EPOCH).await
 }
@@ -86,6 +87,7 @@ async fn a_connector_that_cannot_send_copies_fails_the_message() {
             lost_answer: LostAnswer::Retry,
             is_stored: false,
             client: Box::new(Failing("reached")),
+            redactor: Arc::default(),
         };
         let attempt = endpoint
             .deliver(&delivery, Try::FIRST, Timestamp::EPOCH)
@@ -107,6 +109,7 @@ async fn advice_names_the_key_that_the_connector_can_have() {
             lost_answer: LostAnswer::Retry,
             is_stored,
             client: Box::new(Failing("set `ca-file`")),
+            redactor: Arc::default(),
         };
         let (delivery, now) = (message(), Timestamp::EPOCH);
         let attempt = endpoint.deliver(&delivery, Try::FIRST, now).await;

@@ -56,9 +56,6 @@ const PRESETS: &[Preset] = &[
     ]),
 ];
 
-/// A value in `headers` counts as a secret if the header's name contains one of these.
-const SECRET_HEADER_WORDS: [&str; 5] = ["auth", "cookie", "key", "secret", "token"];
-
 settings! {
     struct HttpSettings {
         url: HiddenText = Key::new(
@@ -130,14 +127,12 @@ impl PlainValue for Vec<ResponseRule> {
 impl Settings for HttpSettings {
     fn open(&self, setup: &Setup, problems: &mut Problems) -> Option<Box<dyn Endpoint>> {
         let uri = problems.check(check_url(self.url.reveal(), self.allow_private));
-        let mut secrets = Vec::new();
-        let headers = self.headers(&mut secrets, problems);
+        let headers = self.headers(problems);
         let of_url = uri.as_ref().and_then(http::Uri::query);
         let mut query: Vec<String> = of_url.map(str::to_owned).into_iter().collect();
         for (name, value) in self.query_parameters(problems) {
             let encoded = percent_encode(&value);
             query.push(format!("{}={encoded}", percent_encode(name)));
-            secrets.extend([value, encoded]);
         }
         let name = self.idempotency_header.as_deref();
         let name = name.unwrap_or(IDEMPOTENCY_HEADER).parse::<HeaderName>();
@@ -152,7 +147,7 @@ impl Settings for HttpSettings {
         }
         let signer = self.signer(problems);
         let uri = uri?;
-        let classifier = Classifier::new(rules, secrets, uri.path());
+        let classifier = Classifier::new(rules);
         let client = HttpClient::guarded(uri, self.allow_private, &setup.http);
         Some(Box::new(Http {
             client: problems.check(client)?,
@@ -180,10 +175,9 @@ impl HttpSettings {
         parameters
     }
 
-    /// Returns the connector's headers, and adds their secret parts to `secrets`.
-    fn headers(&self, secrets: &mut Vec<String>, problems: &mut Problems) -> HeaderMap {
+    fn headers(&self, problems: &mut Problems) -> HeaderMap {
         let mut listed = problems.headers(&self.headers);
-        if let Some(value) = self.authorization(secrets, problems) {
+        if let Some(value) = self.authorization(problems) {
             let name = AUTHORIZATION.to_string();
             if listed.iter().any(|(it, _)| it.eq_ignore_ascii_case(&name)) {
                 problems.add("headers", "`Authorization` is also set by other keys");
@@ -199,19 +193,12 @@ impl HttpSettings {
             let Some((name, value)) = problems.check(check_header(written, secret)) else {
                 continue;
             };
-            let mut words = SECRET_HEADER_WORDS.iter();
-            if self.headers.files.contains_key(written) || words.any(|it| name.as_str().contains(it))
-            {
-                // An echo may lack the scheme, such as `Bearer`.
-                let text = String::from_utf8_lossy(secret.bytes());
-                secrets.extend(text.rsplit(' ').next().map(str::to_owned));
-            }
             headers.insert(name, value);
         }
         headers
     }
 
-    fn authorization(&self, secrets: &mut Vec<String>, problems: &mut Problems) -> Option<String> {
+    fn authorization(&self, problems: &mut Problems) -> Option<String> {
         let secret = match (&self.token, &self.password, &self.username) {
             (None, None, None) => return None,
             (Some(secret), None, None) | (None, Some(secret), _) => problems.secret(secret)?,
@@ -230,7 +217,6 @@ impl HttpSettings {
         }
         let username = self.username.as_ref().ok_or("is required with a password");
         let login = format!("{}:{secret}", problems.note("username", username)?);
-        secrets.push(secret);
         Some(format!("Basic {}", STANDARD.encode(login)))
     }
 

@@ -15,10 +15,6 @@ use crate::http_client::retry_after_of;
 use crate::said::shortened;
 use crate::verdict::{Attempt, AttemptClass};
 
-/// The shortest secret that is removed from responses. A shorter one also occurs in ordinary text.
-const REDACTED_SIZE_BYTES_MIN: usize = 8;
-const REDACTED: &str = "[redacted]";
-
 /// An item of the key `responses`. A response must meet all its conditions.
 #[derive(Debug, Clone, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -47,7 +43,7 @@ enum Outcome {
     AccountTrouble,
 }
 
-/// A response without secrets.
+/// A parsed response.
 struct Answer {
     status: u16,
     text: String,
@@ -116,21 +112,11 @@ fn scalar_text(value: &toml::Value) -> Option<String> {
 
 pub(super) struct Classifier {
     rules: Vec<ResponseRule>,
-    /// A server may echo these, and responses are stored.
-    secrets: Vec<String>,
-    /// The path of the base URL, which may be a secret. It is removed only from failure reasons.
-    base_path: Option<String>,
 }
 
 impl Classifier {
-    pub(super) fn new(rules: Vec<ResponseRule>, mut secrets: Vec<String>, base_path: &str) -> Self {
-        let is_long = |it: &String| it.len() >= REDACTED_SIZE_BYTES_MIN;
-        secrets.retain(is_long);
-        Self {
-            rules,
-            secrets,
-            base_path: Some(base_path.trim_matches('/').to_owned()).filter(is_long),
-        }
+    pub(super) const fn new(rules: Vec<ResponseRule>) -> Self {
+        Self { rules }
     }
 
     /// The body of the response is `None` if it is too large.
@@ -143,7 +129,7 @@ impl Classifier {
     ) -> Attempt {
         let is_complete = response.body().is_some();
         let response = response.map(Option::unwrap_or_default);
-        let answer = self.read(&response, is_complete);
+        let answer = Answer::read(&response, is_complete);
         let retry_class = retry_class(answer.status, this);
         let mut rules = self.rules.iter();
         let rule = rules.find(|it| it.matches(&answer, retry_class.is_some()));
@@ -162,33 +148,33 @@ impl Classifier {
             Outcome::Sent => Attempt::sent(),
             Outcome::Retry => {
                 let class = retry_class.unwrap_or(AttemptClass::ServerError);
-                Attempt::retry_status(answer.status, class, self.reason(&answer), retry_after)
+                Attempt::retry_status(answer.status, class, answer.reason(), retry_after)
             }
             Outcome::AccountTrouble => {
-                Fault::Account.attempt("", self.reason(&answer), retry_after)
+                Fault::Account.attempt("", answer.reason(), retry_after)
             }
             Outcome::DeadAddress if !delivery.wants_result() => {
                 let code = rule.and_then(|it| it.value_in(&answer));
                 let code = code.unwrap_or_else(|| answer.status.to_string());
-                Fault::DeadAddress.attempt(&shortened(code.as_bytes()), self.reason(&answer), None)
+                Fault::DeadAddress.attempt(&shortened(code.as_bytes()), answer.reason(), None)
             }
             Outcome::DeadAddress | Outcome::BadMessage => {
-                Attempt::bad_message(self.reason(&answer))
+                Attempt::bad_message(answer.reason())
             }
         }
     }
+}
 
-    fn read(&self, response: &Response<Bytes>, is_complete: bool) -> Answer {
+impl Answer {
+    fn read(response: &Response<Bytes>, is_complete: bool) -> Self {
         let text = String::from_utf8_lossy(response.body());
         let text = text.trim_start_matches('\u{feff}').to_owned();
-        let secrets = self.secrets.iter();
-        let text = secrets.fold(text, |text, it| text.replace(it.as_str(), REDACTED));
         let content_type = response.headers().get(CONTENT_TYPE);
         let content_type = content_type.and_then(|it| it.to_str().ok());
         let is_json = content_type.is_some_and(|it| it.contains("json"))
             || text.trim_start().starts_with(['{', '[']);
         let json = is_json.then(|| read_json(&text).ok()).flatten();
-        Answer {
+        Self {
             status: response.status().as_u16(),
             body: if text.is_empty() {
                 Value::Null
@@ -201,12 +187,9 @@ impl Classifier {
     }
 
     /// `HTTP 400: ` and the start of the body.
-    fn reason(&self, answer: &Answer) -> String {
-        let (status, paths) = (answer.status, self.base_path.iter());
-        let text = paths.fold(answer.text.clone(), |text, it| {
-            text.replace(it.as_str(), REDACTED)
-        });
-        match shortened(text.as_bytes()) {
+    fn reason(&self) -> String {
+        let status = self.status;
+        match shortened(self.text.as_bytes()) {
             _ if (300..400).contains(&status) => {
                 format!("HTTP {status}: redirects are not followed; use the final URL")
             }

@@ -1,5 +1,6 @@
 //! The requests that an `http` connector builds, and how it classifies responses. Nothing is sent.
 
+use futures::FutureExt as _;
 use http::Response;
 use journey_types::{Value, read_json};
 
@@ -51,7 +52,9 @@ fn classify(settings: &str, delivery: &Delivery, status: u16, body: Option<&str>
     let body = body.map(|it| Bytes::from(it.to_owned()));
     let response = Response::builder().status(status).body(body).unwrap();
     let classifier = &endpoint.client_as::<Http>().unwrap().classifier;
-    classifier.classify(response, delivery, Try::FIRST, Timestamp::EPOCH)
+    let attempt = classifier.classify(response, delivery, Try::FIRST, Timestamp::EPOCH);
+    let redacted = endpoint.redacted(Box::pin(async { attempt }));
+    redacted.now_or_never().unwrap()
 }
 
 #[test]
