@@ -1,5 +1,6 @@
 //! `ImageService`: the image library, which is stored in the cluster's metadata.
 
+mod metadata;
 mod prepare;
 
 use std::cmp::Reverse;

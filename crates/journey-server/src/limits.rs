@@ -224,7 +224,7 @@ pub(crate) const IMAGE_WIDTH_MAX: u32 = 1_200;
 /// Maximum height of a scaled image, which bounds the memory for scaling.
 pub(crate) const IMAGE_HEIGHT_MAX: u32 = 3_600;
 
-/// Maximum size of a PNG that is stored unchanged, such as a logo. A larger PNG is scaled down, and
+/// Maximum size of a PNG that keeps its pixels, such as a logo. A larger PNG is scaled down, and
 /// becomes a JPEG if it is still larger and has no transparency.
 pub(crate) const SMALL_PNG_SIZE_BYTES_MAX: usize = 256 * 1024;
 

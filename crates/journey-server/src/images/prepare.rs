@@ -7,6 +7,7 @@ use image::codecs::png::{CompressionType, FilterType as PngFilter, PngEncoder};
 use image::imageops::FilterType;
 use image::{DynamicImage, ImageDecoder as _, ImageError, ImageFormat, ImageReader, Limits};
 
+use super::metadata::{strip_gif, strip_png};
 use crate::limits::{
     IMAGE_DECODED_SIZE_BYTES_MAX, IMAGE_HEIGHT_MAX, IMAGE_SIZE_BYTES_MAX,
     IMAGE_UPLOAD_SIZE_BYTES_MAX, IMAGE_WIDTH_MAX, SMALL_PNG_SIZE_BYTES_MAX,
@@ -26,12 +27,15 @@ pub(super) struct Prepared {
 /// Returns the file to store, or the reason why the upload is rejected. Can take seconds.
 pub(super) fn prepare(file: &[u8]) -> Result<Prepared, String> {
     let format = format_of(file)?;
-    let (pixels, has_metadata) = decode(file, format).map_err(|it| describe(&it))?;
+    let (pixels, has_exif) = decode(file, format).map_err(|it| describe(&it))?;
     let is_png = format == ImageFormat::Png;
-    let is_small_png = is_png && file.len() <= SMALL_PNG_SIZE_BYTES_MAX && !has_metadata;
-    if is_small_png || format == ImageFormat::Gif {
-        let extension = if is_png { "png" } else { "gif" };
-        return Ok(Prepared::of(&pixels, file.to_vec(), extension));
+    let is_small_png = is_png && file.len() <= SMALL_PNG_SIZE_BYTES_MAX && !has_exif;
+    if is_small_png && let Some(stripped) = strip_png(file) {
+        return Ok(Prepared::of(&pixels, stripped, "png"));
+    }
+    if format == ImageFormat::Gif {
+        let stripped = strip_gif(file).ok_or("the GIF is damaged; export it again")?;
+        return Ok(Prepared::of(&pixels, stripped, "gif"));
     }
     let mut pixels = scale_down(pixels, IMAGE_WIDTH_MAX, IMAGE_HEIGHT_MAX);
     loop {
@@ -79,7 +83,7 @@ fn format_of(file: &[u8]) -> Result<ImageFormat, String> {
     }
 }
 
-/// Returns the upright image, and whether the file has EXIF or XMP data, which can name a location.
+/// Returns the upright image, and whether the file has EXIF data, which may have turned it.
 fn decode(file: &[u8], format: ImageFormat) -> Result<(DynamicImage, bool), ImageError> {
     let mut limits = Limits::default();
     limits.max_alloc = Some(IMAGE_DECODED_SIZE_BYTES_MAX);
@@ -90,11 +94,11 @@ fn decode(file: &[u8], format: ImageFormat) -> Result<(DynamicImage, bool), Imag
     let n_pixels = u64::from(width) * u64::from(height);
     // At four bytes per pixel, the memory limit is also the pixel limit.
     limits.reserve(decoder.total_bytes().max(n_pixels.saturating_mul(4)))?;
-    let has_metadata = decoder.exif_metadata()?.is_some() || decoder.xmp_metadata()?.is_some();
+    let has_exif = decoder.exif_metadata()?.is_some();
     let orientation = decoder.orientation()?;
     let mut pixels = DynamicImage::from_decoder(decoder)?;
     pixels.apply_orientation(orientation);
-    Ok((pixels, has_metadata))
+    Ok((pixels, has_exif))
 }
 
 /// Keeps the aspect ratio, and never enlarges.

@@ -5,6 +5,7 @@ use std::io::Cursor;
 use image::codecs::gif::GifEncoder;
 use image::codecs::jpeg::JpegEncoder;
 use image::codecs::png::PngEncoder;
+use image::codecs::webp::WebPEncoder;
 use image::{DynamicImage, Frame, ImageEncoder, ImageFormat, Rgb, RgbImage, Rgba, RgbaImage};
 use rand::{RngCore as _, SeedableRng as _};
 
@@ -67,17 +68,45 @@ fn photos_are_turned_upright_and_lose_their_metadata() {
         encoder.set_exif_metadata(EXIF.to_vec()).unwrap();
         halves.write_with_encoder(encoder).unwrap();
     }
-    let (mut jpeg, mut png) = (Vec::new(), Vec::new());
+    let (mut jpeg, mut png, mut webp) = (Vec::new(), Vec::new(), Vec::new());
+    write(WebPEncoder::new_lossless(&mut webp));
     write(JpegEncoder::new(&mut jpeg));
     write(PngEncoder::new(&mut png));
     let has_text = |file: &[u8]| file.windows(4).any(|it| it == b"home");
-    for file in [jpeg, png] {
+    for file in [jpeg, png, webp] {
         let stored = prepare(&file).unwrap().file;
         assert!(has_text(&file) && !has_text(&stored));
         let pixels = image::load_from_memory(&stored).unwrap().to_luma8();
         assert_eq!(pixels.dimensions(), (16, 32));
         assert!(pixels[(8, 4)][0] > 200 && pixels[(8, 28)][0] < 50);
     }
+}
+
+#[test]
+fn files_that_are_not_re_encoded_lose_their_metadata() {
+    let png = file_of(noise(8), ImageFormat::Png);
+    let chunks: [&[u8]; 3] = [
+        b"\x00\x00\x00\x0dtEXtLocation\0home\xcf\x3c\xcb\xfb",
+        b"\x00\x00\x00\x1aiTXtXML:com.adobe.xmp\0\0\0\0\0home\xf5\x57\xff\x98",
+        b"\x00\x00\x00\x04prVthome\x34\x92\xf1\xd2",
+    ];
+    // After the header, and between the pixels and the end.
+    for offset in [33, png.len() - 12] {
+        let (before, after) = png.split_at(offset);
+        let file = [before, chunks.concat().as_slice(), after, b"home"].concat();
+        assert_eq!(prepare(&file).unwrap().file, png);
+    }
+
+    let gif = file_of(RgbaImage::new(4, 2), ImageFormat::Gif);
+    let frames = &gif[..gif.len() - 1];
+    let looping: &[u8] = b"\x21\xff\x0bNETSCAPE2.0\x03\x01\0\0\0";
+    let comment: &[u8] = b"\x21\xfe\x04home\0";
+    let xmp: &[u8] = b"\x21\xff\x0bXMP DataXMP\x04home\0";
+    let file = [frames, comment, looping, xmp, b";home"].concat();
+    assert_eq!(
+        prepare(&file).unwrap().file,
+        [frames, looping, b";"].concat()
+    );
 }
 
 #[test]
