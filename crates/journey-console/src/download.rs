@@ -13,6 +13,7 @@ use axum::extract::State;
 use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{MethodRouter, get};
+use journey_types::is_bidi_control;
 use maud::{Markup, html};
 use tokio::sync::Semaphore;
 
@@ -119,7 +120,8 @@ impl Download {
 /// What tells a browser to keep a file under that name (RFC 6266): in full for those who read it, in
 /// plain letters for others.
 pub(crate) fn disposition(name: &str, ending: &str) -> String {
-    let is_unfit = |c: char| c.is_control() || r#"/\:*?"<>|"#.contains(c);
+    // Without `?` and `%`, no browser can decode the name into another one.
+    let is_unfit = |c: char| c.is_control() || is_bidi_control(c) || r#"/\:*?"<>|%"#.contains(c);
     let name = name.replace(is_unfit, "_");
     let name: String = name.chars().take(FILE_NAME_CHARACTERS_MAX).collect();
     let is_plain = |c: char| c.is_ascii_alphanumeric() || " -_.()".contains(c);

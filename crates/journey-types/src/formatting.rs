@@ -113,6 +113,12 @@ fn short(number: f64) -> f64 {
     (number * scale).round() / scale
 }
 
+/// Whether the character overrides the direction of the text after it, which can disguise the text.
+#[must_use]
+pub const fn is_bidi_control(letter: char) -> bool {
+    matches!(letter, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
+}
+
 /// Escapes the characters with which a text could control a terminal or reorder its lines. Line
 /// breaks and tabs stay. The escapes are those of JSON, so a JSON text keeps its meaning.
 #[must_use]
@@ -122,8 +128,7 @@ pub fn terminal_text(text: &str) -> String {
         let is_unsafe = match letter {
             '\n' | '\t' => false,
             '\r' => !text[idx..].starts_with("\r\n"),
-            '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}' => true,
-            _ => letter.is_control(),
+            _ => letter.is_control() || is_bidi_control(letter),
         };
         if is_unsafe {
             escaped.push_str(&format!("\\u{:04x}", u32::from(letter)));

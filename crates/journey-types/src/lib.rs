@@ -67,7 +67,8 @@ pub use draw::draw;
 pub use effect_id::{ClusterIncarnations, EffectId, EffectKey, EffectOrigin, FormerIncarnation};
 pub use error::InvalidId;
 pub use formatting::{
-    DurationStyle, PercentStyle, duration_text, percent_text, share_text, terminal_text,
+    DurationStyle, PercentStyle, duration_text, is_bidi_control, percent_text, share_text,
+    terminal_text,
 };
 pub use histogram::{COUNT_BOUNDS, DURATION_BOUNDS_US, Histogram, HistogramCounts};
 pub use identifiers::{

@@ -99,6 +99,10 @@ fn names_of_files_are_safe_whatever_they_say() {
         "attachment; filename=\"timeline of Zo___X_ _1__.._.xlsx\"; \
          filename*=UTF-8''timeline%20of%20Zo%C3%AB__X_%20_1__.._.xlsx"
     );
+    assert_eq!(
+        disposition("a%2Fb\u{202e}c", "csv"),
+        "attachment; filename=\"a_2Fb_c.csv\"; filename*=UTF-8''a_2Fb_c.csv"
+    );
     let long = disposition(&"🦊".repeat(500), "xlsx");
     assert!(long.len() < 800 && long.ends_with("%A6%8A.xlsx"));
 }

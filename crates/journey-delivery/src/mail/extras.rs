@@ -5,8 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use base64::display::Base64Display;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
+use journey_types::is_bidi_control;
 use lettre::message::header::{ContentTransferEncoding, ContentType};
 use lettre::message::{Attachment as AttachmentPart, Body, SinglePart};
+use percent_encoding::percent_decode_str;
 use serde::{Serialize, Serializer};
 
 use crate::limits::{
@@ -195,8 +197,7 @@ impl Attachment {
     fn check(&self) -> Result<(), String> {
         let (name, max) = (self.filename.as_str(), PARAMETER_SIZE_BYTES_MAX);
         // A recipient must neither save the file elsewhere nor see a reversed extension.
-        let misleads =
-            |it| matches!(it, '/' | '\\' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
+        let misleads = |letter| matches!(letter, '/' | '\\') || is_bidi_control(letter);
         if name.trim_matches(['.', ' ']).is_empty()
             || !is_line(name, max)
             || name.contains(misleads)
@@ -204,6 +205,16 @@ impl Attachment {
             return Err(format!(
                 "needs a filename of at most {max} bytes, without a directory or control characters"
             ));
+        }
+        if is_encoded(name) {
+            return Err(
+                "has a filename with `=?…?=` or an escape such as `%2F`, which mail clients decode; \
+                 pass the decoded name"
+                    .to_owned(),
+            );
+        }
+        if self.has_other_name() {
+            return Err("has another name in its content_type; remove that parameter".to_owned());
         }
         if !is_word(&self.content_id, "-_.@", max) {
             return Err(format!(
@@ -214,6 +225,20 @@ impl Attachment {
             return Err("has no content".to_owned());
         }
         self.parsed_type().map(drop)
+    }
+
+    /// Some mail clients prefer the parameter `name` of the type to the filename.
+    fn has_other_name(&self) -> bool {
+        let parameters = self.content_type.split(';');
+        let mut pairs = parameters.filter_map(|parameter| parameter.split_once('='));
+        pairs.any(|(key, value)| {
+            // RFC 2231 appends `*` to the key of an encoded or continued value.
+            let key = key.trim().to_ascii_lowercase();
+            match key.strip_prefix("file").unwrap_or(&key) {
+                "name" => value.trim().trim_matches('"') != self.filename,
+                other => other.starts_with("name*"),
+            }
+        })
     }
 
     /// A multipart type would turn the file's bytes into parts of the email.
@@ -242,6 +267,14 @@ impl Attachment {
         };
         Ok(part.body(body, content_type))
     }
+}
+
+/// Whether the name has an encoded word of RFC 2047 or a percent escape. Mail clients decode both,
+/// even in a quoted name.
+fn is_encoded(name: &str) -> bool {
+    let after_start = name.split_once("=?").map(|(_, rest)| rest);
+    after_start.is_some_and(|rest| rest.contains('?'))
+        || percent_decode_str(name).count() < name.len()
 }
 
 fn is_line(text: &str, size_bytes_max: usize) -> bool {

@@ -85,6 +85,12 @@ fn no_part_can_add_or_replace_a_header() {
         (filename, "../a.pdf", "attachments"),
         (filename, "a\u{202e}fdp.exe", "attachments"),
         (filename, "", "attachments"),
+        (filename, "=?utf-8?B?Li4vYS5leGU=?=", "attachments"),
+        (filename, "a =?utf-8?Q?b=2Eexe?= c.pdf", "attachments"),
+        (filename, "..%2Fa.pdf", "attachments"),
+        (filename, "a.exe%00.pdf", "attachments"),
+        (content_type, "text/plain; Name=\"a.exe\"", "attachments"),
+        (content_type, "text/plain; name*0=a.exe", "attachments"),
         (content_type, "text/plain\r\nTo: a", "attachments"),
         (content_type, "Multipart/mixed; boundary=a", "attachments"),
         (content_id, "a>\r\nTo: <b", "attachments"),
@@ -94,6 +100,16 @@ fn no_part_can_add_or_replace_a_header() {
         let mut extras = extras();
         change(&mut extras, text.to_owned());
         assert_eq!(extras.check().map_err(|it| it.0), Err(field), "{text}");
+    }
+}
+
+#[test]
+fn a_name_that_no_client_decodes_is_accepted() {
+    for name in ["20% off.pdf", "100%.pdf", "a=b?.pdf"] {
+        let mut extras = extras();
+        extras.attachments[0].filename = name.to_owned();
+        extras.attachments[0].content_type = format!("application/pdf; name=\"{name}\"");
+        assert_eq!(extras.check(), Ok(()), "{name}");
     }
 }
 
