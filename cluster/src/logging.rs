@@ -5,7 +5,7 @@ use std::io::Write;
 use std::sync::{Arc, LazyLock, OnceLock};
 
 use journey_traces::{Exporter, Origin, Sampling};
-use journey_types::{panic_words, terminal_text};
+use journey_types::{panic_words, terminal_line};
 use parking_lot::Mutex;
 use tracing::Subscriber;
 use tracing_subscriber::fmt::MakeWriter;
@@ -153,7 +153,7 @@ impl<W: Write> Write for Escaping<W> {
     /// The layer passes one whole line.
     fn write(&mut self, bytes: &[u8]) -> std::io::Result<usize> {
         let text = String::from_utf8_lossy(bytes);
-        let line = terminal_text(&text.trim_end_matches('\n').replace('\n', "\\n"));
+        let line = terminal_line(text.trim_end_matches('\n'));
         self.0.write_all(format!("{line}\n").as_bytes())?;
         Ok(bytes.len())
     }

@@ -19,6 +19,7 @@ use anyhow::Context as _;
 use journey_client::{Client, Pages, read_map, wire};
 use journey_customer::reporting::is_effect_withdrawal;
 use journey_event_files::{InputFile, Listed, read_customers};
+use journey_types::terminal_line;
 use serde_json::json;
 
 use crate::arguments::CustomerCommand;
@@ -208,7 +209,8 @@ fn print(
     text.extend(customer.devices.iter().map(device_line));
     text.push_str(&caps::lines(&customer));
     for (name, value) in read_map(customer.traits, &customer.traits_json)? {
-        text.push_str(&format!("trait       {name} = {value}\n"));
+        let assignment = terminal_line(&format!("{name} = {value}"));
+        text.push_str(&format!("trait       {assignment}\n"));
     }
     let (events, history) = (customer.event_summaries.iter(), customer.history.iter());
     text.extend(events.map(|it| history_line("events", it)));
@@ -216,7 +218,10 @@ fn print(
     text.push_str(&format!("to deliver  {}\n", customer.open_effects));
     for entry in withdrawn {
         let at = instant(entry.at.as_ref());
-        text.push_str(&format!("withdrawn   {at} {}\n", entry.text));
+        text.push_str(&format!(
+            "withdrawn   {at} {}\n",
+            terminal_line(&entry.text)
+        ));
     }
     output.text(&text)?;
     if instances.is_empty() {
@@ -241,7 +246,10 @@ fn print(
 fn device_line(device: &wire::CustomerDevice) -> String {
     let at = instant(device.registered_at.as_ref());
     let label = format!("{} on {} {}", device.id, device.channel, device.platform);
-    format!("device      {}, registered {at}\n", label.trim_end())
+    format!(
+        "device      {}, registered {at}\n",
+        terminal_line(label.trim_end())
+    )
 }
 
 fn history_line(heading: &str, aggregate: &wire::HistoryAggregate) -> String {
@@ -251,7 +259,7 @@ fn history_line(heading: &str, aggregate: &wire::HistoryAggregate) -> String {
     };
     format!(
         "{heading:<12}{}: {}, first {}, last {}{sum}\n",
-        aggregate.label,
+        terminal_line(&aggregate.label),
         counted(aggregate.count, "event"),
         instant(aggregate.first.as_ref()),
         instant(aggregate.last.as_ref())

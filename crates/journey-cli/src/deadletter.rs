@@ -4,7 +4,7 @@ use std::process::ExitCode;
 
 use anyhow::Context as _;
 use journey_client::{Client, Pages, read_map, wire};
-use journey_types::json_of_map;
+use journey_types::{json_of_map, terminal_line};
 
 use crate::arguments::{DeadLetterCommand, DeadLetterFilter};
 use crate::bulk::{carry_out, confirm, held_text, list_request};
@@ -151,7 +151,7 @@ fn print(letter: &wire::DeadLetter, output: Output) -> anyhow::Result<()> {
         letter.instance,
         instant(letter.created_at.as_ref()),
         instant(letter.since.as_ref()),
-        letter.reason
+        terminal_line(&letter.reason)
     );
     if letter.send_by.is_some() {
         text.push_str(&format!(
@@ -160,13 +160,13 @@ fn print(letter: &wire::DeadLetter, output: Output) -> anyhow::Result<()> {
         ));
     }
     if !letter.why.is_empty() {
-        text.push_str(&format!("why         {}\n", letter.why));
+        text.push_str(&format!("why         {}\n", terminal_line(&letter.why)));
     }
     if !letter.content.is_empty() {
         text.push_str(&format!("content     {}\n", letter.content));
     }
     for (field, rendered) in &letter.rendered {
-        text.push_str(&format!("  {field}: {rendered}\n"));
+        text.push_str(&format!("  {field}: {}\n", terminal_line(rendered)));
     }
     if letter.input.is_some() {
         let input = read_map(letter.input.clone(), &letter.input_json)?;

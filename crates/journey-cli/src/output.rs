@@ -9,7 +9,7 @@ use std::io::{BufRead as _, IsTerminal as _, Write as _};
 
 use comfy_table::{ContentArrangement, Table, presets};
 use journey_types::{
-    DurationStyle, PercentStyle, TimeSpan, duration_text, share_text, terminal_text,
+    DurationStyle, PercentStyle, TimeSpan, duration_text, share_text, terminal_line, terminal_text,
 };
 use serde::Serialize;
 
@@ -190,7 +190,7 @@ pub(crate) fn people_text(n: u64) -> String {
     }
 }
 
-/// Rows under headings as lines.
+/// Rows under headings, one line each.
 pub(crate) fn table_text(headings: &[&str], rows: Vec<Vec<String>>) -> String {
     let mut table = Table::new();
     table
@@ -199,7 +199,7 @@ pub(crate) fn table_text(headings: &[&str], rows: Vec<Vec<String>>) -> String {
     table.set_header(headings.iter().map(|heading| heading.to_uppercase()));
     for row in rows {
         // Before the layout, which measures the cells.
-        table.add_row(row.iter().map(|cell| terminal_text(cell)));
+        table.add_row(row.iter().map(|cell| terminal_line(cell)));
     }
     for column in table.column_iter_mut() {
         column.set_padding((0, 2));
@@ -239,5 +239,17 @@ pub(crate) fn counted(number: impl TryInto<u64>, thing: &str) -> String {
         _ if number == 1 => format!("1 {thing}"),
         Some(stem) => format!("{number} {stem}ries"),
         None => format!("{number} {thing}s"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_cell_cannot_add_a_row() {
+        let rows = vec![vec!["size\nconsent".to_owned(), "1".to_owned()]];
+        let table = table_text(&["name", "value"], rows);
+        assert_eq!(table, "NAME           VALUE\nsize\\nconsent  1");
     }
 }

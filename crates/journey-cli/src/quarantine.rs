@@ -4,6 +4,7 @@ use std::process::ExitCode;
 
 use anyhow::Context as _;
 use journey_client::{Client, Pages, read_map, wire};
+use journey_types::terminal_line;
 
 use crate::arguments::QuarantineCommand;
 use crate::bulk::{carry_out, confirm, held_text, list_request};
@@ -136,7 +137,7 @@ async fn show(client: &Client, id: String, output: Output) -> anyhow::Result<()>
         command.workspace,
         command.kind,
         instant(command.since.as_ref()),
-        command.reason
+        terminal_line(&command.reason)
     );
     if !command.event_id.is_empty() {
         text.push_str(&format!(
@@ -156,7 +157,8 @@ async fn show(client: &Client, id: String, output: Output) -> anyhow::Result<()>
     let properties = read_map(command.properties.clone(), &command.properties_json)?;
     let input = read_map(command.input.clone(), &command.input_json)?;
     for (name, value) in properties.into_iter().chain(input) {
-        text.push_str(&format!("  {name} = {value}\n"));
+        let assignment = terminal_line(&format!("{name} = {value}"));
+        text.push_str(&format!("  {assignment}\n"));
     }
     output.print(&command, text)
 }

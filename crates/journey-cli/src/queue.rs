@@ -3,6 +3,7 @@
 use std::process::ExitCode;
 
 use journey_client::wire;
+use journey_types::terminal_line;
 
 use crate::arguments::QueueCommand;
 use crate::nodes::Nodes;
@@ -129,5 +130,7 @@ fn described(task: &wire::Task) -> String {
         .map(|it| format!("claimed by: {} (agent ID {})", it.agent_name, it.agent_id))
         .chain(contact.map(|(name, text)| format!("{name}: {text}")))
         .chain(task.lines.iter().cloned())
-        .fold(head, |text, line| format!("{text}\n  {line}"))
+        .fold(head, |text, line| {
+            format!("{text}\n  {}", terminal_line(&line))
+        })
 }

@@ -3,6 +3,7 @@
 
 use journey_client::wire;
 use journey_dry_run::{Entry, Findings, SkipReason};
+use journey_types::terminal_line;
 
 use crate::output::counted;
 
@@ -85,7 +86,11 @@ fn tell_of(place: (&str, &str), findings: &Findings, text: &mut String) {
             "" => String::new(),
             customer => format!(", such as {customer}"),
         };
-        text.push_str(&format!("{:>8}  {}{example}\n", met.count, met.text));
+        text.push_str(&format!(
+            "{:>8}  {}{example}\n",
+            met.count,
+            terminal_line(&met.text)
+        ));
     }
 }
 

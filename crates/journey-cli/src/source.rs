@@ -6,6 +6,7 @@ use std::process::ExitCode;
 use anyhow::Context as _;
 use journey_client::wire::resume_source_request::From as WireFrom;
 use journey_client::{Client, source_state_word, watermark_words, wire};
+use journey_types::terminal_line;
 
 use crate::arguments::{ResumeFrom, SourceCommand};
 use crate::nodes::Nodes;
@@ -121,7 +122,7 @@ fn show(source: &wire::Source, output: Output) -> anyhow::Result<()> {
     lines.push(("rejected", producer.set_aside_total.to_string()));
     let lines = lines
         .iter()
-        .map(|(key, value)| format!("{key:<11}{value}\n"));
+        .map(|(key, value)| format!("{key:<11}{}\n", terminal_line(value)));
     output.text(&lines.collect::<String>())?;
     if !source.nodes.is_empty() {
         let row = |on: &wire::SourceOnNode| {

@@ -139,5 +139,14 @@ pub fn terminal_text(text: &str) -> String {
     escaped
 }
 
+/// As [`terminal_text`], for a text that must stay on one line, such as a name or a table's cell.
+/// With a line break, it could imitate the next line of the output.
+#[must_use]
+pub fn terminal_line(text: &str) -> String {
+    terminal_text(&text.replace('\n', "\\n"))
+        .replace('\u{2028}', "\\u2028")
+        .replace('\u{2029}', "\\u2029")
+}
+
 #[cfg(test)]
 mod tests;

@@ -68,7 +68,7 @@ pub use effect_id::{ClusterIncarnations, EffectId, EffectKey, EffectOrigin, Form
 pub use error::InvalidId;
 pub use formatting::{
     DurationStyle, PercentStyle, duration_text, is_bidi_control, percent_text, share_text,
-    terminal_text,
+    terminal_line, terminal_text,
 };
 pub use histogram::{COUNT_BOUNDS, DURATION_BOUNDS_US, Histogram, HistogramCounts};
 pub use identifiers::{

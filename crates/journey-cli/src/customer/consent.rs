@@ -5,6 +5,7 @@ use std::process::ExitCode;
 
 use journey_client::wire::event_result::Status;
 use journey_client::{Client, ConsentAnswer, ConsentRow, wire};
+use journey_types::terminal_line;
 use serde_json::json;
 
 use super::customer;
@@ -85,9 +86,8 @@ pub(super) fn lines(customer: &wire::Customer) -> String {
         let since = row.status.since.as_ref();
         let since = since.map_or_else(String::new, |at| format!(", {}", instant(Some(at))));
         let (answer, purpose, source) = (row.answer, row.purpose, row.source);
-        lines.push_str(&format!(
-            "consent     {answer} to {purpose}{channel}, {source}{since}\n"
-        ));
+        let status = terminal_line(&format!("{answer} to {purpose}{channel}, {source}{since}"));
+        lines.push_str(&format!("consent     {status}\n"));
     }
     for suppression in &customer.suppressed {
         let at = instant(suppression.since.as_ref());
@@ -97,7 +97,8 @@ pub(super) fn lines(customer: &wire::Customer) -> String {
             cause,
             ..
         } = suppression;
-        lines.push_str(&format!("suppressed  {channel} {address}, {cause} {at}\n"));
+        let status = terminal_line(&format!("{channel} {address}, {cause} {at}"));
+        lines.push_str(&format!("suppressed  {status}\n"));
     }
     lines
 }

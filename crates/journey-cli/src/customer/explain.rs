@@ -2,6 +2,7 @@
 //! next.
 
 use journey_client::{Client, wire};
+use journey_types::terminal_line;
 
 use crate::output::{Output, instant};
 
@@ -44,14 +45,14 @@ fn print(
         let state = journey.state.replace('_', " ");
         output.text(&format!("{}{title}: {state}", journey.journey))?;
         for sentence in &journey.sentences {
-            output.text(&format!("  {sentence}"))?;
+            output.text(&format!("  {}", terminal_line(sentence)))?;
         }
     }
     if !answer.contacts.is_empty() {
         output.text("contacts by other tools:")?;
     }
     for sentence in &answer.contacts {
-        output.text(&format!("  {sentence}"))?;
+        output.text(&format!("  {}", terminal_line(sentence)))?;
     }
     let since = instant(answer.complete_since.as_ref());
     output.text(&format!("Covers all activity since {since}."))

@@ -4,7 +4,7 @@ use std::process::ExitCode;
 
 use anyhow::Context as _;
 use journey_client::{Client, Pages, wire};
-use journey_types::MessageStatus;
+use journey_types::{MessageStatus, terminal_line};
 use journey_wire::{message_status_name, message_status_to_wire};
 use serde_json::json;
 
@@ -116,7 +116,7 @@ fn description(found: &wire::GetMessageResponse) -> String {
     ];
     let facts = facts.iter().filter(|(_, value)| !value.is_empty());
     let mut text: String = facts
-        .map(|(name, value)| format!("{name:<12}{value}\n"))
+        .map(|(name, value)| format!("{name:<12}{}\n", terminal_line(value)))
         .collect();
     if found.rendered.is_empty() {
         text.push_str(&format!("\n{NO_TEXT}"));

@@ -6,7 +6,7 @@ use std::process::ExitCode;
 use anyhow::Context as _;
 use journey_client::wire::MessageStatus;
 use journey_client::{Client, wire};
-use journey_types::{TimeSpan, json_of_map};
+use journey_types::{TimeSpan, json_of_map, terminal_line};
 use journey_wire::message_status_name;
 
 use crate::arguments::{JsonObject, MessageArguments};
@@ -42,7 +42,7 @@ pub(super) async fn send(
     };
     let sent = client.send_message(request).await?;
     warn(&sent.warnings);
-    let summary = summary(sent.status(), &sent.channel, &sent.detail);
+    let summary = summary(sent.status(), &sent.channel, &terminal_line(&sent.detail));
     let repeat = if sent.duplicate {
         " (duplicate; nothing new was sent)"
     } else {
@@ -73,7 +73,11 @@ pub(super) async fn status(
         message_id,
     };
     let found = client.get_message_status(request).await?;
-    let summary = summary(found.status(), &found.channel, &found.detail);
+    let summary = summary(
+        found.status(),
+        &found.channel,
+        &terminal_line(&found.detail),
+    );
     let rows = found.attempts.iter().map(|it| {
         vec![
             it.channel.clone(),

@@ -61,3 +61,9 @@ fn a_text_cannot_control_a_terminal() {
         ))
     );
 }
+
+#[test]
+fn a_line_has_no_line_break() {
+    let escaped = terminal_line("a\r\nb\nc\u{2028}d\u{1b}[2J");
+    assert_eq!(escaped, "a\\u000d\\nb\\nc\\u2028d\\u001b[2J");
+}
