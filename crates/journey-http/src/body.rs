@@ -15,6 +15,9 @@ use tokio::time::timeout;
 use crate::error::HttpError;
 use crate::limits::{BodyLimits, DISCARD_TIMEOUT, SERVER_BODIES};
 
+/// The reason code of a body that cannot be decompressed.
+const NOT_GZIP: &str = "not_gzip";
+
 /// The memory that one class of requests may use.
 #[derive(Debug)]
 pub(crate) struct BodyBudget {
@@ -94,7 +97,7 @@ impl BodyBudget {
         let mut decoder = MultiGzDecoder::new(compressed).take(size_bytes_max + 1);
         decoder.read_to_end(&mut bytes).map_err(|error| {
             let message = format!("Content-Encoding is gzip, but the body is not: {error}");
-            HttpError::invalid("not_gzip", message)
+            HttpError::invalid(NOT_GZIP, message)
         })?;
         self.check_size(bytes.len())?;
         Ok(bytes)
@@ -145,6 +148,11 @@ fn is_gzip(headers: &HeaderMap) -> Result<bool, HttpError> {
             "the Content-Encoding is not supported; use gzip or none",
         )),
     }
+}
+
+/// Whether the body's `Content-Encoding` is unsupported or wrong.
+pub(crate) fn is_encoding_error(error: &HttpError) -> bool {
+    error.status == StatusCode::UNSUPPORTED_MEDIA_TYPE || error.code == NOT_GZIP
 }
 
 /// The `Content-Type` in lower case and without parameters. Empty if there is none.

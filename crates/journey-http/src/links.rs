@@ -20,7 +20,7 @@ use std::sync::Arc;
 
 use axum::body::Body;
 use axum::http::request::Parts;
-use axum::http::{HeaderMap, Method};
+use axum::http::{HeaderMap, Method, StatusCode};
 use axum::response::Response;
 use data_encoding::HEXLOWER;
 use journey_customer::kernel::{CustomerState, OWN_SOURCE};
@@ -68,6 +68,8 @@ pub(crate) async fn respond(backend: &Backend, request: &Parts, body: &mut Body)
         None => Notice::Invalid,
         Some(Ok(Some(response))) => return response,
         Some(Ok(None)) => Notice::Inactive,
+        Some(Err(error)) if error.status == StatusCode::PAYLOAD_TOO_LARGE => Notice::TooLarge,
+        Some(Err(error)) if body::is_encoding_error(&error) => Notice::Unreadable(error.status),
         Some(Err(error)) => {
             tracing::debug!(reason = error.code, "hosted page is unavailable");
             Notice::Unavailable

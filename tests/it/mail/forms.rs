@@ -131,7 +131,7 @@ async fn only_the_owner_of_an_address_changes_a_customer() -> anyhow::Result<()>
 async fn sign_ups_are_limited_for_each_mailbox_and_each_client() -> anyhow::Result<()> {
     let mut shop = Shop::start().await?;
     let (customer, address) = ("email:ann@mail.example", "ann@mail.example");
-    assert_eq!(shop.submit("guarded", address, 1)?.code, 400);
+    assert_eq!(shop.submit("guarded", address, 5)?.code, 400);
     let codes = (0..11).map(|_| shop.submit("double", address, 1).unwrap().code);
     assert_eq!(Vec::from_iter(codes), [&[200; 10][..], &[429]].concat());
     assert_eq!(shop.links(customer, address).await?.len(), 3);
@@ -148,5 +148,21 @@ async fn sign_ups_are_limited_for_each_mailbox_and_each_client() -> anyhow::Resu
     said(&shop.world.ctl, &["document", "archive", "form", "double"]).await?;
     assert_eq!(shop.submit("double", address, 4)?.code, 404);
     assert!(!shop.confirms(&links[0])?);
+    Ok(())
+}
+
+#[tokio::test]
+async fn invalid_and_oversized_posts_get_a_small_page_and_count_for_the_client()
+-> anyhow::Result<()> {
+    let shop = Shop::start().await?;
+    let oversized = shop.submit("double", &"a".repeat(600_000), 1)?;
+    assert_eq!(oversized.code, 413);
+    assert!(oversized.body.contains("512 KiB"), "{}", oversized.body);
+    for _ in 0..9 {
+        let invalid = shop.submit("double", &"\"".repeat(500_000), 1)?;
+        assert_eq!(invalid.code, 400);
+        assert!(invalid.body.len() < 20_000, "{}", invalid.body.len());
+    }
+    assert_eq!(shop.submit("double", "ann@mail.example", 1)?.code, 429);
     Ok(())
 }

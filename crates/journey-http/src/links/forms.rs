@@ -4,7 +4,7 @@
 //! response does not depend on the address. The input waits in the encrypted confirmation link.
 //!
 //! ```text
-//!   POST /m/f/ID ─► proof of work ─► client limit ─► mailbox limit ─► confirmation email
+//!   POST /m/f/ID ─► client limit ─► proof of work ─► mailbox limit ─► confirmation email
 //!   POST /m/s/TOKEN ─► traits, proof of consent, consent, `form_subscribed`
 //! ```
 
@@ -61,15 +61,11 @@ async fn respond(
     if request.method != Method::POST {
         return Ok(view.inputs(StatusCode::OK, &Inputs::new(), &challenge));
     }
+    // Invalid and oversized posts count too, because they also cost memory and a response.
+    let is_admitted = backend.form_clients.admit(request, now);
     let (bytes, _reservation) = backend.public_bodies.read(&request.headers, body).await?;
     let inputs = read_inputs(&bytes);
-    let has_proof =
-        !form.has_proof_of_work || proof_of_work::is_solved(key, &form.revision, &inputs, now);
-    let Some(signup) = Signup::read(form, &inputs, now).filter(|_| has_proof) else {
-        return Ok(view.inputs(StatusCode::BAD_REQUEST, &inputs, &challenge));
-    };
-    let started_at = Instant::now();
-    if !backend.form_clients.admit(request, node.now()) {
+    if !is_admitted {
         let mut response = view.inputs(StatusCode::TOO_MANY_REQUESTS, &inputs, &challenge);
         let headers = response.headers_mut();
         headers.insert(
@@ -78,6 +74,12 @@ async fn respond(
         );
         return Ok(response);
     }
+    let has_proof =
+        !form.has_proof_of_work || proof_of_work::is_solved(key, &form.revision, &inputs, now);
+    let Some(signup) = Signup::read(form, &inputs, now).filter(|_| has_proof) else {
+        return Ok(view.inputs(StatusCode::BAD_REQUEST, &inputs, &challenge));
+    };
+    let started_at = Instant::now();
     let mailbox = Mailbox::of(backend, &form.workspace, &signup.address);
     if mailbox.admit().await? {
         let subscriber = Subscriber::find(backend, form, &signup).await?;

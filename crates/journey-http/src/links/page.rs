@@ -12,6 +12,7 @@ use ring::digest::{SHA256, digest};
 
 use super::choices::{KEEP, OPT_IN, SHOWN, Topic, UNSUBSCRIBE_ALL};
 use super::words::Words;
+use crate::limits::PUBLIC_BODIES;
 
 const STYLE: &str = include_str!("page.css");
 /// The delay that status 503 suggests. It matches the text of the page.
@@ -25,20 +26,33 @@ pub(super) enum Notice {
     /// The customer is gone, or has replaced the address to confirm. A one-click POST needs no retry.
     Inactive,
     Unavailable,
+    /// The body of a POST exceeds its limit.
+    TooLarge,
+    /// The body of a POST cannot be decompressed.
+    Unreadable(StatusCode),
 }
 
 impl Notice {
     pub(super) fn response(self, words: &'static Words) -> Response {
-        let (status, title, text) = match self {
-            Self::Invalid => (StatusCode::NOT_FOUND, words.invalid, words.use_latest),
-            Self::Inactive => (StatusCode::OK, words.inactive, words.use_latest),
-            Self::Unavailable => (
-                StatusCode::SERVICE_UNAVAILABLE,
-                words.unavailable,
-                words.try_again,
-            ),
+        let (status, title) = match self {
+            Self::Invalid => (StatusCode::NOT_FOUND, words.invalid),
+            Self::Inactive => (StatusCode::OK, words.inactive),
+            Self::Unavailable => (StatusCode::SERVICE_UNAVAILABLE, words.unavailable),
+            Self::TooLarge => (StatusCode::PAYLOAD_TOO_LARGE, words.check_entries),
+            Self::Unreadable(status) => (status, words.check_entries),
         };
-        let mut response = Page { words, brand: None }.response(title, &html! { p { (text) } });
+        let content = match self {
+            Self::Invalid | Self::Inactive => html! { p { (words.use_latest) } },
+            Self::Unavailable => html! { p { (words.try_again) } },
+            Self::TooLarge => {
+                let size_kib = PUBLIC_BODIES.size_bytes_max / 1024;
+                html! { p lang="en" { "The form data exceeds the limit of " (size_kib) " KiB." } }
+            }
+            Self::Unreadable(_) => {
+                html! { p lang="en" { "The form data must be uncompressed or valid gzip." } }
+            }
+        };
+        let mut response = Page { words, brand: None }.response(title, &content);
         *response.status_mut() = status;
         if self == Self::Unavailable {
             let headers = response.headers_mut();

@@ -31,6 +31,7 @@ impl<'v> View<'v> {
     /// The form, which any site can show in a frame. After an error, it keeps the visitor's input.
     pub(super) fn inputs(&self, status: StatusCode, inputs: &Inputs, challenge: &str) -> Response {
         let (form, words) = (self.form, self.page.words);
+        let email = kept_input(inputs, SignupForm::EMAIL, FORM_ADDRESS_SIZE_BYTES_MAX);
         let content = html! {
             @if status == StatusCode::BAD_REQUEST { p.saved role="alert" { (words.check_entries) } }
             @if status == StatusCode::TOO_MANY_REQUESTS { p.saved role="alert" { (words.unavailable) } }
@@ -38,13 +39,13 @@ impl<'v> View<'v> {
                 input type="hidden" name=(REVISION) value=(form.revision);
                 label.field {
                     (words.email) span aria-hidden="true" { " *" }
-                    input type="email" name=(SignupForm::EMAIL) value=[inputs.get(SignupForm::EMAIL)]
+                    input type="email" name=(SignupForm::EMAIL) value=[email]
                         maxlength=(FORM_ADDRESS_SIZE_BYTES_MAX) autocomplete="email" required;
                 }
                 @for field in &form.fields { @let name = field_input(field); label.field {
                     (field.label) @if field.is_required { span aria-hidden="true" { " *" } }
-                    input name=(name) value=[inputs.get(&name)] maxlength=(FORM_VALUE_CHARS_MAX)
-                        required[field.is_required];
+                    input name=(name) value=[kept_input(inputs, &name, FORM_VALUE_CHARS_MAX)]
+                        maxlength=(FORM_VALUE_CHARS_MAX) required[field.is_required];
                 } }
                 @if form.topics.len() > 1 {
                     @for topic in &form.topics { @let name = topic_input(topic); label.topic {
@@ -87,4 +88,9 @@ impl<'v> View<'v> {
         let title = title.unwrap_or(words.confirm_title);
         self.page.response(title, &content)
     }
+}
+
+/// A submitted value, truncated to the length of its input so that a large post gets a small page.
+fn kept_input(inputs: &Inputs, name: &str, chars_max: usize) -> Option<String> {
+    Some(inputs.get(name)?.chars().take(chars_max).collect())
 }
