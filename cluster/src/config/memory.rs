@@ -1,5 +1,7 @@
 //! Sizes the caches and buffers of a node from its memory limit.
 
+use std::fs::read_to_string;
+use std::path::Path;
 use std::sync::LazyLock;
 
 use journey_node::limits::{INGEST_SIZE_BYTES_DEFAULT, REQUEST_SIZE_BYTES_MAX};
@@ -28,8 +30,24 @@ static DETECTED: LazyLock<Option<u64>> = LazyLock::new(|| {
     system.refresh_memory();
     let of_group = system.process(pid).and_then(|it| it.cgroup_limits());
     let limit = of_group.map_or(system.total_memory(), |it| it.total_memory);
-    (limit > 0).then_some(limit)
+    let groups = read_to_string("/proc/self/cgroup").unwrap_or_default();
+    let high = memory_high(Path::new("/sys/fs/cgroup"), &groups);
+    (limit > 0).then_some(limit).into_iter().chain(high).min()
 });
+
+/// The lowest `memory.high` of the process's control group and its ancestors, which systemd sets from
+/// `MemoryHigh=`. The kernel throttles a process above it. `sysinfo` reads only `memory.max`.
+///
+/// `groups` is the content of `/proc/self/cgroup`, and `root` is where the hierarchy is mounted.
+fn memory_high(root: &Path, groups: &str) -> Option<u64> {
+    let group = groups.lines().find_map(|line| line.strip_prefix("0::/"))?;
+    let limits = Path::new(group).ancestors().filter_map(|ancestor| {
+        let text = read_to_string(root.join(ancestor).join("memory.high")).ok()?;
+        // A group without a limit has the word `max`.
+        text.trim().parse::<u64>().ok()
+    });
+    limits.min()
+}
 
 /// The division of a node's memory, in bytes. The rest is for analyses, backups and the page cache.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -97,6 +115,27 @@ mod tests {
             ];
             assert_eq!(sizes.map(|it| it / MIB), expected, "{file}");
         }
+    }
+
+    #[test]
+    fn the_lowest_memory_high_of_a_group_and_its_ancestors_applies() {
+        let root = tempfile::tempdir().unwrap();
+        for (group, high) in [
+            ("a", "500\n"),
+            ("a/b", "max\n"),
+            ("a/b/c", "700\n"),
+            ("d", "max\n"),
+        ] {
+            let directory = root.path().join(group);
+            std::fs::create_dir_all(&directory).unwrap();
+            std::fs::write(directory.join("memory.high"), high).unwrap();
+        }
+        let high = |groups: &str| memory_high(root.path(), groups);
+        assert_eq!(high("1:cpu:/d\n0::/a/b/c\n"), Some(500));
+        assert_eq!(high("0::/d\n"), None);
+        assert_eq!(high("4:memory:/a\n"), None);
+        // In a container, the process's own group is the root.
+        assert_eq!(memory_high(&root.path().join("a"), "0::/\n"), Some(500));
     }
 
     #[test]
