@@ -71,6 +71,7 @@ fn at(draft: &wire::Draft) -> wire::DraftRevision {
     wire::DraftRevision {
         id: draft.id.clone(),
         revision: draft.revision,
+        published: false,
     }
 }
 

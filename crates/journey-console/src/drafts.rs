@@ -85,7 +85,20 @@ pub(crate) async fn change(
 
 /// Deletes the draft, unless it has changed since it was read.
 pub(crate) async fn delete(app: &App, draft: &OpenDraft) -> Result<(), Fault> {
-    match app.client.delete_draft(revision_of(draft)).await {
+    delete_revision(app, revision_of(draft)).await
+}
+
+/// As [`delete`], after the draft was published. The audit log shows only the publish.
+pub(crate) async fn delete_published(app: &App, draft: &OpenDraft) -> Result<(), Fault> {
+    let revision = wire::DraftRevision {
+        published: true,
+        ..revision_of(draft)
+    };
+    delete_revision(app, revision).await
+}
+
+async fn delete_revision(app: &App, revision: wire::DraftRevision) -> Result<(), Fault> {
+    match app.client.delete_draft(revision).await {
         Ok(_) => Ok(()),
         Err(error) if error.is_conflict() => Err(Fault::conflict(
             "The draft was not deleted, because somebody has just changed it.",
@@ -153,6 +166,7 @@ fn revision_of(draft: &OpenDraft) -> wire::DraftRevision {
     wire::DraftRevision {
         id: draft.id.clone(),
         revision: draft.revision,
+        published: false,
     }
 }
 

@@ -1,7 +1,7 @@
 //! `DraftService`: texts that authors save on the cluster before they publish them.
 //!
-//! Only a deletion is recorded in the audit log. A save affects no customer, and the console saves
-//! after every gesture.
+//! Only the deletion of an unpublished draft is recorded in the audit log. A save affects no customer,
+//! and the console saves after every gesture.
 
 mod store;
 mod stored;

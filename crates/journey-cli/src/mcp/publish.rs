@@ -78,13 +78,13 @@ impl Publisher {
             }
             result["operation"] = released.json["operation"].clone();
             if draft.text == yaml {
-                let (id, revision) = (draft.id, draft.revision);
+                let revision = wire::DraftRevision {
+                    id: draft.id,
+                    revision: draft.revision,
+                    published: true,
+                };
                 // The canary is live, so a leftover draft must not turn this call into a failure.
-                drop(
-                    client
-                        .delete_draft(wire::DraftRevision { id, revision })
-                        .await,
-                );
+                drop(client.delete_draft(revision).await);
             }
             let next = "Follow the release with `get_experiment_results` and `list_operations`.";
             ("canary_started", next.to_owned())

@@ -135,7 +135,7 @@ pub(super) async fn send(app: App, sent: Sent) -> Result<Done, Fault> {
         None => broadcast::launch(&app.client, &settings.id, &audience, by).await,
     };
     // A draft that stays is harmless: sending it again changes nothing.
-    drop(drafts::delete(&app, &wizard.draft).await);
+    drop(drafts::delete_published(&app, &wizard.draft).await);
     let next = address_of(&settings.id);
     Ok(match (launched, &settings.schedule) {
         (Err(error), _) => {

@@ -38,7 +38,7 @@ pub(super) async fn publish(state: Arc<WriteState>, app: App, sent: Sent) -> Res
         Err(_) if is_published(&app, &sent, &draft).await => (0, "Published."),
         Err(fault) => return Err(fault),
     };
-    let done = match drafts::delete(&app, &draft).await {
+    let done = match drafts::delete_published(&app, &draft).await {
         Ok(()) => Done::well(next, text),
         Err(fault) => Done::badly(
             next,

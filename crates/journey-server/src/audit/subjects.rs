@@ -1,5 +1,7 @@
 //! The subjects of audit log entries. They never name customers, because entries cannot be erased.
 
+use journey_model::DocumentKind;
+use journey_model::yaml::{self, NodeValue, YamlDocument};
 use journey_proto::rpc::Decode as _;
 use journey_proto::v1 as wire;
 use tonic::Status;
@@ -59,7 +61,7 @@ audited! {
         let prune = if it.prune_directories.is_empty() { "" } else { "pruning: " };
         Some(with_reason(format!("{prune}{}{how}", names_of(&it.files)), &it.reason))
     };
-    DraftRevision: it => Some(format!("draft {}", it.id));
+    DraftRevision: it => (!it.published).then(|| format!("draft {}", it.id));
     HideImageRequest: it => {
         Some(format!("image {}{}", it.id, if it.unhide { ", shown again" } else { "" }))
     };
@@ -141,8 +143,35 @@ fn asked(directives: &[wire::Directive]) -> String {
 }
 
 fn names_of(files: &[wire::SourceFile]) -> String {
-    let names: Vec<&str> = files.iter().map(|file| file.name.as_str()).collect();
+    let names: Vec<String> = files.iter().map(name_of).collect();
     names.join(", ")
+}
+
+/// The name of a file, such as `hello.yaml`. A text that is not from a file has only a label, such as
+/// `console`, so it is described by its documents: `brand shop, policy caps`.
+fn name_of(file: &wire::SourceFile) -> String {
+    if file.name.contains('.') {
+        return file.name.clone();
+    }
+    let documents = yaml::parse(&file.text).unwrap_or_default();
+    let names: Vec<String> = documents.iter().filter_map(kind_and_id).collect();
+    if names.is_empty() {
+        file.name.clone()
+    } else {
+        names.join(", ")
+    }
+}
+
+fn kind_and_id(document: &YamlDocument) -> Option<String> {
+    let NodeValue::Map(entries) = &document.root.value else {
+        return None;
+    };
+    let mut entries = entries.iter();
+    let header = entries.find(|entry| DocumentKind::from_word(&entry.key.text).is_some())?;
+    let NodeValue::Text(id) = &header.value.value else {
+        return None;
+    };
+    Some(format!("{} {id}", header.key.text))
 }
 
 fn incidents_subject(request: &wire::SetAsideRequest) -> String {
@@ -183,5 +212,42 @@ pub(super) fn named(workspace: &str) -> &str {
         "default"
     } else {
         workspace
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_publish_names_its_file_or_else_its_documents() {
+        let both = "brand: shop\n---\nworkspace: north\npolicy: caps\n";
+        for (name, text, expected) in [
+            ("console", both, "brand shop, policy caps"),
+            ("shop.yaml", both, "shop.yaml"),
+            ("console", "[", "console"),
+        ] {
+            let file = wire::SourceFile {
+                name: name.to_owned(),
+                text: text.to_owned(),
+            };
+            let request = wire::PublishEditRequest {
+                files: vec![file],
+                ..Default::default()
+            };
+            assert_eq!(request.subject().as_deref(), Some(expected));
+        }
+    }
+
+    #[test]
+    fn only_a_discarded_draft_is_recorded() {
+        for (published, expected) in [(false, Some("draft a1")), (true, None)] {
+            let request = wire::DraftRevision {
+                id: "a1".to_owned(),
+                revision: 1,
+                published,
+            };
+            assert_eq!(request.subject().as_deref(), expected);
+        }
     }
 }
