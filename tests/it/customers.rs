@@ -11,7 +11,8 @@ use journey_proto::v1::customer_service_client::CustomerServiceClient;
 use journey_types::Value;
 use tonic::transport::Endpoint;
 
-use crate::world::{World, accept, event, event_with};
+use crate::identities::{said, tell};
+use crate::world::{World, accept, event, event_with, publish};
 
 #[tokio::test]
 async fn pages_hold_every_customer_once() -> anyhow::Result<()> {
@@ -106,6 +107,29 @@ async fn a_read_sees_what_was_acknowledged() -> anyhow::Result<()> {
                 "born, and one fact for each event"
             );
         }
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_line_break_in_a_name_or_a_key_adds_no_line() -> anyhow::Result<()> {
+    let world = World::start().await?;
+    let journey = "journey: cart\nentry: [ { event: cart_filled } ]\nkey: event.properties.cart\n\
+                   steps: { rest: { delay: 1d } }\n";
+    publish(&world.client, journey).await?;
+    tell(&world.client, "ann", "identify", r#"{"size\nforged": 1}"#).await?;
+    tell(
+        &world.client,
+        "ann",
+        "cart_filled",
+        r#"{"cart": "7\nforged"}"#,
+    )
+    .await?;
+    for command in ["show", "timeline", "explain"] {
+        let text = said(&world.ctl, &["customer", command, "ann"]).await?;
+        let n_escaped = text.matches("\\nforged").count();
+        assert_eq!(text.matches("forged").count(), n_escaped, "{text}");
+        assert!(command == "explain" || n_escaped > 0, "{text}");
     }
     Ok(())
 }
