@@ -153,8 +153,8 @@ impl RunningNode {
             inbox.configure(&mut config, observer.address());
         }
         let config = &config;
-        let (dialer, link_key) = (security.to_peers.clone(), tracking.link_key());
-        let listening = Listening::beside(address, dialer, config, ports.peers, link_key)?;
+        let (dialer, verifier) = (security.to_peers.clone(), tracking.link_verifier());
+        let listening = Listening::beside(address, dialer, config, ports.peers, verifier)?;
         let context =
             NodeContext::open(config, listening, Arc::clone(&health), &jobs, test_hooks).await?;
         let assembly = Assembly {

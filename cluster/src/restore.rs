@@ -27,6 +27,7 @@ use journey_consensus::{
 use journey_node::clock::SystemClock;
 use journey_node::last_restore::LastRestore;
 use journey_node::layout::Layout;
+use journey_node::link_keys;
 use journey_node::restore_hold::RestoreHold;
 use journey_partition::{
     Clock as _, ReplicaOptions, SnapshotAssembler, SnapshotReceiver, SnapshotRecord, partition_tree,
@@ -38,7 +39,7 @@ use journey_types::{
 };
 use rand::Rng as _;
 
-use self::later_changes::LaterChanges;
+use self::later_changes::{LaterChanges, is_link_key};
 use crate::config::Config;
 use crate::logging;
 
@@ -328,7 +329,10 @@ impl Restoring {
             backup_incarnation: cluster.incarnation,
             backup_mark: self.backup.manifest().mark,
         };
-        let settings = settings.chain([Ok(restore.to_setting())]);
+        // The backup has no link key if it is of an older format, or if its key was rotated since.
+        let has_link_key = cluster.settings.iter().any(is_link_key);
+        let link_key = (!has_link_key).then(|| Ok(link_keys::stored::new_setting()));
+        let settings = settings.chain([Ok(restore.to_setting())]).chain(link_key);
         let mut by_name: BTreeMap<_, _> = BTreeMap::new();
         for document in &self.records.documents {
             let name = (document.kind.clone(), document.id.clone(), document.version);

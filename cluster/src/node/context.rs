@@ -22,13 +22,14 @@ use journey_node::catalogs;
 use journey_node::clock::{SystemClock, monotonic_now};
 use journey_node::health::Health;
 use journey_node::layout::CurrentLayout;
+use journey_node::link_keys::TrackedLinkVerifier;
 use journey_node::node_error::NodeError;
 use journey_node::supervisor::Supervisor;
 use journey_partition::Clock;
 use journey_server::Connections;
 use journey_storage::{DataDirectory, DataDirectoryOptions};
 use journey_transport::Dialer;
-use journey_types::{ClusterKey, DURATION_BOUNDS_US, Histogram, NodeId, StoredFormat};
+use journey_types::{DURATION_BOUNDS_US, Histogram, NodeId, StoredFormat};
 use tokio::runtime::Handle;
 use tokio::sync::watch;
 
@@ -66,8 +67,8 @@ pub(crate) struct Listening {
     pub(crate) dialer: Dialer,
     pub(crate) peers: Option<TcpListener>,
     pub(crate) peer_connections: Arc<Connections>,
-    /// Receives the cluster key, with which the public listener verifies tracked links.
-    pub(crate) link_key: Arc<OnceLock<ClusterKey>>,
+    /// Receives the verifier that the public listener uses for tracked links.
+    pub(crate) link_verifier: Arc<OnceLock<TrackedLinkVerifier>>,
 }
 
 impl Listening {
@@ -77,7 +78,7 @@ impl Listening {
         dialer: Dialer,
         config: &Config,
         peer_connections: Arc<Connections>,
-        link_key: Arc<OnceLock<ClusterKey>>,
+        link_verifier: Arc<OnceLock<TrackedLinkVerifier>>,
     ) -> Result<Self, NodeError> {
         let peers = config.cluster.peer_listen.address();
         let peers = peers.map(peer_server::bind).transpose()?;
@@ -86,7 +87,7 @@ impl Listening {
             dialer,
             peers,
             peer_connections,
-            link_key,
+            link_verifier,
         })
     }
 }
@@ -266,13 +267,11 @@ async fn enter(
     local_member.directory.follow(metadata.watch());
     local_member.metadata.get_or_init(|| metadata.clone());
     // The next steps can wait for a quorum, and links in sent emails must work meanwhile.
-    if let Some(identity) = metadata.current().identity() {
-        listening.link_key.get_or_init(|| identity.key);
-    }
+    let verifier = TrackedLinkVerifier::new(&metadata);
+    listening.link_verifier.get_or_init(|| verifier);
     join.find_others(&metadata).await?;
     let seeds = join.seeds.clone();
     let (identity, member) = join.settle(&metadata, start).await?;
-    listening.link_key.get_or_init(|| identity.key);
     duplicate_cluster::check(&local_member, &metadata, member, &seeds).await?;
     local_member.node.get_or_init(|| member.node);
     Ok((metadata, identity, member.node))

@@ -34,7 +34,7 @@ use crate::config::Config;
 use crate::test_hooks::TestHooks;
 
 /// The jobs that run for as long as the node, sorted by name.
-const JOBS: [&str; 54] = [
+const JOBS: [&str; 55] = [
     "abandoned-claims",
     "access-expiry",
     "aggregate-backfill",
@@ -59,6 +59,7 @@ const JOBS: [&str; 54] = [
     "layout",
     "leadership-drain",
     "learned-models",
+    "link-key",
     "member-file",
     "membership-controller",
     "moved-erasure",

@@ -8,6 +8,7 @@ use journey_backup::{
 };
 use journey_consensus::SettingKind;
 use journey_jobs::backups::replay;
+use journey_node::link_keys::stored as link_key;
 use journey_types::{Timestamp, with_sources};
 
 use crate::config::{Config, Listen};
@@ -100,6 +101,9 @@ fn apply_credentials(log: &TokenLog, cluster: &mut ClusterState) -> usize {
     let n_before = settings.len();
     settings.retain(|it| !kinds.contains(&it.kind.as_str()) || log.valid.contains(&it.name));
     let n_revoked = n_before - settings.len();
+    settings.retain(|setting| {
+        !is_link_key(setting) || log.valid.contains(&link_key::credential_id(&setting.value))
+    });
     settings.retain(|it| it.kind != user);
     settings.extend(log.users.iter().map(|(email, record)| NamedSetting {
         kind: user.to_owned(),
@@ -107,6 +111,11 @@ fn apply_credentials(log: &TokenLog, cluster: &mut ClusterState) -> usize {
         value: record.clone(),
     }));
     n_revoked
+}
+
+/// Whether the setting of a backup is the link key.
+pub(super) fn is_link_key(setting: &NamedSetting) -> bool {
+    setting.kind == link_key::KIND.word() && setting.name == link_key::NAME
 }
 
 fn warn_of(error: &BackupError) {

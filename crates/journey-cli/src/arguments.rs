@@ -21,6 +21,7 @@ mod image;
 mod incidents;
 mod ingest;
 mod journey;
+mod link_key;
 mod mail;
 mod mcp;
 mod message;
@@ -86,6 +87,7 @@ pub(crate) use self::journey::{
     ApproveArguments, ControlArguments, EnrollArguments, JourneyCommand, JourneyTestArguments,
     JsonObject, PreviewArguments, RecipientArguments, RetryArguments, SimulateArguments,
 };
+pub(crate) use self::link_key::LinkKeyCommand;
 pub(crate) use self::mail::MailCommand;
 pub(crate) use self::mcp::McpArguments;
 pub(crate) use self::message::{MessageArguments, MessageCommand, TestArguments};
@@ -410,6 +412,11 @@ pub enum Command {
   journeyctl write-key create backend --scope server
   journeyctl write-key list")]
     WriteKey(WriteKeyCommand),
+    /// Rotate the key that signs the links in messages.
+    #[command(subcommand)]
+    #[command(after_help = "Examples:
+  journeyctl link-key rotate")]
+    LinkKey(LinkKeyCommand),
     /// Upload and list images for emails.
     #[command(subcommand)]
     Image(ImageCommand),

@@ -42,6 +42,7 @@ mod ingest;
 mod job;
 mod journey;
 mod journey_status;
+mod link_key;
 mod log_level;
 mod mail;
 mod mcp;

@@ -12,7 +12,7 @@ use crate::target::Target;
 use crate::{
     atlas, audit, backup, broadcast, cluster, config, connector, console, contact, context,
     customer, deadletter, debug, decision, discover, document, event, image, ingest, job, journey,
-    log_level, mail, message, node, operation, partition, quarantine, queue, restore, retention,
+    link_key, log_level, mail, message, node, operation, partition, quarantine, queue, restore, retention,
     schema, segment, simulate, source, stream, suppression, token, top, upgrade, user, worker,
     workspace, write_key,
 };
@@ -114,6 +114,7 @@ async fn carry_out(arguments: Arguments, given: Given) -> anyhow::Result<ExitCod
         Command::User(command) => user::run(command, nodes, &output).await,
         Command::Image(command) => image::run(command, nodes, &output).await,
         Command::WriteKey(command) => write_key::run(command, nodes, workspace, &output).await,
+        Command::LinkKey(command) => link_key::run(command, nodes, &output).await,
         Command::Config(command) => config::run(&command, &arguments.target, given, output),
         Command::Completion { shell } => complete(shell, output),
     }

@@ -1,7 +1,9 @@
 //! Answers the tracking pixel and the redirects of tracked links, and raises their events.
 //!
-//! A response needs only the cluster key, so it never waits for a leader or a customer. The event is
-//! raised in the background, and is lost if the cluster stays unavailable.
+//! A response needs only the local metadata, so it never waits for a leader or a customer. The event
+//! is raised in the background, and is lost if the cluster stays unavailable.
+//!
+//! A restricted link may be forged, so it raises no event and redirects only to a tracked domain.
 //!
 //! ```text
 //!   request ─► signature ─► pixel or redirect
@@ -21,9 +23,10 @@ use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE, LOCATION, REFERRER_POLICY}
 use axum::http::{HeaderValue, Method, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use journey_node::ingest::ingest;
+use journey_node::link_keys::{TrackedLinkVerifier, VerifiedLink};
 use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
-use journey_types::{ClusterKey, Link, LinkKind};
+use journey_types::LinkKind;
 use journey_wire::event_to_wire;
 use tokio::runtime::Handle;
 use tokio::time::{sleep, timeout};
@@ -57,8 +60,8 @@ const PIXEL: &[u8] = b"GIF89a\x01\0\x01\0\x80\0\0\0\0\0\xff\xff\xff!\xf9\x04\x01
 /// The handler of tracked links.
 #[derive(Debug)]
 pub(crate) struct Engagements {
-    /// Set as soon as the node has read it, which can be long before it has a backend.
-    pub(crate) key: Arc<OnceLock<ClusterKey>>,
+    /// Set as soon as the node has read its metadata, which can be long before it has a backend.
+    pub(crate) verifier: Arc<OnceLock<TrackedLinkVerifier>>,
     backend: Arc<ArcSwapOption<Backend>>,
     runtime: Handle,
     /// The visits that are being collected, by message token.
@@ -69,7 +72,7 @@ pub(crate) struct Engagements {
 impl Engagements {
     pub(crate) fn new(backend: Arc<ArcSwapOption<Backend>>, runtime: Handle) -> Arc<Self> {
         Arc::new(Self {
-            key: Arc::default(),
+            verifier: Arc::default(),
             backend,
             runtime,
             visits: Mutex::default(),
@@ -81,7 +84,14 @@ impl Engagements {
     pub(crate) fn respond(self: &Arc<Self>, request: &Request) -> Option<Response> {
         let is_read = matches!(*request.method(), Method::GET | Method::HEAD);
         let path = Some(request.uri().path()).filter(|it| is_read && it.starts_with("/m/"))?;
-        let link = Link::from_path(self.key.get()?, path)?;
+        let verifier = self.verifier.get()?;
+        let VerifiedLink { link, is_restricted } = verifier.verify(path)?;
+        if is_restricted && link.kind == LinkKind::Click {
+            let catalog = self.backend.load_full().map(|backend| backend.node.catalog());
+            if !verifier.is_tracked_domain(catalog.as_deref(), &link.payload) {
+                return None;
+            }
+        }
         let (mut response, target) = match link.kind {
             LinkKind::Open => (([(CONTENT_TYPE, "image/gif")], PIXEL).into_response(), None),
             LinkKind::Click => {
@@ -97,7 +107,9 @@ impl Engagements {
         let headers = response.headers_mut();
         headers.insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
         headers.insert(REFERRER_POLICY, HeaderValue::from_static("no-referrer"));
-        self.collect(link.message_token, Visit::of(request, target));
+        if !is_restricted {
+            self.collect(link.message_token, Visit::of(request, target));
+        }
         Some(response)
     }
 

@@ -14,6 +14,7 @@ mod forms;
 mod languages;
 mod other_recipient;
 mod page;
+mod restricted;
 mod words;
 
 use std::sync::Arc;
@@ -26,6 +27,7 @@ use data_encoding::HEXLOWER;
 use journey_customer::kernel::{CustomerState, OWN_SOURCE};
 use journey_customer::messaging::ConsentReader;
 use journey_model::SignupForm;
+use journey_node::link_keys::VerifiedLink;
 use journey_node::outgoing::{LinkScope, OTHER_RECIPIENT_MARK, SIGNUP_PATH};
 use journey_proto::v1 as wire;
 use journey_types::{Link, LinkKind, Value};
@@ -51,15 +53,20 @@ struct ConsentLink {
 /// Answers a GET, HEAD or POST for a path under `/m/`.
 pub(crate) async fn respond(backend: &Backend, request: &Parts, body: &mut Body) -> Response {
     let path = request.uri.path();
-    let served = match Link::from_path(backend.node.cluster_key(), path) {
+    let verified = backend.node.link_keys().verify(path);
+    let served = match verified {
         None if path.starts_with(SignupForm::PATH) => {
             Box::pin(forms::serve(backend, request, body)).await
         }
         None if path.starts_with(SIGNUP_PATH) => Box::pin(forms::confirm(backend, request)).await,
-        Some(link) if link.kind == LinkKind::Browser => {
+        None => None,
+        Some(VerifiedLink { link, is_restricted: true }) => {
+            Box::pin(restricted::serve(backend, link, request, body)).await
+        }
+        Some(VerifiedLink { link, .. }) if link.kind == LinkKind::Browser => {
             Some(browser_view::serve(backend, &link).await)
         }
-        link => match link.and_then(ConsentLink::of) {
+        Some(VerifiedLink { link, .. }) => match ConsentLink::of(link) {
             Some(link) => Some(link.serve(backend, request, body).await),
             None => None,
         },
@@ -112,6 +119,16 @@ impl ConsentLink {
         } else {
             None
         };
+        self.apply(backend, request, posted).await
+    }
+
+    /// Applies a posted form, and returns the page as [`Self::serve`] does.
+    async fn apply(
+        &self,
+        backend: &Backend,
+        request: &Parts,
+        posted: Option<(Vec<u8>, Reservation)>,
+    ) -> Result<Option<Response>, HttpError> {
         if self.link.payload.starts_with(OTHER_RECIPIENT_MARK) {
             if self.action == Action::Confirm {
                 return Ok(None);
@@ -177,7 +194,7 @@ impl ConsentLink {
             kind: LinkKind::Preferences,
             ..self.link.clone()
         };
-        format!("../..{}", link.path(backend.node.cluster_key()))
+        format!("../..{}", backend.node.link_keys().sign(&link))
     }
 }
 

@@ -15,9 +15,9 @@ use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use journey_node::cores::n_cores;
+use journey_node::link_keys::TrackedLinkVerifier;
 use journey_node::node::Node;
 use journey_server::{ApiServices, Connection, Connections, Incoming};
-use journey_types::ClusterKey;
 use tokio::runtime::{Handle, Runtime};
 use tokio::sync::{Mutex, watch};
 use tokio_util::sync::CancellationToken;
@@ -138,11 +138,11 @@ impl HttpServer {
         })));
     }
 
-    /// The slot for the cluster key. Once it is set, tracked links redirect, also before
+    /// The slot for the verifier of links. Once it is set, tracked links redirect, also before
     /// [`Self::attach`].
     #[must_use]
-    pub fn link_key(&self) -> Arc<OnceLock<ClusterKey>> {
-        Arc::clone(&self.shared.engagements.key)
+    pub fn link_verifier(&self) -> Arc<OnceLock<TrackedLinkVerifier>> {
+        Arc::clone(&self.shared.engagements.verifier)
     }
 
     /// The routes for the console's port.

@@ -22,6 +22,7 @@ pub mod encryption;
 mod filter_erasure;
 mod learned;
 mod limits;
+mod link_key;
 mod moved_erasures;
 pub mod parts;
 mod quotas;
@@ -89,6 +90,7 @@ pub fn spawn_all(jobs: &Supervisor, parts: &JobParts, shared: &Shared) {
     jobs.spawn(connectors::inbox::InboxJob(node()));
     jobs.spawn(connectors::stored::StoredConnectors(node()));
     jobs.spawn(learned::LearnedModels::new(parts));
+    jobs.spawn(link_key::LinkKeyCreation::new(node()));
     jobs.spawn(moved_erasures::MovedErasure::new(parts));
     jobs.spawn(quotas::QuotaCheck::new(parts));
     jobs.spawn(filter_erasure::FilterErasure(node()));

@@ -19,10 +19,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use journey_consensus::{
-    ClusterIdentity, GroupId, GroupStart, KnownNode, LogStorage, MetadataHandle, MetadataState,
+    ClusterIdentity, GroupId, GroupStart, KnownNode, LogStorage, MetadataError, MetadataHandle, MetadataState,
     NewNode, NodeIdentity, NodeMembership, NodePlace, PeerAddress, ReplicaId,
 };
 use journey_node::clock::{SystemClock, monotonic_now};
+use journey_node::link_keys;
 use journey_node::node_error::NodeError;
 use journey_node::supervisor::Supervisor;
 use journey_partition::Clock as _;
@@ -236,7 +237,7 @@ impl ClusterJoin<'_> {
             let founded = match founded.await {
                 Ok(_) => {
                     let newest = self.local_member.newest_format;
-                    metadata.initialize_gates(newest).await
+                    initialize(metadata, newest).await
                 }
                 Err(error) => Err(error),
             };
@@ -324,6 +325,12 @@ impl ClusterJoin<'_> {
             place: self.place.clone(),
         }
     }
+}
+
+/// Activates the stored format of a new cluster, and creates its link key.
+async fn initialize(metadata: &MetadataHandle, format: StoredFormat) -> Result<(), MetadataError> {
+    metadata.initialize_gates(format).await?;
+    link_keys::stored::create_if_missing(metadata).await
 }
 
 /// Whether no other node is a member.

@@ -47,6 +47,7 @@ pub mod layout;
 mod leadership_transfers;
 pub mod learned;
 pub mod limits;
+pub mod link_keys;
 mod link_tracking;
 pub mod local_partitions;
 mod machine;

@@ -8,8 +8,9 @@ use journey_content::{Rendered, rewrite_anchors};
 use journey_customer::messaging::engagement::is_email;
 use journey_model::TrackingPolicy;
 use journey_partition::Dispatch;
-use journey_types::{ClusterKey, Link, LinkKind, percent_encode};
+use journey_types::{Link, LinkKind, percent_encode};
 
+use crate::link_keys::LinkKeys;
 use crate::node::Node;
 
 /// Maximum size of a tracked link's target. Base64 adds a third, and many mail clients and proxies
@@ -37,7 +38,7 @@ pub(crate) fn apply(
             policy,
             may_track: dispatch.may_track,
             public_url: &public_url,
-            key: node.cluster_key(),
+            keys: &node.link_keys(),
             message_token,
             placeholders: [
                 row.journey.as_str(),
@@ -55,7 +56,7 @@ struct Tracker<'a> {
     /// Without consent, links get only the UTM parameters, which identify nobody.
     may_track: bool,
     public_url: &'a str,
-    key: &'a ClusterKey,
+    keys: &'a LinkKeys,
     message_token: &'a str,
     /// The values of [`TrackingPolicy::PLACEHOLDERS`].
     placeholders: [&'a str; 3],
@@ -135,7 +136,7 @@ impl Tracker<'_> {
             message_token: self.message_token.to_owned(),
             payload,
         };
-        format!("{}{}", self.public_url, link.path(self.key))
+        format!("{}{}", self.public_url, self.keys.sign(&link))
     }
 }
 

@@ -1,7 +1,7 @@
 //! Completes a message at dispatch: adds its layout, its signed links and tracking.
 //!
 //! Worker streams and connectors both call [`Node::outgoing`]. The result is not stored. A retry
-//! computes the same bytes, unless a layout or a policy has changed in between.
+//! computes the same bytes, unless a layout, a policy or the link key has changed in between.
 
 mod attachments;
 mod browser_view;
@@ -175,7 +175,7 @@ impl Node {
         browser_head: &str,
         is_for_other: bool,
     ) -> Option<MessageLinks> {
-        let base = self.public_url()?;
+        let (base, keys) = (self.public_url()?, self.link_keys());
         let mark = if is_for_other {
             OTHER_RECIPIENT_MARK
         } else {
@@ -192,7 +192,7 @@ impl Node {
                 message_token: token.to_owned(),
                 payload: format!("{head}{mark}{}", scope.payload()),
             };
-            format!("{base}{}", link.path(self.cluster_key()))
+            format!("{base}{}", keys.sign(&link))
         };
         Some(MessageLinks {
             unsubscribe: url(LinkKind::Unsubscribe, scope),

@@ -20,6 +20,7 @@ mod upgrade;
 use std::sync::Arc;
 
 use journey_node::error::ServerError;
+use journey_node::link_keys;
 use journey_node::node::Node;
 use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
@@ -257,6 +258,8 @@ impl ClusterService for ClusterApi {
     ) -> Result<Response<wire::Upgrade>, Status> {
         let poll = self.status_poll().await;
         upgrade::finalize(&self.node, &poll).await?;
+        let created = link_keys::stored::create_if_missing(self.node.metadata());
+        created.await.map_err(ServerError::from)?;
         Ok(Response::new(upgrade::status(&self.node, &poll)))
     }
 }

@@ -3,11 +3,17 @@
 //!
 //! ```text
 //!   /m/KIND/MESSAGE_TOKEN.PAYLOAD.MAC
+//!
+//!   MAC up to stored format 5:   public MAC (16)
+//!   MAC from stored format 6 on: private MAC (16) | public MAC (8)
 //! ```
 //!
-//! Providers see the message token, so a link has its own MAC over all of its parts. The key is the
-//! cluster key, which never changes. Links are stored in inboxes for years, so this format must stay
-//! readable.
+//! Providers see the message token, so a link has its own MACs over all of its parts. The public MAC
+//! uses the cluster key, which never changes and which every API token can read. The private MAC
+//! uses the link key. When that key is gone, after a rotation or a restore, the public MAC still
+//! identifies the link as this cluster's.
+//!
+//! Links are stored in inboxes for years, so both formats must stay readable.
 
 use std::hash::Hasher as _;
 
@@ -16,8 +22,9 @@ use siphasher::sip128::{Hasher128 as _, SipHasher24};
 
 use crate::slot::ClusterKey;
 
-/// Separates this MAC from all other hashes under the cluster key.
+/// These prefixes separate the public MACs from all other hashes under the cluster key.
 const MAC_DOMAIN: u64 = u64::MAX - 22;
+const SHORT_MAC_DOMAIN: u64 = u64::MAX - 23;
 
 /// The action of a link.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -70,33 +77,80 @@ pub struct Link {
 }
 
 impl Link {
-    /// The signed path, which needs no escaping in a URL, in HTML or in a mail header.
+    /// The path with only a public MAC. It needs no escaping in a URL, in HTML or in a mail header.
     #[must_use]
     pub fn path(&self, key: &ClusterKey) -> String {
-        let (kind, token) = (self.kind.segment(), &self.message_token);
-        let payload = BASE64URL_NOPAD.encode(self.payload.as_bytes());
-        let signed = ["/m/", kind, "/", token, ".", &payload].concat();
-        let mac = HEXLOWER.encode(&mac(key, &signed).to_be_bytes());
-        [&signed, ".", &mac].concat()
+        let signed = self.unsigned_path();
+        format!("{signed}.{:032x}", mac(key, &signed))
     }
 
-    /// Reads a path without its query. Returns `None` unless this cluster has signed it.
+    /// The path with both MACs. `sign` computes the private MAC of a text.
+    #[must_use]
+    pub fn private_path(&self, key: &ClusterKey, sign: impl FnOnce(&str) -> u128) -> String {
+        let signed = self.unsigned_path();
+        let private_mac = sign(&signed);
+        let public_mac = short_mac(key, &signed, private_mac);
+        format!("{signed}.{private_mac:032x}{public_mac:016x}")
+    }
+
+    /// Reads a path without its query. Returns `None` unless its public MAC is valid. The holder of
+    /// any API token can compute that MAC, so also check [`Self::has_private_mac`].
     #[must_use]
     pub fn from_path(key: &ClusterKey, path: &str) -> Option<Self> {
-        let (signed, given) = path.rsplit_once('.')?;
-        let given = HEXLOWER.decode(given.as_bytes()).ok()?.try_into().ok()?;
+        let parts = SignedPath::split(path)?;
         // One comparison of integers takes the same time wherever they differ.
-        if u128::from_be_bytes(given) != mac(key, signed) {
+        let is_valid = match parts.second_mac {
+            Some(public_mac) => public_mac == short_mac(key, parts.signed, parts.first_mac),
+            None => parts.first_mac == mac(key, parts.signed),
+        };
+        if !is_valid {
             return None;
         }
-        let (segment, rest) = signed.strip_prefix("/m/")?.split_once('/')?;
+        let (segment, rest) = parts.signed.strip_prefix("/m/")?.split_once('/')?;
         let (token, payload) = rest.rsplit_once('.')?;
         Some(Self {
             kind: LinkKind::ALL
                 .into_iter()
-                .find(|it| it.segment() == segment)?,
+                .find(|kind| kind.segment() == segment)?,
             message_token: token.to_owned(),
             payload: String::from_utf8(BASE64URL_NOPAD.decode(payload.as_bytes()).ok()?).ok()?,
+        })
+    }
+
+    /// Whether the path has the private MAC that `sign` computes.
+    #[must_use]
+    pub fn has_private_mac(path: &str, sign: impl FnOnce(&str) -> u128) -> bool {
+        SignedPath::split(path).is_some_and(|parts| parts.first_mac == sign(parts.signed))
+    }
+
+    fn unsigned_path(&self) -> String {
+        let (kind, token) = (self.kind.segment(), &self.message_token);
+        let payload = BASE64URL_NOPAD.encode(self.payload.as_bytes());
+        ["/m/", kind, "/", token, ".", &payload].concat()
+    }
+}
+
+/// The parts of a path that is not verified yet.
+struct SignedPath<'a> {
+    signed: &'a str,
+    first_mac: u128,
+    second_mac: Option<u64>,
+}
+
+impl<'a> SignedPath<'a> {
+    fn split(path: &'a str) -> Option<Self> {
+        let (signed, macs) = path.rsplit_once('.')?;
+        let macs = HEXLOWER.decode(macs.as_bytes()).ok()?;
+        let (first, second) = macs.split_first_chunk()?;
+        let second_mac = if second.is_empty() {
+            None
+        } else {
+            Some(u64::from_be_bytes(second.try_into().ok()?))
+        };
+        Some(Self {
+            signed,
+            first_mac: u128::from_be_bytes(*first),
+            second_mac,
         })
     }
 }
@@ -106,6 +160,15 @@ fn mac(key: &ClusterKey, signed: &str) -> u128 {
     hasher.write(&MAC_DOMAIN.to_be_bytes());
     hasher.write(signed.as_bytes());
     hasher.finish128().as_u128()
+}
+
+/// Also covers the private MAC, so that a damaged link is rejected and not just restricted.
+fn short_mac(key: &ClusterKey, signed: &str, private_mac: u128) -> u64 {
+    let mut hasher = SipHasher24::new_with_key(key.bytes());
+    hasher.write(&SHORT_MAC_DOMAIN.to_be_bytes());
+    hasher.write(&private_mac.to_be_bytes());
+    hasher.write(signed.as_bytes());
+    hasher.finish128().h1
 }
 
 #[cfg(test)]

@@ -50,8 +50,11 @@ impl Slot {
     }
 }
 
-/// The cluster's secret, drawn once when it was founded: salts placement, so that nobody outside
-/// can aim customers at one partition, and keys the fingerprints of event ids.
+/// The cluster's salt, generated at its creation. It keeps outsiders from choosing customer ids that
+/// map to one partition, and keys the fingerprints of event ids.
+///
+/// Every API token can read it, because clients route with it. A hash under this key therefore
+/// neither authenticates a caller nor hides its input from one.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct ClusterKey([u8; 16]);
 

@@ -42,6 +42,10 @@ impl Client {
         revoke_write_key, access_service, RevokeWriteKeyRequest => RevokeWriteKeyResponse
     );
     unary!(
+        /// Replaces the key that signs the links in messages.
+        rotate_link_key, access_service, RotateLinkKeyRequest => RotateLinkKeyResponse
+    );
+    unary!(
         /// Returns the caller's identity.
         get_caller, access_service, GetCallerRequest => Caller
     );

@@ -23,7 +23,7 @@ use crate::{GroupId, ReplicaId};
 pub struct ClusterIdentity {
     /// Its id and which incarnation of it this is; part of every effect id.
     pub origin: EffectOrigin,
-    /// Its secret: salts placement and keys the fingerprints of event ids.
+    /// Its salt for placement and for the fingerprints of event ids. Every API token can read it.
     pub key: ClusterKey,
     /// The number of partitions at its creation. A resize adds more, and does not change this
     /// field.

@@ -77,6 +77,7 @@ pub(super) const AREAS: [(&str, &[(&str, &str)]); 6] = [
             ("RevokeToken", "Revoked a token"),
             ("CreateWriteKey", "Created a write key"),
             ("RevokeWriteKey", "Revoked a write key"),
+            ("RotateLinkKey", "Rotated the link key"),
             ("CallFailed", "Recorded a failure"),
             ("SetQuota", "Set a quota"),
             ("DeleteWorkspace", "Deleted a workspace"),

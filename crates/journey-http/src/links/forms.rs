@@ -56,8 +56,8 @@ async fn respond(
     if node.public_url().is_none() {
         return Err(HttpError::unavailable("NO_PUBLIC_URL"));
     }
-    let (key, now) = (node.cluster_key(), node.now());
-    let challenge = proof_of_work::challenge(key, &form.revision, now);
+    let (key, now) = (node.link_keys().form_key(), node.now());
+    let challenge = proof_of_work::challenge(&key, &form.revision, now);
     if request.method != Method::POST {
         return Ok(view.inputs(StatusCode::OK, &Inputs::new(), &challenge));
     }
@@ -75,7 +75,7 @@ async fn respond(
         return Ok(response);
     }
     let has_proof =
-        !form.has_proof_of_work || proof_of_work::is_solved(key, &form.revision, &inputs, now);
+        !form.has_proof_of_work || proof_of_work::is_solved(&key, &form.revision, &inputs, now);
     let Some(signup) = Signup::read(form, &inputs, now).filter(|_| has_proof) else {
         return Ok(view.inputs(StatusCode::BAD_REQUEST, &inputs, &challenge));
     };
@@ -92,7 +92,7 @@ async fn respond(
 /// Answers a request for a confirmation link. Only a POST confirms.
 pub(super) async fn confirm(backend: &Backend, request: &Parts) -> Served {
     let token = request.uri.path().strip_prefix(SIGNUP_PATH)?;
-    let signup = Signup::decrypt(backend.node.cluster_key(), token)?;
+    let signup = Signup::decrypt(&backend.node.link_keys().form_key(), token)?;
     let catalog = backend.node.catalog();
     let mut versions = catalog.forms.get(&*signup.form).into_iter().flatten();
     let form = versions.find(|it| it.revision == signup.revision);

@@ -18,6 +18,7 @@ use journey_consensus::{MetadataState, SettingKind};
 use journey_node::error::{ServerError, internal};
 use journey_node::identity::backup_erasure::erase_from_place;
 use journey_node::job::{Job, JobSpec, Next};
+use journey_node::link_keys::stored as link_key;
 use journey_node::node::Node;
 use journey_node::restore_hold::RestoreHold;
 use journey_node::work_budget::WorkKind;
@@ -521,15 +522,17 @@ fn open(node: &Node, backups: &Backups) -> Result<RestoreLog, ServerError> {
     Ok(RestoreLog::new(store, key, node.origin().cluster_id))
 }
 
-/// The current tokens, write keys and users, with the time 0.
+/// The current tokens, write keys, users and link key, with the time 0.
 fn credentials(metadata: &MetadataState) -> TokenLog {
     let is_credential = |kind| SettingKind::CREDENTIALS.contains(&kind);
     let tokens = metadata.settings().filter(|it| is_credential(it.0));
     let users = metadata.settings().filter(|it| it.0 == SettingKind::User);
     let users = users.map(|(_, email, it)| (email.to_owned(), it.value.clone()));
+    let link_key = link_key::find(metadata).map(|key| link_key::credential_id(&key.value));
+    let token_ids = tokens.map(|(_, id, _)| id.to_owned());
     TokenLog {
         up_to_ms: 0,
-        valid: tokens.map(|(_, id, _)| id.to_owned()).collect(),
+        valid: token_ids.chain(link_key).collect(),
         users: users.collect(),
     }
 }

@@ -144,7 +144,8 @@ impl Catalog {
             message_token: "a".repeat(MESSAGE_TOKEN_LENGTH),
             payload,
         };
-        format!("{base}{}", link.path(&ClusterKey::new([0; 16])))
+        let path = link.private_path(&ClusterKey::new([0; 16]), |_| 0);
+        format!("{base}{path}")
     }
 
     /// Whether a variant of an email shows no postal address, neither itself nor in its partials or

@@ -1,7 +1,7 @@
 //! Link rewriting, the pixel and UTM parameters.
 
 use journey_model::{Catalog, Source, check};
-use journey_types::CatalogRevision;
+use journey_types::{CatalogRevision, ClusterKey};
 
 use super::*;
 
@@ -24,7 +24,7 @@ fn tracked(settings: &str, may_track: bool, fields: &[(&str, &str)]) -> Vec<Stri
         policy: catalog.policies.tracking.as_deref().unwrap(),
         may_track,
         public_url: PUBLIC_URL,
-        key: &KEY,
+        keys: &LinkKeys::new(KEY, Some("link key")),
         message_token: "token",
         placeholders: ["promo/spring", "tell", "offer"],
     };

@@ -1,4 +1,4 @@
-//! Creates, lists and revokes API tokens and write keys.
+//! Creates, lists and revokes API tokens and write keys, and rotates the link key.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -7,6 +7,7 @@ use journey_node::access::grant::Grant;
 use journey_node::access::token::{Token, split};
 use journey_node::access::write_key::{WriteKey, id_in};
 use journey_node::error::ServerError;
+use journey_node::link_keys;
 use journey_node::node::Node;
 use journey_proto::v1 as wire;
 use journey_proto::v1::Role;
@@ -136,6 +137,15 @@ impl AccessService for AccessApi {
         Ok(Response::new(wire::RevokeWriteKeyResponse {
             key: Some(revoked.to_wire()),
         }))
+    }
+
+    async fn rotate_link_key(
+        &self,
+        _request: Request<wire::RotateLinkKeyRequest>,
+    ) -> Result<Response<wire::RotateLinkKeyResponse>, Status> {
+        link_keys::stored::rotate(self.node.metadata()).await?;
+        tracing::info!("link key rotated");
+        Ok(Response::new(wire::RotateLinkKeyResponse {}))
     }
 }
 

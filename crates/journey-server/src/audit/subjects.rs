@@ -95,6 +95,7 @@ audited! {
     };
     CreateWriteKeyRequest: it => Some(format!("{} of workspace {}", it.name, named(&it.workspace)));
     RevokeWriteKeyRequest: it => Some(it.id.clone());
+    RotateLinkKeyRequest: _request => Some(String::new());
     ReleaseCustomerRequest: it => Some(format!("a customer of workspace {}", named(&it.workspace)));
     IdentifierRequest: it => Some(format!("a customer of workspace {}", named(&it.workspace)));
     CreateLinkRequest: it => Some(format!("a customer of workspace {}", named(&it.workspace)));

@@ -27,13 +27,16 @@ fn every_kind_and_payload_is_read_back() {
 
 #[test]
 fn any_change_is_rejected() {
-    let path = link(LinkKind::Unsubscribe, "email\nmarketing").path(&KEY);
-    assert_eq!(Link::from_path(&ClusterKey::new([2; 16]), &path), None);
-    for idx in 0..path.len() {
-        assert_eq!(Link::from_path(&KEY, &path[..idx]), None);
-        for other in (' '..='~').filter(|it| !path[idx..].starts_with(*it)) {
-            let changed = format!("{}{other}{}", &path[..idx], &path[idx + 1..]);
-            assert_eq!(Link::from_path(&KEY, &changed), None, "{changed}");
+    let link = link(LinkKind::Unsubscribe, "email\nmarketing");
+    for path in [link.path(&KEY), link.private_path(&KEY, |_| 7)] {
+        assert_eq!(Link::from_path(&KEY, &path).as_ref(), Some(&link));
+        assert_eq!(Link::from_path(&ClusterKey::new([2; 16]), &path), None);
+        for idx in 0..path.len() {
+            assert_eq!(Link::from_path(&KEY, &path[..idx]), None);
+            for other in (' '..='~').filter(|other| !path[idx..].starts_with(*other)) {
+                let changed = format!("{}{other}{}", &path[..idx], &path[idx + 1..]);
+                assert_eq!(Link::from_path(&KEY, &changed), None, "{changed}");
+            }
         }
     }
 }
@@ -44,4 +47,8 @@ fn links_that_were_sent_stay_valid() {
                 addd6e04d28777b50aeea37dafc09e92";
     let expected = link(LinkKind::Unsubscribe, "email\nmarketing");
     assert_eq!(expected.path(&KEY), sent);
+    let sent = "/m/u/abcdefghijklmnopqrstuvwxyz234567abcdefghijklmnop.ZW1haWwKbWFya2V0aW5n.\
+                00000000000000000000000000000007bbb47e85d5b59c3c";
+    assert_eq!(expected.private_path(&KEY, |_| 7), sent);
+    assert!(Link::has_private_mac(sent, |_| 7) && !Link::has_private_mac(sent, |_| 8));
 }

@@ -91,7 +91,7 @@ impl<'s> Subscriber<'s> {
 
     async fn send_confirmation(&self) -> Result<(), HttpError> {
         let (node, form) = (Arc::clone(&self.backend.node), self.signup.form.clone());
-        let token = self.signup.encrypt(node.cluster_key());
+        let token = self.signup.encrypt(&node.link_keys().form_key());
         let token = token.ok_or_else(|| HttpError::unavailable("INTERNAL"))?;
         let request = wire::SendMessageRequest {
             workspace: self.key.workspace.to_string(),

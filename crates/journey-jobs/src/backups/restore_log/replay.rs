@@ -15,6 +15,7 @@ use journey_customer::messaging::{
 use journey_node::error::{ServerError, internal};
 use journey_node::ingest::ingest;
 use journey_node::job::{Job, JobSpec, Next, next_change};
+use journey_node::link_keys::stored as link_key;
 use journey_node::node::Node;
 use journey_node::restore_hold::RestoreHold;
 use journey_node::router::scope::RequestScope;
@@ -337,6 +338,11 @@ impl RecoveryReplay {
             if is_revoked || user.is_some_and(|it| *it != setting.value) {
                 changes.push((kind, id, setting.version, user.cloned()));
             }
+        }
+        if let Some(key) = link_key::find(known)
+            && !tokens.valid.contains(&link_key::credential_id(&key.value))
+        {
+            changes.push((link_key::KIND, link_key::NAME, key.version, None));
         }
         let users = tokens.users.iter();
         let lost = users.filter(|it| known.setting(SettingKind::User, it.0).is_none());

@@ -36,12 +36,18 @@ impl TrackingPolicy {
     /// Whether the URL is an http(s) link to one of the domains, and not exempt.
     #[must_use]
     pub fn covers_link(&self, url: &str) -> bool {
+        let is_exempt = |prefix: &String| url.starts_with(prefix.as_str());
+        self.covers_domain(url) && !self.except_links.iter().any(is_exempt)
+    }
+
+    /// Whether the URL is an http(s) link to one of the domains.
+    #[must_use]
+    pub fn covers_domain(&self, url: &str) -> bool {
         let is_in = |host: &str, domain: &str| {
             let subdomain = host.strip_suffix(domain);
-            subdomain.is_some_and(|it| it.is_empty() || it.ends_with('.'))
+            subdomain.is_some_and(|prefix| prefix.is_empty() || prefix.ends_with('.'))
         };
-        host_of(url).is_some_and(|host| self.domains.iter().any(|it| is_in(&host, it)))
-            && !self.except_links.iter().any(|it| url.starts_with(it))
+        host_of(url).is_some_and(|host| self.domains.iter().any(|domain| is_in(&host, domain)))
     }
 
     pub(super) fn canonical(&self) -> Value {
