@@ -2,6 +2,7 @@
 
 use anyhow::Context as _;
 use journey_client::{Client, wire};
+use journey_types::{ClusterKey, Link};
 use serde_json::json;
 use tests::{
     ClusterPlan, ClusterProcess, HttpAnswer, MailServer, free_address, http_request, wait_until,
@@ -205,12 +206,47 @@ async fn only_a_consenting_person_reaches_the_goal_and_everyone_is_redirected() 
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_restricted_link_redirects_only_to_a_tracked_domain() -> anyhow::Result<()> {
+    let (server, public) = (MailServer::start()?, free_address()?);
+    let config = format!("{}listen = '{public}'", config(&server, &public));
+    let world = World::start_with(&config).await?;
+    let client = &world.client;
+    publish(client, NEWS).await?;
+    let mail = send_offer(client, &server, "ann").await?;
+    let ([tea, _], [pixel]) = (paths(&mail, "/m/c/")?, paths(&mail, "/m/o/")?);
+
+    let restricted = signed_with_salt(client, &tea, TARGET).await?;
+    assert_eq!(location(&fetch(&public, "GET", &restricted)?), Some(TARGET));
+    for target in [
+        "https://other.example/",
+        "https://shop.example@other.example/",
+    ] {
+        let forged = signed_with_salt(client, &tea, target).await?;
+        assert_eq!(fetch(&public, "GET", &forged)?.code, 404);
+    }
+    // Only the genuine link raises an event.
+    fetch(&public, "HEAD", &pixel)?;
+    wait_for(client, "ann", &["message_machine_opened"]).await
+}
+
+/// The click link with another target, signed with only the salt that every token can read.
+async fn signed_with_salt(client: &Client, path: &str, target: &str) -> anyhow::Result<String> {
+    let table = client.get_table(wire::GetTableRequest::default()).await?;
+    let rule = table.slots.context("the table has no slot rule")?;
+    let salt = ClusterKey::new(rule.salt.as_ref().try_into()?);
+    let mut link = Link::from_path(&salt, path).context("the link is invalid")?;
+    target.clone_into(&mut link.payload);
+    Ok(link.path(&salt))
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn links_redirect_while_the_node_starts_without_a_quorum() -> anyhow::Result<()> {
     let (server, public) = (MailServer::start()?, free_address()?);
     let mut cluster = mail_cluster(&server, &public).await?;
     let client = client_of(&cluster, 0).await?;
     publish(&client, NEWS).await?;
     let [tea, _] = paths(&send_offer(&client, &server, "ann").await?, "/m/c/")?;
+    let restricted = signed_with_salt(&client, &tea, TARGET).await?;
     for at in 0..3 {
         cluster.node(at).kill()?;
     }
@@ -221,6 +257,7 @@ async fn links_redirect_while_the_node_starts_without_a_quorum() -> anyhow::Resu
     let is_redirected =
         || async { (location(&fetch(&public, "GET", &tea).ok()?)? == TARGET).then_some(()) };
     wait_until("the redirect", is_redirected).await?;
+    assert_eq!(location(&fetch(&public, "GET", &restricted)?), Some(TARGET));
     assert!(!restart.is_finished(), "the node is no longer starting");
     let mut cluster = restart.await??;
     assert_eq!(location(&fetch(&public, "GET", &tea)?), Some(TARGET));

@@ -101,9 +101,7 @@ fn apply_credentials(log: &TokenLog, cluster: &mut ClusterState) -> usize {
     let n_before = settings.len();
     settings.retain(|it| !kinds.contains(&it.kind.as_str()) || log.valid.contains(&it.name));
     let n_revoked = n_before - settings.len();
-    settings.retain(|setting| {
-        !is_link_key(setting) || log.valid.contains(&link_key::credential_id(&setting.value))
-    });
+    remove_rotated_link_key(log, settings);
     settings.retain(|it| it.kind != user);
     settings.extend(log.users.iter().map(|(email, record)| NamedSetting {
         kind: user.to_owned(),
@@ -111,6 +109,13 @@ fn apply_credentials(log: &TokenLog, cluster: &mut ClusterState) -> usize {
         value: record.clone(),
     }));
     n_revoked
+}
+
+/// A key may have been rotated because it leaked, so the restored cluster gets a new one.
+fn remove_rotated_link_key(log: &TokenLog, settings: &mut Vec<NamedSetting>) {
+    settings.retain(|setting| {
+        !is_link_key(setting) || log.valid.contains(&link_key::credential_id(&setting.value))
+    });
 }
 
 /// Whether the setting of a backup is the link key.
@@ -123,4 +128,26 @@ fn warn_of(error: &BackupError) {
     logging::say(&format!(
         "warning: a file of the restore log is ignored: {reason}"
     ));
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_link_key_that_was_rotated_after_the_backup_is_removed() {
+        let (kind, name, value) = link_key::new_setting();
+        let mut log = TokenLog {
+            up_to_ms: 0,
+            valid: vec![link_key::credential_id(&value)],
+            users: Default::default(),
+        };
+        let kind = kind.word().to_owned();
+        let mut settings = vec![NamedSetting { kind, name, value }];
+        remove_rotated_link_key(&log, &mut settings);
+        assert_eq!(settings.len(), 1);
+        log.valid = vec![link_key::credential_id("a later key")];
+        remove_rotated_link_key(&log, &mut settings);
+        assert!(settings.is_empty());
+    }
 }

@@ -18,7 +18,9 @@ pub(crate) async fn run(
         confirm("restrict the links in all sent messages to unsubscribing and redirecting")?;
     }
     let client = nodes.connect().await?;
-    let rotated = client.rotate_link_key(wire::RotateLinkKeyRequest {}).await?;
+    let rotated = client
+        .rotate_link_key(wire::RotateLinkKeyRequest {})
+        .await?;
     let text = "the link key is rotated; earlier links only unsubscribe and redirect";
     output.print(&rotated, text)?;
     Ok(ExitCode::SUCCESS)

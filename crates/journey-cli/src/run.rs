@@ -12,9 +12,9 @@ use crate::target::Target;
 use crate::{
     atlas, audit, backup, broadcast, cluster, config, connector, console, contact, context,
     customer, deadletter, debug, decision, discover, document, event, image, ingest, job, journey,
-    link_key, log_level, mail, message, node, operation, partition, quarantine, queue, restore, retention,
-    schema, segment, simulate, source, stream, suppression, token, top, upgrade, user, worker,
-    workspace, write_key,
+    link_key, log_level, mail, message, node, operation, partition, quarantine, queue, restore,
+    retention, schema, segment, simulate, source, stream, suppression, token, top, upgrade, user,
+    worker, workspace, write_key,
 };
 
 /// Parses the arguments (the first is the program's name), carries the command out, and says how it

@@ -85,9 +85,15 @@ impl Engagements {
         let is_read = matches!(*request.method(), Method::GET | Method::HEAD);
         let path = Some(request.uri().path()).filter(|it| is_read && it.starts_with("/m/"))?;
         let verifier = self.verifier.get()?;
-        let VerifiedLink { link, is_restricted } = verifier.verify(path)?;
+        let VerifiedLink {
+            link,
+            is_restricted,
+        } = verifier.verify(path)?;
         if is_restricted && link.kind == LinkKind::Click {
-            let catalog = self.backend.load_full().map(|backend| backend.node.catalog());
+            let catalog = self
+                .backend
+                .load_full()
+                .map(|backend| backend.node.catalog());
             if !verifier.is_tracked_domain(catalog.as_deref(), &link.payload) {
                 return None;
             }

@@ -60,9 +60,10 @@ pub(crate) async fn respond(backend: &Backend, request: &Parts, body: &mut Body)
         }
         None if path.starts_with(SIGNUP_PATH) => Box::pin(forms::confirm(backend, request)).await,
         None => None,
-        Some(VerifiedLink { link, is_restricted: true }) => {
-            Box::pin(restricted::serve(backend, link, request, body)).await
-        }
+        Some(VerifiedLink {
+            link,
+            is_restricted: true,
+        }) => Box::pin(restricted::serve(backend, link, request, body)).await,
         Some(VerifiedLink { link, .. }) if link.kind == LinkKind::Browser => {
             Some(browser_view::serve(backend, &link).await)
         }

@@ -19,8 +19,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use journey_consensus::{
-    ClusterIdentity, GroupId, GroupStart, KnownNode, LogStorage, MetadataError, MetadataHandle, MetadataState,
-    NewNode, NodeIdentity, NodeMembership, NodePlace, PeerAddress, ReplicaId,
+    ClusterIdentity, GroupId, GroupStart, KnownNode, LogStorage, MetadataError, MetadataHandle,
+    MetadataState, NewNode, NodeIdentity, NodeMembership, NodePlace, PeerAddress, ReplicaId,
 };
 use journey_node::clock::{SystemClock, monotonic_now};
 use journey_node::link_keys;

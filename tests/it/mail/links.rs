@@ -1,6 +1,8 @@
 //! Unsubscribe, preferences and confirmation links, as a worker receives them and a customer uses
 //! them.
 
+mod keys;
+
 use journey_client::{Client, wire};
 use serde_json::{Value, json};
 use tests::{

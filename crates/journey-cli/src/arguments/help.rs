@@ -73,7 +73,14 @@ const GROUPS: &[(&str, &[&str])] = &[
     ),
     (
         "Access commands",
-        &["user", "token", "write-key", "link-key", "workspace", "audit"],
+        &[
+            "user",
+            "token",
+            "write-key",
+            "link-key",
+            "workspace",
+            "audit",
+        ],
     ),
     ("Settings commands", &["config", "completion"]),
 ];
