@@ -14,6 +14,7 @@ use journey_proto::v1::audience_service_server::AudienceService;
 use tonic::{Request, Response, Status};
 
 use crate::access::caller_of;
+use crate::identity::address_mask::AddressMask;
 
 /// Implements `AudienceService`.
 #[derive(Debug, Clone)]
@@ -55,6 +56,10 @@ impl AudienceService for AudienceApi {
         if !may_see_personal_data(&request) {
             page.sample.clear();
             page.condition_error.clear();
+            if !page.address_hashes.is_empty() {
+                let mask = AddressMask::of(&self.node).await?;
+                mask.mask_hashes(&mut page.address_hashes);
+            }
         }
         Ok(Response::new(page))
     }

@@ -35,7 +35,7 @@ impl DiagnosticsApi {
     }
 
     /// Applies the rate limit to a test that sends a message, and returns the subject for the audit log.
-    fn admit_connector_test(
+    async fn admit_connector_test(
         &self,
         test: &wire::TestConnectorRequest,
     ) -> Result<String, ServerError> {
@@ -47,7 +47,7 @@ impl DiagnosticsApi {
         let workspace = connector.map(|it| it.workspace.clone());
         let workspace = workspace.unwrap_or_else(WorkspaceId::default_workspace);
         self.node.test_rate.admit(&workspace, self.node.now())?;
-        let recipient = test_recipient_label(&self.node, &workspace, &test.to);
+        let recipient = test_recipient_label(&self.node, &workspace, &test.to).await?;
         Ok(format!("{}, to {recipient}", test.name))
     }
 
@@ -153,7 +153,7 @@ impl DiagnosticsService for DiagnosticsApi {
         request: Request<wire::TestConnectorRequest>,
     ) -> Result<Response<wire::TestConnectorResponse>, Status> {
         let scope = RequestScope::of(request.metadata())?;
-        let subject = self.admit_connector_test(request.get_ref())?;
+        let subject = self.admit_connector_test(request.get_ref()).await?;
         audit_with(&self.node, &request, Some(subject)).await?;
         let request = request.into_inner();
         if let Some(other) = self.elsewhere(&scope, request.node)? {

@@ -89,7 +89,9 @@ impl MessageService for MessageApi {
         node.test_connector_of(&workspace, &channel)
             .map_err(failed)?;
         node.test_rate.admit(&workspace, node.now())?;
-        audit_with(node, &request, Some(audit_subject(node, &workspace, asked))).await?;
+        let recipient = test_recipient_label(node, &workspace, &asked.address).await?;
+        let subject = audit_subject(&workspace, asked, &recipient);
+        audit_with(node, &request, Some(subject)).await?;
         admit_test_recipient(node, &workspace, &channel, &asked.address).await?;
 
         let resolved = node.catalog().within(&workspace).policies.resolve(&channel);
@@ -184,15 +186,14 @@ fn marked_as_test(
 }
 
 fn audit_subject(
-    node: &Node,
     workspace: &WorkspaceId,
     test: &wire::SendTestMessageRequest,
+    recipient: &str,
 ) -> String {
     let (content, channel) = (&test.content, &test.channel);
     let method = test.rendered.get(METHOD);
     let method = method.filter(|it| METHODS.contains(&it.as_str()));
     let request = method.map_or_else(String::new, |it| format!(", as a {it} request"));
-    let recipient = test_recipient_label(node, workspace, &test.address);
     format!("content {content} on {channel} in workspace {workspace}{request}, to {recipient}")
 }
 

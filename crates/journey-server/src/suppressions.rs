@@ -24,7 +24,9 @@ use self::filter::Filter;
 use self::limits::ADDRESSES_PER_CALL_MAX;
 pub(crate) use self::records::{admit_test_recipient, test_recipient_label};
 
+use crate::audiences::may_see_personal_data;
 use crate::audit::audit;
+use crate::identity::address_mask::AddressMask;
 
 pub(crate) struct SuppressionApi(pub(crate) Arc<Node>);
 
@@ -40,13 +42,28 @@ impl SuppressionService for SuppressionApi {
         let (scope, asked) = (RequestScope::of(request.metadata())?, request.get_ref());
         let workspace = admitted_workspace(&scope, &asked.workspace)?;
         let filter = Filter::new(workspace, asked.filter.as_ref())?;
-        let listed = if asked.address.is_empty() {
-            let page = || list::page(&self.0, &scope, &filter, asked);
-            self.0.read(&scope, page).await
+        let mask = if may_see_personal_data(&request) {
+            None
         } else {
-            list::look_up(&self.0, &filter, &asked.address).await
+            Some(AddressMask::of(&self.0).await?)
         };
-        listed.map(Response::new)
+        let mut asked = asked.clone();
+        if let Some(mask) = &mask {
+            list::replace_id(&mut asked.page_token, |id| mask.unmask(id));
+        }
+        let mut listed = if asked.address.is_empty() {
+            let page = || list::page(&self.0, &scope, &filter, &asked);
+            self.0.read(&scope, page).await?
+        } else {
+            list::look_up(&self.0, &filter, &asked.address).await?
+        };
+        if let Some(mask) = &mask {
+            list::replace_id(&mut listed.next_page_token, |id| mask.mask(id));
+            for entry in &mut listed.entries {
+                list::replace_id(&mut entry.address_id, |id| mask.mask(id));
+            }
+        }
+        Ok(Response::new(listed))
     }
 
     async fn add_suppressions(

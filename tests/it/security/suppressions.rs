@@ -1,7 +1,7 @@
 //! Suppressions and message tokens with workspaces and an erasure.
 
 use journey_client::wire::{self, Role};
-use journey_client::{ClientError, WorkerMessage};
+use journey_client::{Client, ClientError, WorkerMessage};
 use journey_types::Value;
 use tests::{Ctl, wait_until};
 use tonic::Code;
@@ -89,4 +89,77 @@ async fn a_suppression_stays_in_its_workspace_and_survives_an_erasure_as_a_hash(
     let erased = own.resolve_message_token(token()).await;
     assert_eq!(code(erased), Code::NotFound);
     Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_operator_pages_and_removes_by_masked_ids() -> anyhow::Result<()> {
+    let closed = ClosedNode::start().await?;
+    let (operator, _) = closed.caller(&[Role::Operator], &["default"]).await?;
+    let addresses = [ADDRESS, "ben@home.example", "cem@home.example"];
+    let suppressions = addresses.map(|address| wire::NewSuppression {
+        address: address.to_owned(),
+        ..Default::default()
+    });
+    let added = wire::AddSuppressionsRequest {
+        suppressions: suppressions.into(),
+        ..Default::default()
+    };
+    operator.add_suppressions(added).await?;
+
+    let mut request = lookup("default", "");
+    request.page_size = 1;
+    let (mut masked_ids, mut shown) = (Vec::new(), String::new());
+    loop {
+        let page = operator.list_suppressions(request.clone()).await?;
+        shown.push_str(&format!("{page:?}"));
+        masked_ids.extend(page.entries.into_iter().map(|entry| entry.address_id));
+        if page.next_page_token.is_empty() {
+            break;
+        }
+        request.page_token = page.next_page_token;
+    }
+    assert_eq!(masked_ids.len(), addresses.len(), "{shown}");
+    for address in addresses {
+        let found = closed.admin.list_suppressions(lookup("default", address));
+        let found = found.await?;
+        assert!(!shown.contains(&found.entries[0].address_id), "{shown}");
+    }
+
+    let removal = wire::RemoveSuppressionsRequest {
+        addresses: masked_ids,
+        ..Default::default()
+    };
+    let results = operator.remove_suppressions(removal).await?.results;
+    assert!(results.iter().all(|result| result.removed.len() == 1));
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_viewer_gets_masked_address_hashes() -> anyhow::Result<()> {
+    let closed = ClosedNode::start().await?;
+    let (viewer, _) = closed.caller(&[Role::Viewer], &["default"]).await?;
+    publish(&closed.admin, NEWS).await?;
+    let traits = [("email", Value::text(ADDRESS))];
+    accept(&closed.admin, event_with("ann", "1", "identify", &traits)).await?;
+    let unmasked = wait_until("the customer", || address_hash(&closed.admin)).await?;
+    let masked = wait_until("the count", || address_hash(&viewer)).await?;
+    assert_ne!(masked, unmasked);
+    assert_eq!(address_hash(&viewer).await, Some(masked));
+    Ok(())
+}
+
+/// The first address hash of the audience of all customers.
+async fn address_hash(client: &Client) -> Option<u64> {
+    let mut request = wire::CountAudienceRequest {
+        purpose: "service".to_owned(),
+        deduplicate: true,
+        ..Default::default()
+    };
+    loop {
+        let page = client.count_audience(request.clone()).await.ok()?;
+        if !page.address_hashes.is_empty() || page.next_page_token.is_empty() {
+            return page.address_hashes.first().copied();
+        }
+        request.page_token = page.next_page_token;
+    }
 }

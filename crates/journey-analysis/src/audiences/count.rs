@@ -280,7 +280,7 @@ impl Count<'_> {
     }
 }
 
-/// The last eight bytes of an address id, which is itself a keyed hash.
+/// The last eight bytes of an address id. The API masks them for callers without the role `care`.
 fn address_hash(address: AddressId) -> u64 {
     u64::from_be_bytes(*address.bytes().last_chunk().expect("an id has ten bytes"))
 }

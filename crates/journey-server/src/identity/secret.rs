@@ -1,5 +1,5 @@
-//! The cluster secret for signing exports and encrypting links. It is generated on first use and
-//! stored in the metadata.
+//! The cluster secret for signing exports, encrypting privacy links and masking address ids. It is
+//! generated on first use and stored in the metadata.
 
 use data_encoding::HEXLOWER;
 use journey_consensus::{MetadataState, SettingKind};
@@ -52,6 +52,10 @@ impl Secret {
 
     pub(super) fn of_exports(&self) -> Result<Ed25519KeyPair, ServerError> {
         Ed25519KeyPair::from_seed_unchecked(&self.derive("exports")).map_err(internal)
+    }
+
+    pub(super) fn of_addresses(&self) -> [u8; 32] {
+        self.derive("addresses")
     }
 
     fn derive(&self, purpose: &str) -> [u8; 32] {

@@ -70,6 +70,14 @@ pub(super) async fn page(
     })
 }
 
+/// Replaces an address id, or the address id at the end of a page token. Other text stays as it is.
+pub(super) fn replace_id(text: &mut String, replace: impl FnOnce(AddressId) -> AddressId) {
+    let start = text.rfind('/').map_or(0, |slash| slash + 1);
+    if let Ok(id) = text[start..].parse::<AddressId>() {
+        text.replace_range(start.., &replace(id).to_string());
+    }
+}
+
 /// Selects the address records that have a matching suppression.
 struct Suppressed<'s> {
     request: &'s wire::ListSuppressionsRequest,

@@ -11,6 +11,8 @@ use journey_types::{AddressId, Channel, CustomerKey, WorkspaceId};
 use journey_wire::timestamp_to_wire;
 use tonic::{Code, Status};
 
+use crate::identity::address_mask::AddressMask;
+
 /// The state that is stored under a key, if there is one.
 pub(super) async fn read(
     node: &Node,
@@ -23,7 +25,8 @@ pub(super) async fn read(
     }
 }
 
-/// The workspace's records for an address id or an address: one for each spelling of a phone number.
+/// The workspace's records for an address id, masked or not, or for an address: one for each
+/// spelling of a phone number.
 pub(super) async fn find(
     node: &Node,
     workspace: &WorkspaceId,
@@ -31,8 +34,24 @@ pub(super) async fn find(
 ) -> Result<Vec<(AddressId, Arc<CustomerState>)>, Status> {
     let as_id = text.trim().parse::<AddressId>().ok();
     let as_address = Address::new(text).map(|it| it.ids(node.cluster_key(), workspace, None));
+    let ids = as_id.into_iter().chain(as_address.unwrap_or_default());
+    let found = read_records(node, workspace, ids.collect()).await?;
+    let Some(masked) = as_id.filter(|_| found.is_empty()) else {
+        return Ok(found);
+    };
+    let unmasked = AddressMask::find(node)
+        .await?
+        .map(|mask| mask.unmask(masked));
+    read_records(node, workspace, Vec::from_iter(unmasked)).await
+}
+
+async fn read_records(
+    node: &Node,
+    workspace: &WorkspaceId,
+    ids: Vec<AddressId>,
+) -> Result<Vec<(AddressId, Arc<CustomerState>)>, Status> {
     let mut found = Vec::new();
-    for id in as_id.into_iter().chain(as_address.unwrap_or_default()) {
+    for id in ids {
         let Some(state) = read(node, &id.record_key()).await? else {
             continue;
         };
@@ -73,11 +92,17 @@ pub(crate) async fn admit_test_recipient(
     Err(ServerError::Precondition { reason }.into())
 }
 
-/// Names a test's recipient in the audit log, which cannot be erased. The start of the keyed address
-/// id tells recipients apart, but does not reveal them.
-pub(crate) fn test_recipient_label(node: &Node, workspace: &WorkspaceId, address: &str) -> String {
-    let id = Address::new(address).map(|it| it.id(node.cluster_key(), workspace).to_string());
-    format!("recipient {:.8}", id.unwrap_or_default())
+/// Names a test's recipient in the audit log, which cannot be erased. The start of the masked address
+/// id distinguishes recipients, but does not reveal them.
+pub(crate) async fn test_recipient_label(
+    node: &Node,
+    workspace: &WorkspaceId,
+    address: &str,
+) -> Result<String, ServerError> {
+    let mask = AddressMask::of(node).await?;
+    let id = Address::new(address).map(|address| address.id(node.cluster_key(), workspace));
+    let masked = id.map(|id| mask.mask(id).to_string());
+    Ok(format!("recipient {:.8}", masked.unwrap_or_default()))
 }
 
 pub(super) fn suppression_to_wire(suppression: &AddressSuppression) -> wire::AddressSuppression {
