@@ -20,6 +20,7 @@ mod setup;
 mod sources;
 mod stream;
 mod traces;
+mod trusted_proxies;
 mod units;
 mod validate;
 
@@ -28,6 +29,7 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 
 use journey_node::node_error::NodeError;
+use journey_transport::TrustedProxies;
 use serde::Deserialize;
 
 pub(crate) use self::archive::ArchiveConfig;
@@ -78,6 +80,10 @@ pub struct Config {
     /// Allows addresses that are not loopback without TLS and tokens: everyone who reaches them can
     /// read and write everything. Default false.
     pub insecure_listen: bool,
+    /// The reverse proxies and load balancers whose `X-Forwarded-*` headers are used. Default
+    /// `["private"]`: loopback and all private networks.
+    #[serde(deserialize_with = "trusted_proxies::deserialize")]
+    pub trusted_proxies: TrustedProxies,
     /// Partitions of a new cluster, 1 to 1024, default 16. Use at least 4 for each node.
     /// `journeyctl cluster resize` adds more later.
     pub partitions: u32,
@@ -250,6 +256,7 @@ impl Default for Config {
             listen: SocketAddr::from((Ipv4Addr::LOCALHOST, PORT_DEFAULT)),
             http_listen: Listen::at(SocketAddr::from((Ipv4Addr::LOCALHOST, HTTP_PORT_DEFAULT))),
             insecure_listen: false,
+            trusted_proxies: TrustedProxies::default(),
             partitions: 16,
             dev_inbox: Listen::off(),
             public: PublicConfig::default(),

@@ -143,6 +143,7 @@ impl AuthConfig {
                 .jwt
                 .as_ref()
                 .map(|jwt| IdentityProvider::new(jwt.rules(client_id))),
+            ..AccessRules::default()
         };
         Ok((rules, tokens.into_iter().map(str::to_owned).collect()))
     }

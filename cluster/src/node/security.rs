@@ -37,7 +37,8 @@ impl Security {
         test_hooks: &TestHooks,
     ) -> Result<Self, NodeError> {
         let tls = config.tls.load()?;
-        let (access, admin_tokens) = config.auth.load()?;
+        let (mut access, admin_tokens) = config.auth.load()?;
+        access.trusted_proxies = config.trusted_proxies.clone();
         let public_tls = config.public.load_tls()?;
         for (name, tls) in [
             ("certificate-reload", tls.clone()),
@@ -75,6 +76,7 @@ impl Security {
             provider: config.auth.load_provider()?,
             has_tls: tls.is_some(),
             accounts: None,
+            trusted_proxies: config.trusted_proxies.clone(),
         };
         Ok(Self {
             tls,

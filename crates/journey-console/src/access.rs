@@ -8,10 +8,14 @@ pub(crate) mod provider;
 
 use std::collections::VecDeque;
 use std::fmt;
+use std::net::IpAddr;
 use std::sync::Arc;
 
+use axum::extract::ConnectInfo;
+use axum::http::Extensions;
 use data_encoding::{BASE64URL_NOPAD, HEXLOWER};
 use journey_client::wire::{Caller, Role};
+use journey_transport::TrustedProxies;
 use parking_lot::Mutex;
 use ring::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use ring::hmac;
@@ -55,6 +59,8 @@ pub struct SignInOptions {
     pub admin_token: Option<String>,
     /// `None` if the node has no users.
     pub accounts: Option<Arc<dyn Accounts>>,
+    /// The proxies that can name the client and the host of a request.
+    pub trusted_proxies: TrustedProxies,
 }
 
 impl fmt::Debug for SignInOptions {
@@ -164,6 +170,10 @@ impl Access {
         (self.options.accounts.as_ref()).is_some_and(|it| it.has_users())
     }
 
+    pub(crate) const fn trusted_proxies(&self) -> &TrustedProxies {
+        &self.options.trusted_proxies
+    }
+
     /// The token of a new setup link, which replaces the previous one.
     pub(crate) fn new_setup_token(&self) -> String {
         let token = HEXLOWER.encode(&random::<16>());
@@ -230,6 +240,11 @@ impl Access {
             serde_json::from_slice(plain.ok()?).ok()
         })
     }
+}
+
+/// The address of the other end of a request's connection.
+pub(crate) fn peer_of(request: &Extensions) -> Option<IpAddr> {
+    request.get::<ConnectInfo<Option<IpAddr>>>()?.0
 }
 
 /// Random bytes from the operating system.

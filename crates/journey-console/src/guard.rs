@@ -15,9 +15,10 @@ use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Response};
 use bytes::Bytes;
 use futures::{StreamExt as _, stream};
+use journey_transport::FORWARDED_HOST;
 
 use crate::access::provider::{ProviderError, Renewal};
-use crate::access::{Session, now};
+use crate::access::{Session, now, peer_of};
 use crate::app::App;
 use crate::sign_in;
 
@@ -35,10 +36,16 @@ const HEADERS: [(HeaderName, &str); 4] = [
     (CACHE_CONTROL, "no-store"),
 ];
 
+const CROSS_ORIGIN: &str = "Cross-origin request rejected: the Origin header does not match the Host header. Use the \
+     console's own pages. A reverse proxy must forward Host with its port, or set X-Forwarded-Host.\n";
+
 /// Passes a request on with its [`Session`], or responds with the reason why not.
 pub(crate) async fn admit(State(app): State<App>, request: Request, next: Next) -> Response<Body> {
     let needs_login = app.needs_login();
-    let refused = refusal_of(request.method(), request.headers(), needs_login);
+    let proxies = app.access.trusted_proxies();
+    let forwarded_host = peer_of(request.extensions())
+        .and_then(|peer| proxies.forwarded(peer, request.headers(), FORWARDED_HOST));
+    let refused = refusal_of(request.method(), request.headers(), forwarded_host, needs_login);
     let mut response = match refused {
         Some(reason) => (StatusCode::FORBIDDEN, reason).into_response(),
         None => with_session(&app, needs_login, request, next).await,
@@ -124,7 +131,7 @@ fn ending(body: Body, after: Duration) -> Body {
 /// A page elsewhere can have its own name lead to this address, and a browser then takes the console
 /// for a part of that page; but the browser says which name it asked for. Numbers are nobody's names.
 /// Where everybody has to sign in, such a page has no session, and every name will do.
-fn refusal_of(method: &Method, headers: &HeaderMap, needs_login: bool) -> Option<&'static str> {
+fn refusal_of(method: &Method, headers: &HeaderMap, forwarded_host: Option<&str>, needs_login: bool) -> Option<&'static str> {
     let host = headers.get(HOST).and_then(|host| host.to_str().ok());
     let authority = host.and_then(|host| host.parse::<Authority>().ok());
     let Some(authority) =
@@ -139,11 +146,17 @@ fn refusal_of(method: &Method, headers: &HeaderMap, needs_login: bool) -> Option
     }
     // Browsers send it with every form and script that changes something.
     let origin = headers.get(ORIGIN).and_then(|origin| origin.to_str().ok());
-    let is_own = origin.is_none_or(|origin| {
-        let from = origin.split_once("://").map(|(_, from)| from);
-        from == Some(authority.as_str())
-    });
-    (!is_own).then_some("Cross-origin request rejected. Use the console's own pages.\n")
+    let Some(from) = origin?.split_once("://").map(|(_, from)| from) else {
+        return Some(CROSS_ORIGIN);
+    };
+    // A proxy may have replaced `Host`. No page can set `Sec-Fetch-Site`, but browsers send it only
+    // over HTTPS and to localhost.
+    let site = headers.get("sec-fetch-site");
+    let is_proxied = forwarded_host == Some(from) || site.is_some_and(|site| site == "same-origin");
+    let page = from.parse::<Authority>();
+    let is_allowed_name = needs_login || page.is_ok_and(|page| is_own_name(page.host()));
+    let is_own = from == authority.as_str() || (is_proxied && is_allowed_name);
+    (!is_own).then_some(CROSS_ORIGIN)
 }
 
 fn is_own_name(host: &str) -> bool {

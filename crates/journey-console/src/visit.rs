@@ -76,7 +76,7 @@ impl Visit {
     }
 }
 
-/// The `Origin` header, which the guard has compared with `Host` for a form.
+/// The `Origin` header, which the guard has checked for a form.
 pub(crate) fn origin_of(headers: &HeaderMap) -> String {
     let origin = headers.get(ORIGIN).and_then(|it| it.to_str().ok());
     origin.unwrap_or_default().to_owned()

@@ -32,6 +32,7 @@ mod limits;
 mod links;
 mod me;
 mod message;
+mod peer;
 mod routes;
 mod server;
 mod submit;

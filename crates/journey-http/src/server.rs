@@ -119,6 +119,7 @@ impl HttpServer {
         api_runtime: Handle,
         serving: watch::Receiver<bool>,
     ) {
+        let form_clients = ClientLimit::new(node.access().trusted_proxies().clone());
         self.shared.backend.store(Some(Arc::new(Backend {
             node,
             services,
@@ -133,7 +134,7 @@ impl HttpServer {
             json_bodies: BodyBudget::new(SERVER_BODIES),
             large_json_bodies: BodyBudget::new(crate::limits::LARGE_BODIES),
             callback_bodies: BodyBudget::new(PUBLIC_BODIES),
-            form_clients: ClientLimit::default(),
+            form_clients,
             key_refresh: Mutex::default(),
         })));
     }

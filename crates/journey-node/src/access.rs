@@ -20,6 +20,7 @@ pub use jsonwebtoken::Algorithm as SignatureAlgorithm;
 use std::sync::Arc;
 
 use journey_consensus::MetadataHandle;
+use journey_transport::TrustedProxies;
 use journey_types::Timestamp;
 
 use self::grant::Grant;
@@ -52,6 +53,8 @@ pub struct AccessRules {
     pub wants_approval: bool,
     /// The external identity provider, if any.
     pub provider: Option<Arc<IdentityProvider>>,
+    /// The proxies that can name the client of a request.
+    pub trusted_proxies: TrustedProxies,
 }
 
 impl Default for AccessRules {
@@ -61,6 +64,7 @@ impl Default for AccessRules {
             admin: AdminTokens::default(),
             wants_approval: false,
             provider: None,
+            trusted_proxies: TrustedProxies::default(),
         }
     }
 }
@@ -97,6 +101,11 @@ impl Access {
     /// Whether a publish requires a second person's approval.
     pub const fn wants_approval(&self) -> bool {
         self.rules.wants_approval
+    }
+
+    /// The proxies that can name the client of a request.
+    pub const fn trusted_proxies(&self) -> &TrustedProxies {
+        &self.rules.trusted_proxies
     }
 
     /// The API tokens stored in the cluster.

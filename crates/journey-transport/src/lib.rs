@@ -30,6 +30,7 @@ mod provider;
 mod proxy;
 mod stream;
 mod trust;
+mod trusted_proxies;
 
 pub use acceptor::{Acceptor, Port};
 pub use address::AddressGuard;
@@ -48,3 +49,6 @@ pub use provider::crypto_provider;
 pub use proxy::Proxy;
 pub use stream::NetStream;
 pub use trust::trusting;
+pub use trusted_proxies::{
+    FORWARDED_FOR, FORWARDED_HOST, FORWARDED_PROTO, TrustedProxies, subscriber_network,
+};

@@ -5,6 +5,7 @@ use axum::http::uri::Authority;
 use axum::http::{HeaderMap, HeaderValue};
 use cookie::time::Duration;
 use cookie::{Cookie, CookieBuilder, SameSite};
+use journey_transport::FORWARDED_PROTO;
 
 use super::{Access, Session, now};
 
@@ -96,9 +97,12 @@ impl Access {
             let public_host = provider.console_origin().strip_prefix("https://");
             public_host.is_some() && public_host == header(HOST)
         });
+        // This needs no trusted proxy: a client that forges the header restricts only its own cookie.
+        let scheme = request.get(FORWARDED_PROTO);
+        let is_proxy_https = scheme.is_some_and(|scheme| scheme.as_bytes().starts_with(b"https"));
         let is_secure = match header(ORIGIN) {
             Some(origin) if origin != "null" => origin.starts_with("https://"),
-            Some(_) | None => self.options.has_tls || is_public_https,
+            Some(_) | None => self.options.has_tls || is_public_https || is_proxy_https,
         };
         let line = cookie.http_only(true).secure(is_secure).to_string();
         HeaderValue::try_from(line).expect("names and values of cookies are ASCII")

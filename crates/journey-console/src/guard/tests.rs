@@ -11,7 +11,7 @@ fn refuses(method: &Method, host: &'static str, origin: Option<&'static str>) ->
     if let Some(origin) = origin {
         headers.insert(ORIGIN, HeaderValue::from_static(origin));
     }
-    refusal_of(method, &headers, false).is_some()
+    refusal_of(method, &headers, None, false).is_some()
 }
 
 #[test]
@@ -33,7 +33,7 @@ fn only_names_that_nobody_else_can_have_are_answered() {
     ] {
         assert!(refuses(&Method::GET, host, None), "{host}");
     }
-    assert!(refusal_of(&Method::GET, &HeaderMap::new(), true).is_some());
+    assert!(refusal_of(&Method::GET, &HeaderMap::new(), None, true).is_some());
 }
 
 #[test]
@@ -56,8 +56,32 @@ fn changes_come_from_the_console_itself() {
 fn every_name_will_do_where_people_sign_in() {
     let mut headers = HeaderMap::new();
     headers.insert(HOST, HeaderValue::from_static("node1.shop.example:7702"));
-    assert_eq!(refusal_of(&Method::GET, &headers, true), None);
+    assert_eq!(refusal_of(&Method::GET, &headers, None, true), None);
     let elsewhere = HeaderValue::from_static("https://elsewhere.example");
     headers.insert(ORIGIN, elsewhere);
-    assert!(refusal_of(&Method::POST, &headers, true).is_some());
+    assert!(refusal_of(&Method::POST, &headers, None, true).is_some());
+}
+
+#[test]
+fn a_proxy_can_replace_the_host() {
+    let name = "journeys.shop.example";
+    for (site, forwarded_host, needs_login, is_admitted) in [
+        (Some("same-origin"), None, true, true),
+        (None, Some(name), true, true),
+        (None, None, true, false),
+        (Some("same-site"), Some("other.shop.example"), true, false),
+        (Some("cross-site"), None, true, false),
+        // Without a login, the name could be that of a page that uses DNS rebinding.
+        (Some("same-origin"), Some(name), false, false),
+    ] {
+        let mut headers = HeaderMap::new();
+        headers.insert(HOST, HeaderValue::from_static("127.0.0.1:7702"));
+        headers.insert(ORIGIN, format!("https://{name}").parse().unwrap());
+        if let Some(site) = site {
+            headers.insert("sec-fetch-site", HeaderValue::from_static(site));
+        }
+        let refusal = refusal_of(&Method::POST, &headers, forwarded_host, needs_login);
+        assert_eq!(refusal.is_none(), is_admitted, "{headers:?}");
+        assert!(refusal.is_none_or(|text| text.contains("Host")));
+    }
 }
