@@ -277,3 +277,10 @@ pub(crate) const SESSIONS_PER_USER_MAX: usize = 5;
 pub(crate) const LINKS_PER_USER_MAX: usize = 2;
 /// Number of earlier versions of a form whose confirmation links still work: a week's edits.
 pub(crate) const EARLIER_FORM_VERSIONS_MAX: u32 = 20;
+
+/// Maximum number of keys in the budget of the audit log: several for each token and user.
+pub(crate) const AUDIT_BUDGET_KEYS_MAX: usize = 10_000;
+
+/// Maximum number of calls in progress whose audit entry is deferred. Their clients cannot cancel
+/// them, so further calls wait.
+pub(crate) const DEFERRED_AUDITS_MAX: usize = 64;

@@ -28,6 +28,7 @@ use crate::access::{Access, AccessRules};
 use crate::api_metrics::ApiMetrics;
 use crate::archive::paced_reader::PacedReader;
 use crate::backup_source::BackupSource;
+use crate::audit::AuditBudget;
 use crate::changes::Watching;
 use crate::connectors::{ConnectorRegistry, TestRate};
 use crate::console_links::ConsoleLinks;
@@ -140,6 +141,8 @@ pub struct Node {
     pub unserved: parking_lot::Mutex<std::collections::BTreeSet<Unserved>>,
     /// The rate limit of test messages.
     pub test_rate: TestRate,
+    /// Limits the audit entries that record no change.
+    pub audit_budget: AuditBudget,
     /// The latest results of change detection.
     pub watching: parking_lot::Mutex<Watching>,
     /// The consumers of the outbound stream, as of the last measurement of their lag.
@@ -181,6 +184,7 @@ impl Node {
             parts,
             stopping: CancellationToken::new(),
             test_rate: TestRate::default(),
+            audit_budget: AuditBudget::default(),
             connected_workers: ConnectedWorkers::default(),
             unserved: parking_lot::Mutex::default(),
             watching: parking_lot::Mutex::default(),

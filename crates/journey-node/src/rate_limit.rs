@@ -236,6 +236,17 @@ impl RateLimiter<SlidingWindow> {
             })
         })
     }
+
+    /// Stops counting the request that was admitted at this time. A limit on failures counts each
+    /// request before it runs, so that concurrent requests cannot exceed it, and refunds a success.
+    pub fn refund(&self, key: impl Hash, admitted_at: Timestamp) {
+        let mut counters = self.counters.lock();
+        if let Some(window) = counters.get_mut(&self.hasher.hash_one(key))
+            && let Some(position) = window.admitted_at.iter().position(|time| *time == admitted_at)
+        {
+            window.admitted_at.remove(position);
+        }
+    }
 }
 
 #[cfg(test)]

@@ -1,6 +1,8 @@
 //! The audit log: records who requests each change before it is made, and lists the entries.
 
+pub(crate) mod budget;
 pub(crate) mod consent;
+mod handling;
 pub(crate) mod outcome;
 pub(crate) mod subjects;
 
@@ -24,6 +26,7 @@ use tonic::{Extensions, Request, Response, Status};
 
 use crate::limits::AUDIT_ENTRIES_PER_PAGE;
 
+use self::handling::Handling;
 use self::outcome::{AuditedCall, failure_of};
 use self::subjects::{Audited, subject_of};
 
@@ -62,8 +65,27 @@ async fn run_audited(
         let subject = subject_of(method.path, request.get_ref().clone())?;
         audit_with(&node, &request, subject).await?;
     }
-    let result = handle(request).await;
-    call.finish_rpc(result).await
+    let handled_call = Arc::clone(&call);
+    let handled = async move {
+        let result = handle(request).await;
+        handled_call.finish_rpc(result).await
+    };
+    Handling::new(call, Box::pin(handled)).await
+}
+
+/// The caller's name in the log. Users who have the same name also appear with their email address.
+pub(crate) fn caller_name(node: &Node, grant: &Grant) -> String {
+    // The grant of a token has the token's ID, and the address of the user who has created it.
+    let Some(email) = grant.user.as_ref().filter(|email| **email == grant.id) else {
+        return grant.name.clone();
+    };
+    let (users, name) = (node.access().tokens().users(), grant.name.to_lowercase());
+    let mut others = users.iter().filter(|user| user.email != *email);
+    if others.any(|user| user.name.to_lowercase() == name) {
+        format!("{} <{email}>", grant.name)
+    } else {
+        grant.name.clone()
+    }
 }
 
 fn no_audit_rule() -> ServerError {
@@ -91,8 +113,8 @@ fn record<'a>(
         if grant.as_ref().is_none_or(Grant::is_of_node) && is_from_peer {
             return Ok(());
         }
-        let caller = grant.as_ref().map_or("", |grant| grant.name.as_str());
-        call.begin(node, caller, subject).await
+        let caller = grant.map_or_else(String::new, |grant| caller_name(node, &grant));
+        call.begin(node, &caller, subject).await
     })
 }
 

@@ -24,7 +24,7 @@ use tonic::{Code, Request, Response, Status, Streaming};
 use crate::access::caller_of;
 use crate::archive::history_gaps::record_import;
 use crate::audit::outcome::{Rejected, append};
-use crate::audit::{audit_with, consent};
+use crate::audit::{audit_with, caller_name, consent};
 use crate::limits::STREAM_QUIET_SPAN;
 use crate::received::tail::sender_of;
 use crate::status::readable;
@@ -153,7 +153,8 @@ async fn submit_in_order(
     if let Some((_, caller)) = sender
         && let Some(subject) = consent::subject(node, caller, &request.events)
     {
-        consent::wait_for(append(node, &caller.name, "Ingest", subject, 0)).await;
+        let name = caller_name(node, caller);
+        consent::wait_for(append(node, &name, "Ingest", subject, 0)).await;
     }
     let sample = sender.and_then(|(it, _)| Sample::take(node, it, request.events.iter()));
     let pass = loop {

@@ -232,8 +232,40 @@ pub(crate) const SMALL_PNG_SIZE_BYTES_MAX: usize = 256 * 1024;
 /// rejected, and other images are scaled down further.
 pub(crate) const IMAGE_SIZE_BYTES_MAX: usize = 1_400 * 1024;
 
-/// Attempts to sign in per address and node within [`SIGN_IN_WINDOW`]. Typing errors need fewer.
+/// Failed calls of one caller that a node records in the audit log in 24 hours. Each has two entries.
+pub(crate) const AUDITED_FAILED_CALLS_PER_DAY: usize = 100;
+
+/// The same in 30 days. A caller then needs over a year to fill the log through one node.
+pub(crate) const AUDITED_FAILED_CALLS_PER_MONTH: usize = 250;
+
+/// Sign-ins of one user that a node records in the audit log in 24 hours. Failed sign-ins have the
+/// same limit, which has room for two lockouts.
+pub(crate) const AUDITED_SIGN_INS_PER_DAY: usize = 25;
+
+/// The same in 30 days: more than a person needs, because a session lasts a week.
+pub(crate) const AUDITED_SIGN_INS_PER_MONTH: usize = 100;
+
+/// Failed sign-ins of all email addresses that a node records in the audit log in 30 days. Strangers
+/// then need over a year to fill the log through one node.
+pub(crate) const AUDITED_FAILED_SIGN_INS_PER_MONTH: usize = 500;
+
+/// Failed sign-ins per email address within [`SIGN_IN_WINDOW`], from one client address or one known
+/// device. Typing errors need fewer.
 pub(crate) const SIGN_IN_ATTEMPTS_MAX: usize = 10;
+
+/// Failed sign-ins per email address from all unknown devices. It bounds distributed guessing, and
+/// one client cannot reach it.
+pub(crate) const UNKNOWN_DEVICES_ATTEMPTS_MAX: usize = 30;
+
+/// Failed sign-ins per user from all known devices. One stolen device token cannot reach it.
+pub(crate) const KNOWN_DEVICES_ATTEMPTS_MAX: usize = 50;
+
+/// Failed sign-ins per client address for all email addresses: enough for an office behind one address.
+pub(crate) const CLIENT_ATTEMPTS_MAX: usize = 100;
+
+/// Sign-ins from unknown devices that can wait for a password check. Further ones are rejected, so
+/// that a flood holds no connections.
+pub(crate) const SIGN_INS_WAITING_MAX: usize = 32;
 
 /// Password reset emails per user and node within [`SIGN_IN_WINDOW`], since anybody can ask for one.
 pub(crate) const RESET_EMAILS_MAX: usize = 3;
@@ -241,8 +273,8 @@ pub(crate) const RESET_EMAILS_MAX: usize = 3;
 /// The time for which attempts are counted. It is also the longest lockout.
 pub(crate) const SIGN_IN_WINDOW: TimeSpan = TimeSpan::from_secs(15 * 60);
 
-/// Number of addresses whose attempts are counted, which bounds the memory. Beyond it, unknown
-/// addresses are forgotten, so only a flood of this size can tell them from users.
+/// Number of counters of attempts, which bounds the memory. Each counter of an email address costs a
+/// password hash, and a node computes fewer within [`SIGN_IN_WINDOW`].
 pub(crate) const ATTEMPT_COUNTERS_MAX: usize = 200_000;
 
 /// Number of passwords that are hashed at once. Each takes a core and 19 MiB.

@@ -56,3 +56,13 @@ fn a_limiter_that_resets_admits_a_flood_in_bounded_memory() {
         assert!(limiter.counters.lock().len() <= 4);
     }
 }
+
+#[test]
+fn a_refund_makes_room_for_one_request() {
+    let limiter = RateLimiter::<SlidingWindow>::new(1, WhenFull::Reject);
+    let admit = |second| limiter.admit("ann", &TEN_PER_MINUTE, at_second(second));
+    assert!((0..10).all(|second| admit(second).is_ok()));
+    limiter.refund("ann", at_second(3));
+    limiter.refund("ann", at_second(3));
+    assert_eq!((10..20).filter(|second| admit(*second).is_ok()).count(), 1);
+}

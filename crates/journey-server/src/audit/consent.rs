@@ -8,6 +8,7 @@ use journey_node::node::Node;
 use journey_proto::v1::{CustomerEvent, Role};
 use journey_types::TimeSpan;
 
+use super::caller_name;
 use super::subjects::named;
 
 /// The sources of the events that staff create for one customer.
@@ -46,7 +47,8 @@ pub(crate) fn subject(node: &Node, caller: &Grant, events: &[CustomerEvent]) -> 
     let (metadata, since) = (node.metadata().current(), node.now().minus(PERIOD));
     let notes = metadata.audit().entries().rev().map(|it| &it.note);
     let recent = notes.take_while(|it| it.at_ms > since.unix_ms());
-    let same = recent.filter(|it| it.caller == caller.name && it.subject == subject);
+    let name = caller_name(node, caller);
+    let same = recent.filter(|note| note.caller == name && note.subject == subject);
     let n_recorded = same.count();
     (n_recorded < n_max).then_some(subject)
 }

@@ -1,19 +1,46 @@
 //! The outcome of an audited call. An entry never changes, so a failure is a second entry that
 //! names the first. The hash chain then covers the outcome, and older clients can still verify it.
+//!
+//! A caller who has used up the budget for failed calls is still served, but the entry is deferred
+//! until the outcome is known. A rejected call has changed nothing, and then gets no entry.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use futures::StreamExt as _;
 use journey_consensus::AuditNote;
 use journey_node::api_metrics::code_name;
-use journey_node::error::ServerError;
+use journey_node::error::{ServerError, internal};
 use journey_node::node::Node;
 use journey_proto::rpc::Responses;
+use journey_types::Timestamp;
+use parking_lot::Mutex;
+use tokio::sync::OwnedSemaphorePermit;
 use tonic::{Code, Response, Status};
+
+use super::budget::Budget;
 
 /// The call of an entry that records a failure.
 const CALL_FAILED: &str = "CallFailed";
+
+/// The call of an entry that marks a gap in the entries that have a budget.
+const ENTRIES_OMITTED: &str = "EntriesOmitted";
+
+/// An erasure's entry is never deferred: it also makes the consoles of all nodes clear their caches.
+const ERASE: &str = "Erase";
+
+/// The failures that reject a call. After any other failure, the change may have been made.
+const REJECTIONS: [Code; 9] = [
+    Code::InvalidArgument,
+    Code::NotFound,
+    Code::AlreadyExists,
+    Code::PermissionDenied,
+    Code::ResourceExhausted,
+    Code::FailedPrecondition,
+    Code::Aborted,
+    Code::Unimplemented,
+    Code::Unauthenticated,
+];
 
 /// The extension of a successful response that reports a rejection, with its reason code.
 #[derive(Debug, Clone)]
@@ -25,6 +52,35 @@ pub(crate) struct AuditedCall {
     name: &'static str,
     /// 0 unless an entry waits for its outcome.
     call_id: AtomicU64,
+    entry: Mutex<Option<Entry>>,
+    is_deferred: AtomicBool,
+}
+
+/// The entry of a call in progress.
+enum Entry {
+    /// The entry precedes the call, which counts as failed until it succeeds.
+    Written {
+        caller: String,
+        counted_at: Timestamp,
+    },
+    /// The entry follows the call.
+    Deferred(DeferredEntry),
+}
+
+struct DeferredEntry {
+    caller: String,
+    call: &'static str,
+    subject: String,
+    _permit: OwnedSemaphorePermit,
+}
+
+impl DeferredEntry {
+    async fn write(self, node: &Node, call_id: u64) {
+        let (caller, call) = (self.caller.as_str(), self.call);
+        if let Err(error) = append(node, caller, call, self.subject, call_id).await {
+            tracing::error!(%error, caller, call, "failed to audit a finished call");
+        }
+    }
 }
 
 impl AuditedCall {
@@ -33,6 +89,8 @@ impl AuditedCall {
             node,
             name,
             call_id: AtomicU64::new(0),
+            entry: Mutex::new(None),
+            is_deferred: AtomicBool::new(false),
         }
     }
 
@@ -43,16 +101,40 @@ impl AuditedCall {
         caller: &str,
         subject: String,
     ) -> Result<(), ServerError> {
-        let call_id = rand::random();
+        let (call_id, counted_at) = (rand::random(), node.now());
+        if Budget::FailedCalls(caller).admit(node, counted_at) || self.name == ERASE {
+            *self.entry.lock() = Some(Entry::Written {
+                caller: caller.to_owned(),
+                counted_at,
+            });
+            self.call_id.store(call_id, Ordering::Relaxed);
+            return append(node, caller, self.name, subject, call_id).await;
+        }
+        let permit = Arc::clone(&node.audit_budget.deferred_calls).acquire_owned();
+        let permit = permit.await.map_err(internal)?;
+        node.check_audit_log().await?;
+        *self.entry.lock() = Some(Entry::Deferred(DeferredEntry {
+            caller: caller.to_owned(),
+            call: self.name,
+            subject,
+            _permit: permit,
+        }));
         self.call_id.store(call_id, Ordering::Relaxed);
-        append(node, caller, self.name, subject, call_id).await
+        self.is_deferred.store(true, Ordering::Relaxed);
+        Ok(())
     }
 
-    /// Records the failure, if there is one.
+    /// Whether the entry is written after the call.
+    pub(super) fn is_deferred(&self) -> bool {
+        self.is_deferred.load(Ordering::Relaxed)
+    }
+
+    /// Records a deferred entry, and the failure if there is one.
     pub(crate) async fn finish(&self, failure: Option<&str>) {
         let call_id = self.call_id.swap(0, Ordering::Relaxed);
-        if let Some(failure) = failure.filter(|_| call_id != 0) {
-            append_failure(&self.node, call_id, failure).await;
+        let entry = self.entry.lock().take();
+        if let Some(entry) = entry {
+            record_outcome(&self.node, entry, call_id, failure).await;
         }
     }
 
@@ -91,12 +173,46 @@ impl AuditedCall {
 impl Drop for AuditedCall {
     fn drop(&mut self) {
         let call_id = *self.call_id.get_mut();
-        if call_id != 0
+        if let Some(entry) = self.entry.get_mut().take()
             && let Ok(runtime) = tokio::runtime::Handle::try_current()
         {
             let (node, failure) = (Arc::clone(&self.node), code_name(Code::Cancelled));
-            runtime.spawn(async move { append_failure(&node, call_id, failure).await });
+            runtime.spawn(async move { record_outcome(&node, entry, call_id, Some(failure)).await });
         }
+    }
+}
+
+async fn record_outcome(node: &Node, entry: Entry, call_id: u64, failure: Option<&str>) {
+    match entry {
+        Entry::Written { caller, counted_at } => {
+            if failure.is_none() {
+                Budget::FailedCalls(&caller).refund(node, counted_at);
+            }
+        }
+        Entry::Deferred(entry) => {
+            let mut rejections = REJECTIONS.into_iter().map(code_name);
+            if rejections.any(|rejection| failure == Some(rejection)) {
+                append_omission(node, &entry.caller, "rejected calls").await;
+                return;
+            }
+            entry.write(node, call_id).await;
+        }
+    }
+    if let Some(failure) = failure {
+        append_failure(node, call_id, failure).await;
+    }
+}
+
+/// Records, once a day, that a caller's entries of one kind exceed their budget.
+pub(crate) async fn append_omission(node: &Node, caller: &str, kind: &str) {
+    let budget = Budget::Omissions { caller, kind };
+    if !budget.admit(node, node.now()) {
+        return;
+    }
+    tracing::warn!(caller, kind, "audit log entries over the limit are omitted");
+    let subject = format!("{kind} over the limit");
+    if let Err(error) = append(node, caller, ENTRIES_OMITTED, subject, 0).await {
+        tracing::warn!(%error, "failed to audit omitted entries");
     }
 }
 
