@@ -53,7 +53,10 @@ const MISTAKES: &[(&str, &str)] = &[
     ("partition = 4", "unknown field `partition`"),
     ("partitions = 0", "partitions = 0 must be from 1 to 1024"),
     ("listen = \"0.0.0.0:7701\"", "--insecure-listen"),
-    ("trusted-proxies = [\"nginx\"]", "`nginx` is not an IP address"),
+    (
+        "trusted-proxies = [\"nginx\"]",
+        "`nginx` is not an IP address",
+    ),
     (
         "[raft]\nheartbeat-interval = \"100ms\"",
         "below 3 heartbeats",

@@ -45,7 +45,12 @@ pub(crate) async fn admit(State(app): State<App>, request: Request, next: Next) 
     let proxies = app.access.trusted_proxies();
     let forwarded_host = peer_of(request.extensions())
         .and_then(|peer| proxies.forwarded(peer, request.headers(), FORWARDED_HOST));
-    let refused = refusal_of(request.method(), request.headers(), forwarded_host, needs_login);
+    let refused = refusal_of(
+        request.method(),
+        request.headers(),
+        forwarded_host,
+        needs_login,
+    );
     let mut response = match refused {
         Some(reason) => (StatusCode::FORBIDDEN, reason).into_response(),
         None => with_session(&app, needs_login, request, next).await,
@@ -131,7 +136,12 @@ fn ending(body: Body, after: Duration) -> Body {
 /// A page elsewhere can have its own name lead to this address, and a browser then takes the console
 /// for a part of that page; but the browser says which name it asked for. Numbers are nobody's names.
 /// Where everybody has to sign in, such a page has no session, and every name will do.
-fn refusal_of(method: &Method, headers: &HeaderMap, forwarded_host: Option<&str>, needs_login: bool) -> Option<&'static str> {
+fn refusal_of(
+    method: &Method,
+    headers: &HeaderMap,
+    forwarded_host: Option<&str>,
+    needs_login: bool,
+) -> Option<&'static str> {
     let host = headers.get(HOST).and_then(|host| host.to_str().ok());
     let authority = host.and_then(|host| host.parse::<Authority>().ok());
     let Some(authority) =

@@ -111,7 +111,7 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     let may_change = visit.may_change();
     let main = html! {
         (heading(KEYS))
-        @if !app.asks_for_token {
+        @if !app.needs_login() {
             p.callout.warn { "This node does not require a token. Anybody who can reach it has full access." }
         }
         div.keys {

@@ -2,6 +2,7 @@
 //! single sign-on.
 
 mod account;
+mod device;
 mod open_id;
 mod pages;
 mod password;

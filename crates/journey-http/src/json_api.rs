@@ -21,11 +21,13 @@ use futures::FutureExt as _;
 use journey_node::error::ServerError;
 use journey_node::ingest::forward::IN_ORDER;
 use journey_node::router::scope::TRACE_PARENT;
+use journey_server::ClientAddress;
 use prost_reflect::MethodDescriptor;
 use tonic::Status;
 
 use crate::backend::Backend;
 use crate::error::{HttpError, json_response};
+use crate::peer::client_address;
 use crate::tracking::payload::parse_json;
 use crate::{body, cors};
 
@@ -142,6 +144,8 @@ async fn call(
     let mut call = Request::new(read_request(backend, method, &request.headers, body).boxed());
     *call.method_mut() = Method::POST;
     *call.uri_mut() = request.uri.clone();
+    let client = client_address(backend.node.access().trusted_proxies(), request);
+    call.extensions_mut().insert(ClientAddress(client));
     // The other metadata that services read is for calls between nodes.
     for name in ["authorization", IN_ORDER, REQUEST_ID, TRACE_PARENT] {
         if let Some(value) = request.headers.get(name) {

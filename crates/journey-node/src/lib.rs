@@ -14,6 +14,7 @@ pub mod access;
 pub mod api_metrics;
 pub mod archive;
 pub mod audit;
+pub mod audit_budget;
 mod backlog;
 pub mod backup_source;
 pub mod catalogs;

@@ -242,7 +242,10 @@ impl RateLimiter<SlidingWindow> {
     pub fn refund(&self, key: impl Hash, admitted_at: Timestamp) {
         let mut counters = self.counters.lock();
         if let Some(window) = counters.get_mut(&self.hasher.hash_one(key))
-            && let Some(position) = window.admitted_at.iter().position(|time| *time == admitted_at)
+            && let Some(position) = window
+                .admitted_at
+                .iter()
+                .position(|time| *time == admitted_at)
         {
             window.admitted_at.remove(position);
         }

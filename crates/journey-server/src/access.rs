@@ -11,15 +11,20 @@
 mod api;
 mod attempts;
 mod calls;
+mod client_address;
+mod device_tokens;
 mod layer;
 mod password_links;
 mod passwords;
 mod revocable;
 mod sign_in;
+mod sign_in_audit;
+mod sign_in_queue;
 mod team;
 mod users;
 
 pub(crate) use self::api::AccessApi;
 pub use self::calls::{Call, Reach, calls};
+pub use self::client_address::ClientAddress;
 pub(crate) use self::layer::{Authorize, caller_of, shown_token};
 pub(crate) use self::users::UserApi;

@@ -1,9 +1,11 @@
 //! Tokens, write keys and users.
 
+use std::net::IpAddr;
+
 use journey_proto::v1 as wire;
 use journey_proto::v1::access_service_client::AccessServiceClient;
 use journey_proto::v1::user_service_client::UserServiceClient;
-use journey_transport::CallChannel;
+use journey_transport::{CallChannel, FORWARDED_FOR};
 
 use super::{Client, bounded};
 use crate::error::ClientError;
@@ -73,6 +75,28 @@ impl Client {
         /// Starts a user's session.
         sign_in, user_service, SignInRequest => UserSession
     );
+
+    /// Starts a user's session as the proxy of the client with this address.
+    ///
+    /// # Errors
+    /// [`ClientError::Refused`] with the node's reason and details.
+    ///
+    /// # Cancel safety
+    /// Dropping the future discards the response; the call may have taken effect.
+    pub async fn sign_in_for(
+        &self,
+        client: Option<IpAddr>,
+        request: wire::SignInRequest,
+    ) -> Result<wire::UserSession, ClientError> {
+        let mut request = bounded(request);
+        if let Some(client) = client
+            && let Ok(address) = client.to_string().parse()
+        {
+            request.metadata_mut().insert(FORWARDED_FOR, address);
+        }
+        Ok(self.user_service().sign_in(request).await?.into_inner())
+    }
+
     unary!(
         /// Ends the session of this client's token.
         sign_out, user_service, SignOutRequest => SignOutResponse

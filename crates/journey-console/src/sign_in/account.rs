@@ -14,8 +14,8 @@ use qrcode::QrCode;
 use qrcode::render::svg;
 
 use super::pages::{alert, code_field, new_password_field, password_field, reason_of};
-use super::password::session_of;
-use super::{Fields, begin, caller_of};
+use super::password::begin_user_session;
+use super::{Fields, caller_of};
 use crate::access::{Session, random};
 use crate::address::encoded;
 use crate::fault::Fault;
@@ -61,12 +61,7 @@ async fn update(
         code: fields.code,
     };
     Ok(match client.update_account(request).await {
-        Ok(started) => begin(
-            &pages,
-            &headers,
-            &session_of(started),
-            &format!("{ACCOUNT}?saved=1"),
-        ),
+        Ok(started) => begin_user_session(&pages, &headers, started, &format!("{ACCOUNT}?saved=1")),
         Err(error) => {
             let notice = alert("Not saved", Some(&reason_of(&error)));
             let page = page(&pages, &session, &notice, fields.totp_secret).await?;

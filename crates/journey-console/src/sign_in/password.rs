@@ -1,10 +1,11 @@
 //! Signing in with a password, and the pages that set one: setup, invitation and reset.
 
+use std::net::IpAddr;
 use std::sync::Arc;
 
 use axum::Router;
 use axum::extract::{Form, Query, State};
-use axum::http::{HeaderMap, StatusCode};
+use axum::http::{Extensions, HeaderMap, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::get;
 use journey_client::{ClientError, wire};
@@ -13,8 +14,8 @@ use maud::{Markup, html};
 use super::pages::{
     Attempt, SIGN_IN, alert, card, code_field, email_field, new_password_field, reason_of, sign_in,
 };
-use super::{Fields, begin, destination};
-use crate::access::{Session, now};
+use super::{Fields, begin, destination, device};
+use crate::access::{Session, now, peer_of};
 use crate::links::HOME;
 use crate::pages::Pages;
 use crate::ui::{Icon, field};
@@ -38,32 +39,42 @@ pub(super) fn routes() -> Router<Arc<Pages>> {
         .route(SET_PASSWORD, get(show_link).post(set_password))
 }
 
+/// The address of the browser, which differs from the peer behind a trusted proxy.
+fn client_of(pages: &Pages, extensions: &Extensions, headers: &HeaderMap) -> Option<IpAddr> {
+    let proxies = pages.access().trusted_proxies();
+    Some(proxies.client_address(peer_of(extensions)?, headers))
+}
+
 pub(super) async fn submit(
     State(pages): State<Arc<Pages>>,
+    extensions: Extensions,
     headers: HeaderMap,
     Form(fields): Form<Fields>,
 ) -> Response {
     let pending = (pages.access()).decrypt::<(String, i64)>(PENDING, &fields.token);
     let pending = pending.filter(|(_, until)| *until > now());
     let request = wire::SignInRequest {
+        device_token: device::token_of(&headers, &fields.email),
         email: fields.email,
         password: pending.map_or(fields.password, |(password, _)| password),
         code: fields.code,
     };
-    attempt(&pages, &headers, request, destination(&fields.next)).await
+    let client = client_of(&pages, &extensions, &headers);
+    attempt(&pages, &headers, client, request, destination(&fields.next)).await
 }
 
 async fn attempt(
     pages: &Pages,
     headers: &HeaderMap,
+    client: Option<IpAddr>,
     request: wire::SignInRequest,
     next: &str,
 ) -> Response {
-    let page = match pages.client().sign_in(request.clone()).await {
+    let page = match pages.client().sign_in_for(client, request.clone()).await {
         Ok(started) if started.token.is_empty() => {
             return code_page(pages, &request, next, None).into_response();
         }
-        Ok(started) => return begin(pages, headers, &session_of(started), next),
+        Ok(started) => return begin_user_session(pages, headers, started, next),
         Err(error) if request.code.is_empty() => {
             let (email, reason) = (&request.email, &reason_of(&error));
             sign_in(pages.access(), next, Attempt::Password { email, reason })
@@ -73,14 +84,23 @@ async fn attempt(
     (StatusCode::UNAUTHORIZED, page).into_response()
 }
 
-pub(super) fn session_of(started: wire::UserSession) -> Session {
+/// Stores the session and the device token in the browser.
+pub(super) fn begin_user_session(
+    pages: &Pages,
+    headers: &HeaderMap,
+    started: wire::UserSession,
+    next: &str,
+) -> Response {
     let user = started.user.unwrap_or_default();
-    Session::new(Some(started.token)).of(&wire::Caller {
+    let session = Session::new(Some(started.token)).of(&wire::Caller {
         name: user.name.clone(),
         roles: user.roles.clone(),
-        user: Some(user),
+        user: Some(user.clone()),
         ..Default::default()
-    })
+    });
+    let mut response = begin(pages, headers, &session, next);
+    device::remember(pages.access(), headers, &user, &mut response);
+    response
 }
 
 fn code_page(pages: &Pages, sent: &wire::SignInRequest, next: &str, error: Option<&str>) -> Markup {
@@ -136,12 +156,14 @@ async fn show_setup(State(pages): State<Arc<Pages>>, Query(fields): Query<Fields
 
 async fn set_up(
     State(pages): State<Arc<Pages>>,
+    extensions: Extensions,
     headers: HeaderMap,
     Form(fields): Form<Fields>,
 ) -> Response {
     let Some(setup) = pages.access().setup_session(&fields.token) else {
         return setup_over();
     };
+    let client = client_of(&pages, &extensions, &headers);
     let created = async {
         let admin = setup.caller.as_deref().map(|it| pages.client_of(it));
         let admin = admin.transpose()?.unwrap_or_else(|| pages.client().clone());
@@ -152,7 +174,7 @@ async fn set_up(
             ..Default::default()
         };
         let link = admin.invite_user(request).await?;
-        use_link(&pages, &headers, link.token, &fields.new_password).await
+        use_link(&pages, &headers, client, link.token, &fields.new_password).await
     };
     created.await.unwrap_or_else(|error| {
         let page = setup_page(&fields, Some(&reason_of(&error)));
@@ -164,6 +186,7 @@ async fn set_up(
 async fn use_link(
     pages: &Pages,
     headers: &HeaderMap,
+    client: Option<IpAddr>,
     token: String,
     password: &str,
 ) -> Result<Response, ClientError> {
@@ -172,12 +195,19 @@ async fn use_link(
         password: password.to_owned(),
         console_origin: origin_of(headers),
     };
+    let user = pages.client().set_password(request).await?;
     let request = wire::SignInRequest {
-        email: pages.client().set_password(request).await?.email,
+        email: user.email.clone(),
         password: password.to_owned(),
         code: String::new(),
+        device_token: user.device_token.clone(),
     };
-    Ok(attempt(pages, headers, request, HOME).await)
+    let mut response = attempt(pages, headers, client, request, HOME).await;
+    if user.has_totp {
+        // The browser must already be known when it submits the code.
+        device::remember(pages.access(), headers, &user, &mut response);
+    }
+    Ok(response)
 }
 
 fn password_page(token: &str, error: Option<&str>) -> Markup {
@@ -195,10 +225,18 @@ fn password_page(token: &str, error: Option<&str>) -> Markup {
 
 async fn set_password(
     State(pages): State<Arc<Pages>>,
+    extensions: Extensions,
     headers: HeaderMap,
     Form(fields): Form<Fields>,
 ) -> Response {
-    let used = use_link(&pages, &headers, fields.token.clone(), &fields.new_password);
+    let client = client_of(&pages, &extensions, &headers);
+    let used = use_link(
+        &pages,
+        &headers,
+        client,
+        fields.token.clone(),
+        &fields.new_password,
+    );
     used.await.unwrap_or_else(|error| {
         let page = password_page(&fields.token, Some(&reason_of(&error)));
         (StatusCode::BAD_REQUEST, page).into_response()

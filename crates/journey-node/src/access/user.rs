@@ -94,6 +94,7 @@ impl User {
             roles: self.roles.clone(),
             has_password: self.password_hash.is_some(),
             has_totp: self.totp_secret.is_some(),
+            device_token: String::new(),
         }
     }
 }

@@ -5,14 +5,16 @@ use std::sync::Arc;
 use journey_node::access::Tokens;
 use journey_node::access::token::{Purpose, split};
 use journey_node::access::user::User;
-use journey_node::error::ServerError;
+use journey_node::error::{ServerError, internal};
 use journey_node::node::Node;
 use journey_proto::v1 as wire;
 use journey_proto::v1::user_service_server::UserService;
 use tonic::{Request, Response, Status};
 
+use super::attempts::Attempt;
+use super::client_address::client_of;
 use super::layer::{shown_token, word};
-use super::sign_in::SignIns;
+use super::sign_in::{SignIns, with_device_token};
 use super::team;
 use crate::audit::audit_with;
 
@@ -106,8 +108,11 @@ impl UserService for UserApi {
         &self,
         request: Request<wire::SignInRequest>,
     ) -> Result<Response<wire::UserSession>, Status> {
-        let session = self.sign_ins.sign_in(request.get_ref());
-        Ok(Response::new(session.await?))
+        let (sign_ins, client) = (Arc::clone(&self.sign_ins), client_of(&self.node, &request));
+        let request = request.into_inner();
+        // A client that disconnects must not skip the hash, which limits how fast counters are added.
+        let session = tokio::spawn(async move { sign_ins.sign_in(&request, client).await });
+        Ok(Response::new(session.await.map_err(internal)??))
     }
 
     async fn sign_out(
@@ -134,22 +139,29 @@ impl UserService for UserApi {
         &self,
         mut request: Request<wire::SetPasswordRequest>,
     ) -> Result<Response<wire::User>, Status> {
-        let user = self.sign_ins.with_password(request.get_ref()).await?;
+        let client = client_of(&self.node, &request);
+        let user = self
+            .sign_ins
+            .with_password(request.get_ref(), client)
+            .await?;
         request.extensions_mut().insert(Arc::new(user.grant()));
         audit_with(&self.node, &request, Some(user.email.clone())).await?;
         self.tokens().save_user(&user).await?;
-        Ok(Response::new(user.to_wire()))
+        Ok(Response::new(with_device_token(&user)))
     }
 
     async fn update_account(
         &self,
         request: Request<wire::UpdateAccountRequest>,
     ) -> Result<Response<wire::UserSession>, Status> {
-        let (_, user) = self.session_of(&request)?;
-        let user = self
-            .sign_ins
-            .updated(&user.email, request.get_ref())
-            .await?;
+        let (session, current) = self.session_of(&request)?;
+        let attempt = Attempt {
+            email: &current.email,
+            client: client_of(&self.node, &request),
+            device: Some(&session),
+            at: self.node.now(),
+        };
+        let user = self.sign_ins.updated(&attempt, request.get_ref()).await?;
         audit_with(&self.node, &request, Some(user.email.clone())).await?;
         self.tokens().save_user(&user).await?;
         Ok(Response::new(self.sign_ins.start_session(&user).await?))

@@ -26,9 +26,6 @@ const CALL_FAILED: &str = "CallFailed";
 /// The call of an entry that marks a gap in the entries that have a budget.
 const ENTRIES_OMITTED: &str = "EntriesOmitted";
 
-/// An erasure's entry is never deferred: it also makes the consoles of all nodes clear their caches.
-const ERASE: &str = "Erase";
-
 /// The failures that reject a call. After any other failure, the change may have been made.
 const REJECTIONS: [Code; 9] = [
     Code::InvalidArgument,
@@ -102,7 +99,7 @@ impl AuditedCall {
         subject: String,
     ) -> Result<(), ServerError> {
         let (call_id, counted_at) = (rand::random(), node.now());
-        if Budget::FailedCalls(caller).admit(node, counted_at) || self.name == ERASE {
+        if Budget::FailedCalls(caller).admit(node, counted_at) {
             *self.entry.lock() = Some(Entry::Written {
                 caller: caller.to_owned(),
                 counted_at,
@@ -177,7 +174,8 @@ impl Drop for AuditedCall {
             && let Ok(runtime) = tokio::runtime::Handle::try_current()
         {
             let (node, failure) = (Arc::clone(&self.node), code_name(Code::Cancelled));
-            runtime.spawn(async move { record_outcome(&node, entry, call_id, Some(failure)).await });
+            runtime
+                .spawn(async move { record_outcome(&node, entry, call_id, Some(failure)).await });
         }
     }
 }

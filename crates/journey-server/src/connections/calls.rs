@@ -40,8 +40,8 @@ impl CallConnection {
     /// Marks the connection as busy.
     #[must_use]
     pub fn begin_call(&self) -> ActiveCall {
-        self.0.call_begins();
-        ActiveCall(Arc::clone(&self.0))
+        self.slot.call_begins();
+        ActiveCall(Arc::clone(&self.slot))
     }
 
     /// Completes when the connection must close to make room for another.
@@ -49,7 +49,7 @@ impl CallConnection {
     /// # Cancel safety
     /// Safe.
     pub async fn evicted(&self) {
-        self.0.close.cancelled().await;
+        self.slot.close.cancelled().await;
     }
 }
 

@@ -1,6 +1,7 @@
 //! Accepts connections, and waits when file descriptors are exhausted.
 
 use std::io::{self, ErrorKind, IoSlice};
+use std::net::IpAddr;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
@@ -112,12 +113,15 @@ pub struct Connection {
 impl Connection {
     /// The IP address of the peer, unless it has already disconnected.
     #[must_use]
-    pub fn peer(&self) -> Option<std::net::IpAddr> {
-        let socket = match &self.stream {
+    pub fn peer(&self) -> Option<IpAddr> {
+        Some(self.socket().peer_addr().ok()?.ip())
+    }
+
+    fn socket(&self) -> &TcpStream {
+        match &self.stream {
             NetStream::Plain(stream) => stream,
             NetStream::Tls(stream) => stream.get_ref().0,
-        };
-        Some(socket.peer_addr().ok()?.ip())
+        }
     }
 
     fn new(stream: NetStream, slot: ConnectionSlot) -> Self {
@@ -134,13 +138,25 @@ impl Connection {
 
 /// Names the connection that a call came on.
 #[derive(Debug, Clone)]
-pub struct CallConnection(pub(super) Arc<ConnectionSlot>);
+pub struct CallConnection {
+    pub(super) slot: Arc<ConnectionSlot>,
+    pub(crate) peer: Option<IpAddr>,
+    /// Whether the peer runs on the node's own machine.
+    pub(crate) is_same_machine: bool,
+}
 
 impl Connected for Connection {
     type ConnectInfo = CallConnection;
 
     fn connect_info(&self) -> CallConnection {
-        CallConnection(Arc::clone(&self.slot))
+        let peer = self.peer();
+        let own = self.socket().local_addr().ok().map(|address| address.ip());
+        let is_own = |peer: IpAddr| peer.to_canonical().is_loopback() || Some(peer) == own;
+        CallConnection {
+            slot: Arc::clone(&self.slot),
+            peer,
+            is_same_machine: peer.is_some_and(is_own),
+        }
     }
 }
 
