@@ -1,12 +1,15 @@
 //! Who may do what, over the wire: a test for each role and call, and across workspaces.
 
 mod audit;
+mod audit_budget;
 mod changeover;
 mod employees;
 mod identity;
 mod internal;
+mod nginx;
 mod redaction;
 mod roles;
+mod sign_in;
 mod suppressions;
 mod tenants;
 mod test_messages;
