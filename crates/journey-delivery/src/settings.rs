@@ -98,6 +98,10 @@ impl<T: PlainValue> Field for T {
     const TYPE: ValueType = <T as PlainValue>::TYPE;
 
     fn read(key: &Key, table: &Table) -> Result<Self, String> {
+        if <T as PlainValue>::TYPE == ValueType::Text {
+            // For an enum, the error of `toml` would not quote a value of another type.
+            value_at::<String>(key.name, table)?;
+        }
         match (value_at(key.name, table)?, key.default) {
             (Some(value), _) => Ok(value),
             (None, Some(default)) => {
