@@ -71,8 +71,9 @@ async fn read(config: &JwtConfig) -> Result<String, String> {
         let proxy = Proxy::from_environment(std::env::vars_os());
         return fetch(keys, config.ca_file.as_deref(), &proxy).await;
     }
-    let read = tokio::fs::read_to_string(Path::new(keys)).await;
-    read.map_err(|error| error.to_string())
+    let bytes = tokio::fs::read(Path::new(keys)).await;
+    let text = bytes.and_then(|bytes| journey_event_files::decode_text(&bytes));
+    text.map_err(|error| error.to_string())
 }
 
 /// Reads the key set that the issuer's metadata names.
