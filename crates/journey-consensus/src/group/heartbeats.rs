@@ -7,8 +7,7 @@
 //! ```
 //!
 //! A keepalive only keeps a follower from starting an election. It never enters openraft and grants
-//! no lease, so Raft's safety does not depend on it. An earlier release rejects it, and the leader
-//! then continues with heartbeats.
+//! no lease, so Raft's safety does not depend on it.
 
 use std::sync::Arc;
 use std::time::Duration;
