@@ -10,7 +10,7 @@ use crate::shapes::{Source, is_test};
 const CONVERTED_AREAS: [&str; 1] = ["profile"];
 /// Maximum number of methods of `Turn`, without constructors. Each method can reach the whole turn,
 /// so lower this number when methods move to handlers, and never raise it.
-const TURN_METHODS_MAX: usize = 648;
+const TURN_METHODS_MAX: usize = 641;
 
 /// Returns the violations.
 pub(crate) fn check(sources: &[Source]) -> Vec<String> {
