@@ -146,9 +146,17 @@ pub enum NodeError {
         /// The cause.
         reason: String,
     },
-    /// A member runs an older release, and the cluster's format is older than the base format.
+    /// A member runs 0.4.0, but the cluster has not finalized its format.
     #[error(
-        "the node at {address} runs an older release, and a rolling upgrade must start from a finalized 0.4.0; either upgrade all nodes to 0.4.0 and run `journeyctl upgrade finalize` first, or stop all nodes and then start them with this release, which migrates their data"
+        "the node at {address} runs 0.4.0, but the cluster has not finalized stored format 5; nothing was migrated: start this node with 0.4.0 again, run `journeyctl upgrade finalize`, and then upgrade"
+    )]
+    NotFinalized {
+        /// The member's address.
+        address: String,
+    },
+    /// A member runs a release before 0.4.0.
+    #[error(
+        "the node at {address} runs an older release, and a rolling upgrade must start from a finalized 0.4.0; nothing was migrated, so this node can start with its old release again; either upgrade to 0.4.0 first, or stop all nodes, copy their data directories and start them with this release (docs/operations/upgrade.md#older-releases)"
     )]
     NoRollingUpgrade {
         /// The member's address.

@@ -8,7 +8,7 @@
 //! own copy of the metadata still lists it as a member.
 
 use futures::future::join_all;
-use journey_consensus::MetadataHandle;
+use journey_consensus::{MetadataError, MetadataHandle, ReplicaDirectory as _};
 use journey_node::member_calls;
 use journey_node::node_error::NodeError;
 use journey_types::StoredFormat;
@@ -35,10 +35,17 @@ pub(super) async fn check(
                 cluster_id: answer.cluster,
             });
         }
-        let is_too_old = answer.cluster != 0 && StoredFormat::new(answer.newest_format) < format;
-        is_too_old.then(|| NodeError::NoRollingUpgrade {
-            address: address.to_owned(),
-        })
+        // A stored address can lead to another cluster by now.
+        let own_cluster = local_member.directory.cluster();
+        let is_member = answer.cluster != 0 && own_cluster.is_none_or(|own| own == answer.cluster);
+        let (newest, address) = (StoredFormat::new(answer.newest_format), address.to_owned());
+        if !is_member || newest >= format {
+            None
+        } else if newest < StoredFormat::BASE {
+            Some(NodeError::NoRollingUpgrade { address })
+        } else {
+            Some(NodeError::NotFinalized { address })
+        }
     });
     let found = join_all(asked).await.into_iter().flatten().next();
     found.map_or(Ok(()), Err)
@@ -54,18 +61,21 @@ pub(super) async fn migrate(
     if from >= to {
         return Ok(());
     }
-    tracing::info!(%from, %to, "migrating the stored format");
     let mut wait = Wait::default();
     while metadata.current().stored_format() < to {
         let peers = local_member.directory.others();
         let addresses = peers.iter().map(|node| node.peer_address.as_str());
         check(addresses, local_member.newest_format, local_member).await?;
-        // A conflict means that another node was first.
-        if let Err(error) = metadata.finalize_format(to).await {
-            let reason = format!("waiting to migrate to stored format {to}: {error}");
-            wait.goes_on(local_member, reason);
-            tokio::time::sleep(ASK_INTERVAL).await;
+        match metadata.finalize_format(to).await {
+            // After a conflict, the change of another node is about to be applied here.
+            Ok(()) | Err(MetadataError::Conflict { .. }) => {}
+            Err(error) => {
+                let reason = format!("waiting to migrate to stored format {to}: {error}");
+                wait.goes_on(local_member, reason);
+            }
         }
+        tokio::time::sleep(ASK_INTERVAL).await;
     }
+    tracing::info!(%from, %to, "stored format migrated");
     Ok(())
 }
