@@ -68,8 +68,8 @@ pub(super) async fn finalize(node: &Node, poll: &StatusPoll) -> Result<(), Serve
     let status = status(node, poll);
     let next = match next(&status.nodes, active_format) {
         Next::Nothing => return Ok(()),
-        Next::Waits(..) => {
-            let reason = status.note;
+        waits @ Next::Waits(..) => {
+            let reason = note(&waits, active_format);
             return Err(ServerError::Precondition { reason });
         }
         Next::Ready(next) => next,
@@ -112,8 +112,8 @@ fn next(nodes: &[wire::NodeRelease], active_format: StoredFormat) -> Next {
 fn note(next: &Next, active_format: StoredFormat) -> String {
     match next {
         Next::Nothing => format!(
-            "format {active_format} is active and is the newest that the nodes support: there is nothing \
-             to finalize, even after an upgrade in which all nodes were stopped and started"
+            "the upgrade is complete: format {active_format} is the newest that the nodes support, \
+             so there is nothing to finalize"
         ),
         Next::Ready(newest) => format!(
             "every node supports format {newest}: `journeyctl upgrade finalize` \
