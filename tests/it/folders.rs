@@ -26,6 +26,8 @@ use crate::world::{accept, counts, event, programs, send};
 
 /// Releases whose directories are kept, by commit.
 const RELEASES: [&str; 4] = ["a50e71b", "e7bdea4", "aac08dee", "6f3023a6"];
+/// The releases without address records.
+const RELEASES_BEFORE_FORMAT_4: [&str; 2] = ["a50e71b", "e7bdea4"];
 /// Before anything of what customers wait for is due.
 const AT_ONCE: Duration = Duration::from_secs(1);
 /// After the timers that were near, with claims run out, and ids remembered still.
@@ -37,8 +39,12 @@ const EFFECT_WAIT_MAX: Duration = Duration::from_mins(2);
 const FIRST_KILL_BYTES: u64 = 1024;
 
 /// Compares the report of a release with today's.
-fn expect_no_differences(before: &Value, now: &Value) -> anyhow::Result<()> {
+fn expect_no_differences(release: &str, before: &Value, now: &Value) -> anyhow::Result<()> {
     let mut changed = differences(before, now);
+    if RELEASES_BEFORE_FORMAT_4.contains(&release) {
+        // The migration adds a turn to each customer with an address, which registers the address.
+        changed.retain(|path| !path.contains("/sequence: ") && !path.contains("/updatedAt: "));
+    }
     changed.retain(|path| !path.starts_with("/handed_over") && !path.starts_with("/left_at"));
     anyhow::ensure!(changed.is_empty(), "{}", changed.join("\n"));
     Ok(())
@@ -64,7 +70,8 @@ async fn expect_whole(directory: &ReleaseDirectory, node: &NodeProcess) -> anyho
         before[part].as_object_mut().unwrap().remove("laps");
     }
     let now = report(&ctl)?;
-    expect_no_differences(&before, &now)?;
+    let release = directory.path().file_name().context("no release")?;
+    expect_no_differences(&release.to_string_lossy(), &before, &now)?;
     let (before, now) = (&before["customers"], &now["customers"]);
     let number = |customers: &Value| customers.as_object().map_or(0, serde_json::Map::len);
     assert_eq!(number(now), number(before) + 1);

@@ -23,7 +23,7 @@ async fn open_cluster(release: &str) -> anyhow::Result<()> {
     let ctl = Ctl::new(&programs(), cluster.nodes()[0].address());
     let status = ctl.json(&["upgrade", "status"])?;
     assert_eq!(status["format"], StoredFormat::BASE.get(), "{status}");
-    expect_no_differences(&recorded.report()?, &report(&ctl)?)?;
+    expect_no_differences(release, &recorded.report()?, &report(&ctl)?)?;
     ctl.json(&["upgrade", "finalize"])?;
 
     let clock_ahead_ms = recorded.clock_ahead_ms(LATER)?.to_string();
@@ -56,7 +56,12 @@ fn the_backup_of_each_release_restores_whole() -> anyhow::Result<()> {
         assert_eq!(restored.code, 0, "{release}: {restored:?}");
         let node = NodeProcess::start(&recorded.programs(&programs(), AT_ONCE)?, &data, &[])?;
         let now = report(&Ctl::new(&programs(), node.address()))?;
-        expect_no_differences(&recorded.report()?, &now).context(*release)?;
+        let mut before = recorded.report()?;
+        // The id of a quarantined command names the cluster's incarnation, which a restore changes.
+        for command in before["quarantine"].as_array_mut().unwrap() {
+            command.as_object_mut().unwrap().remove("id");
+        }
+        expect_no_differences(release, &before, &now).context(*release)?;
     }
     Ok(())
 }
