@@ -383,17 +383,16 @@ async fn who_asks_a_node_directly_is_told_who_leads() -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Sends an event of every partition down a stream to a node, as another node would that thinks it
-/// leads them all.
+/// Streams an event of every partition to a node: as a client, or with a `hop` as another node.
 async fn stream_directly(
     cluster: &ClusterProcess,
     at: usize,
-    hop: &str,
+    hop: Option<&str>,
 ) -> anyhow::Result<Vec<wire::EventResult>> {
     let address = cluster.nodes()[at].address().to_owned();
     let channel = tonic::transport::Endpoint::from_shared(address)?;
     let mut raw = IngestServiceClient::new(channel.connect().await?);
-    let id = format!("{at}-{hop}");
+    let id = format!("{at}-{}", hop.unwrap_or("0"));
     let events = (0..40).map(|n| event(&format!("c{n}"), &id, "seen"));
     let batch = wire::IngestStreamRequest {
         batch: 1,
@@ -401,7 +400,9 @@ async fn stream_directly(
         mode: 0,
     };
     let mut request = tonic::Request::new(tokio_stream::iter([batch]));
-    request.metadata_mut().insert("journey-hop", hop.parse()?);
+    if let Some(hop) = hop {
+        request.metadata_mut().insert("journey-hop", hop.parse()?);
+    }
     let mut answers = raw.ingest_stream(request).await?.into_inner();
     let answer = answers.message().await?;
     Ok(answer
@@ -416,8 +417,8 @@ async fn a_forwarded_stream_is_not_forwarded_again() -> anyhow::Result<()> {
         // On a busy machine somebody else may lead in between.
         let asked = wait_until("leaders that stay while a stream is answered", async || {
             let before = leaders(&cluster).await.ok()?;
-            let first = stream_directly(&cluster, at, "1").await.ok()?;
-            let last = stream_directly(&cluster, at, "2").await.ok()?;
+            let first = stream_directly(&cluster, at, Some("1")).await.ok()?;
+            let last = stream_directly(&cluster, at, Some("2")).await.ok()?;
             (leaders(&cluster).await.ok()? == before).then_some((first, last))
         });
         let (first, last) = asked.await?;
@@ -466,7 +467,7 @@ async fn a_stream_to_a_node_without_a_replica_avoids_the_frozen_leader() -> anyh
         (n_led >= f64::from(PARTITIONS)).then_some(())
     })
     .await?;
-    let results = stream_directly(&cluster, 0, "1").await;
+    let results = stream_directly(&cluster, 0, None).await;
     cluster.nodes()[frozen].thaw()?;
     assert_eq!(results?.iter().find(|result| result.retry), None);
     Ok(())
