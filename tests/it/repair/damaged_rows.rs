@@ -219,6 +219,9 @@ async fn scrub_finds_a_corrupt_page_of_sled_before_the_migration() -> anyhow::Re
     // The migration waits for disk space, so the released data stays in sled.
     let programs = programs().with_environment("JOURNEY__DISK__LOW", "100TiB");
     let data = unpacked("stopped")?;
+    // Without a configuration file, the test harness overrides the disk thresholds.
+    let config = "[disk]\nhigh = '2MiB'\ncritical = '1MiB'\n";
+    std::fs::write(data.path().join("node.toml"), config)?;
     let mut cluster = tokio::task::block_in_place(|| {
         ClusterProcess::start_together(&programs, 3, PARTITIONS, data)
     })?;
@@ -228,7 +231,7 @@ async fn scrub_finds_a_corrupt_page_of_sled_before_the_migration() -> anyhow::Re
     for at in 0..3 {
         let node = cluster.node(at);
         node.terminate()?;
-        node.set_environment("JOURNEY__DISK__LOW", "20%");
+        node.set_environment("JOURNEY__DISK__LOW", "3MiB");
         node.restart()?;
     }
     expect_repaired(&cluster, &customers[&0]).await
