@@ -44,10 +44,12 @@ pub(super) const KIND: Kind = Kind {
 const DESCRIPTION: &str = "An FCM connector sends push notifications through Firebase Cloud \
     Messaging. See docs/channels/push.md.";
 
-const PRESETS: &[Preset] = &[
-    Preset::new("firebase", "Firebase", "Push notifications for mobile apps.")
-        .fields(&[field("service-account").help("Paste the content of the JSON key file.")]),
-];
+const PRESETS: &[Preset] = &[Preset::new(
+    "firebase",
+    "Firebase",
+    "Push notifications for mobile apps.",
+)
+.fields(&[field("service-account").help("Paste the content of the JSON key file.")])];
 
 const API_URL: &str = "https://fcm.googleapis.com";
 const SCOPE: &str = "https://www.googleapis.com/auth/firebase.messaging";

@@ -48,13 +48,12 @@ pub(super) const KIND: Kind = Kind {
 const DESCRIPTION: &str = "An HTTP connector sends the requests that journeys and contents write as \
     templates. See docs/channels/outbound-http.md.";
 
-const PRESETS: &[Preset] = &[
-    Preset::new("api", "HTTP API", "Sends the requests that journeys define.").fields(&[
-        field("url"),
-        field("token"),
-        field("allow-private"),
-    ]),
-];
+const PRESETS: &[Preset] = &[Preset::new(
+    "api",
+    "HTTP API",
+    "Sends the requests that journeys define.",
+)
+.fields(&[field("url"), field("token"), field("allow-private")])];
 
 settings! {
     struct HttpSettings {

@@ -40,14 +40,17 @@ pub(super) const KIND: Kind = Kind {
 const DESCRIPTION: &str = "An OpenAI connector scores texts for a policy with \
     `sentiment: { connector: NAME }`. See docs/analytics/struggle-detection.md.";
 
-const PRESETS: &[Preset] = &[
-    Preset::new("llm", "OpenAI-compatible API", "Scores the sentiment of texts.").fields(&[
-        field("url"),
-        field("model"),
-        field("api-key"),
-        field("allow-private"),
-    ]),
-];
+const PRESETS: &[Preset] = &[Preset::new(
+    "llm",
+    "OpenAI-compatible API",
+    "Scores the sentiment of texts.",
+)
+.fields(&[
+    field("url"),
+    field("model"),
+    field("api-key"),
+    field("allow-private"),
+])];
 
 const INSTRUCTIONS: &str = "You rate messages that customers wrote to a company, in any language. \
     The user message is a JSON object whose field `text` is one such message. \

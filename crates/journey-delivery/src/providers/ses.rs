@@ -15,8 +15,8 @@ use crate::mail::MailOptions;
 use crate::preset::{Preset, field};
 use crate::provider::Provider;
 use crate::secrets::HiddenText;
-use crate::settings::{PlainValue, settings};
 use crate::ses::{Ses, SesOptions};
+use crate::settings::{PlainValue, settings};
 use crate::setup::{AwsAccess, AwsAccessKey, AwsCredentials, Problems, Setup};
 use crate::verdict::Attempt;
 
@@ -29,16 +29,17 @@ pub(super) const KIND: Kind = Kind {
 
 const DESCRIPTION: &str = "An SES connector sends email through the HTTP API of Amazon SES.";
 
-const PRESETS: &[Preset] = &[
-    Preset::new("ses", "Amazon SES", "Sends over HTTPS with an access key.").fields(&[
-        field("region"),
-        field("access-key-id"),
-        field("secret-access-key"),
-        field("from"),
-        field("configuration-set"),
-        field("receipts.topic"),
-    ]),
-];
+const PRESETS: &[Preset] =
+    &[
+        Preset::new("ses", "Amazon SES", "Sends over HTTPS with an access key.").fields(&[
+            field("region"),
+            field("access-key-id"),
+            field("secret-access-key"),
+            field("from"),
+            field("configuration-set"),
+            field("receipts.topic"),
+        ]),
+    ];
 
 const OWN_KEY_ADVICE: &str = "a stored connector cannot use the node's AWS credentials; set \
                               `access-key-id` and `secret-access-key` instead";
@@ -100,9 +101,9 @@ impl SesSettings {
             || self.profile.is_some();
         match (&self.access_key_id, &self.secret_access_key) {
             (None, None) => Ok(None),
-            _ if uses_node_credentials => Err(
-                "cannot be combined with a role, `credentials-file` or `profile`; set only one",
-            ),
+            _ if uses_node_credentials => {
+                Err("cannot be combined with a role, `credentials-file` or `profile`; set only one")
+            }
             (Some(id), Some(secret)) => Ok(Some(AwsAccessKey { id, secret })),
             _ => Err("set it together with `secret-access-key`"),
         }

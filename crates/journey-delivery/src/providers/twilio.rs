@@ -42,12 +42,14 @@ const DESCRIPTION: &str = "A Twilio connector sends SMS, and WhatsApp messages o
     kind \"whatsapp\". Point Twilio's webhook for incoming messages to \
     PUBLIC_URL/v1/connectors/NAME/inbound.";
 
-const PRESETS: &[Preset] = &[Preset::new("twilio", "Twilio", "SMS and WhatsApp.").fields(&[
-    preset::field("account-sid"),
-    preset::field("auth-token"),
-    preset::field("from"),
-    preset::field("messaging-service-sid"),
-])];
+const PRESETS: &[Preset] = &[
+    Preset::new("twilio", "Twilio", "SMS and WhatsApp.").fields(&[
+        preset::field("account-sid"),
+        preset::field("auth-token"),
+        preset::field("from"),
+        preset::field("messaging-service-sid"),
+    ]),
+];
 
 const API: &str = "https://api.twilio.com";
 const WHATSAPP: &str = "whatsapp:";

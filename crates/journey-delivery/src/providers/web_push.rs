@@ -45,15 +45,16 @@ pub(super) const KIND: Kind = Kind {
 
 const DESCRIPTION: &str = "A Web Push connector sends notifications to browsers.";
 
-const PRESETS: &[Preset] = &[
-    Preset::new("web_push", "Web Push", "Push notifications for browsers.").fields(&[
-        field("subject"),
-        field("vapid-key").help(
-            "The JSON of a key pair. Without one, a key is generated. A new key ends all \
+const PRESETS: &[Preset] =
+    &[
+        Preset::new("web_push", "Web Push", "Push notifications for browsers.").fields(&[
+            field("subject"),
+            field("vapid-key").help(
+                "The JSON of a key pair. Without one, a key is generated. A new key ends all \
              subscriptions.",
-        ),
-    ]),
-];
+            ),
+        ]),
+    ];
 
 /// The largest body that every push service accepts (RFC 8030), and the size of its one record.
 const BODY_SIZE_BYTES_MAX: u32 = 4_096;

@@ -30,13 +30,14 @@ const DESCRIPTION: &str = "A webhook connector delivers the messages of its chan
     (the effect ID, which is the same for all attempts) and `Journeyd-Signature` \
     (`t=<unix seconds>,v1=<hex of HMAC-SHA256 over \"<t>.<body>\">`).";
 
-const PRESETS: &[Preset] = &[
-    Preset::new("webhook", "Webhook", "Posts signed JSON to your service.").fields(&[
-        field("url"),
-        field("secret"),
-        field("allow-private"),
-    ]),
-];
+const PRESETS: &[Preset] =
+    &[
+        Preset::new("webhook", "Webhook", "Posts signed JSON to your service.").fields(&[
+            field("url"),
+            field("secret"),
+            field("allow-private"),
+        ]),
+    ];
 
 settings! {
     struct WebhookSettings {

@@ -150,17 +150,13 @@ impl Classifier {
                 let class = retry_class.unwrap_or(AttemptClass::ServerError);
                 Attempt::retry_status(answer.status, class, answer.reason(), retry_after)
             }
-            Outcome::AccountTrouble => {
-                Fault::Account.attempt("", answer.reason(), retry_after)
-            }
+            Outcome::AccountTrouble => Fault::Account.attempt("", answer.reason(), retry_after),
             Outcome::DeadAddress if !delivery.wants_result() => {
                 let code = rule.and_then(|it| it.value_in(&answer));
                 let code = code.unwrap_or_else(|| answer.status.to_string());
                 Fault::DeadAddress.attempt(&shortened(code.as_bytes()), answer.reason(), None)
             }
-            Outcome::DeadAddress | Outcome::BadMessage => {
-                Attempt::bad_message(answer.reason())
-            }
+            Outcome::DeadAddress | Outcome::BadMessage => Attempt::bad_message(answer.reason()),
         }
     }
 }
