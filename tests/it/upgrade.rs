@@ -50,7 +50,7 @@ async fn a_format_is_finalized_once_every_node_reads_it() -> anyhow::Result<()> 
     Ok(())
 }
 
-/// A node that reports an older newest format stands in for a node of an earlier release.
+/// A node that reports format 4 as its newest simulates a node of an earlier release.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_rolling_upgrade_from_an_older_release_is_rejected_with_the_way() -> anyhow::Result<()> {
     let directory = tempfile::tempdir()?;
