@@ -46,7 +46,8 @@ pub use send_logs::read_send_log;
 pub use sorter::{Sortable, Sorted, Sorter};
 pub use table::{
     CustomerListReader, ImportColumn, ImportDoubt, ImportKind, ImportMapping, ImportOptions,
-    ImportPlan, ImportRole, ImportScope, ImportTable, LoggedSend, MapReader, RowPlace, RowTest,
+    ImportPlan, ImportRole, ImportScope, ImportTable, LoggedSend, MapReader, Refusal, RowPlace,
+    RowTest, find_address_column,
 };
 pub use table_rows::{TableRow, read_table};
 pub use whole_file::{read_bytes, read_text};

@@ -4,20 +4,24 @@
 //!   text ─► split: rows, columns ─► layout: delimiter, header, marks of this file ─► row ─► event
 //! ```
 
+mod address_column;
 mod customer_list;
 mod import;
 mod layout;
 mod map_reader;
+mod refusal;
 mod row;
 mod send_log;
 mod start;
 
+pub use self::address_column::find_address_column;
 pub use self::customer_list::CustomerListReader;
 pub use self::import::{
     ImportColumn, ImportDoubt, ImportKind, ImportMapping, ImportOptions, ImportPlan, ImportRole,
     ImportScope, ImportTable,
 };
 pub use self::map_reader::MapReader;
+pub use self::refusal::Refusal;
 pub use self::row::RowPlace;
 pub use self::send_log::LoggedSend;
 pub(crate) use self::send_log::SendLogReader;

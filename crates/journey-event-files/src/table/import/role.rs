@@ -75,7 +75,7 @@ impl ImportScope {
 }
 
 /// The words of a name in lower case. Punctuation and the capitals of camel case separate them.
-pub(super) fn words(name: &str) -> Vec<String> {
+pub(in crate::table) fn words(name: &str) -> Vec<String> {
     let (mut spaced, mut previous) = (String::new(), ' ');
     for letter in name.chars() {
         if letter.is_uppercase() && previous.is_lowercase() {

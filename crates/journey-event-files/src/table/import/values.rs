@@ -283,7 +283,7 @@ pub(super) fn read_list(text: &str) -> Value {
 }
 
 /// Whether a text is one email address, with or without a display name.
-pub(super) fn is_email(text: &str) -> bool {
+pub(in crate::table) fn is_email(text: &str) -> bool {
     // A second address would be read as a part of the name.
     text.matches('<').count() < 2
         && journey_types::email::domain_of(text).is_some_and(|it| it.contains('.'))
