@@ -9,6 +9,7 @@
 
 mod choices;
 mod columns;
+mod erased;
 mod pages;
 mod run;
 mod tally;

@@ -76,7 +76,8 @@ pub fn read_import_list(
     let remarks = remarks(file, texts.encoding());
     drop(texts);
     let plan = table.into_inner().finish();
-    Ok((plan.map_err(|it| no_table(it.to_string()))?, remarks))
+    let plan = plan.map_err(|problem| no_table(problem.to_string()))?;
+    Ok((plan.with_file_name(file.name()), remarks))
 }
 
 /// The warning about a list in a legacy encoding.

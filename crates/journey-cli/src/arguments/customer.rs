@@ -45,14 +45,16 @@ pub enum CustomerCommand {
     },
     /// Import traits and consent from a CSV file with one customer per row.
     ///
-    /// The column `customer_id` identifies the customer. `consent.PURPOSE` and `unsubscribed` record
-    /// consent, and every other column is a trait. An import triggers no journeys and is safe to
-    /// repeat. An opt-in never overrides a later opt-out.
+    /// The column `customer_id`, or else the email address, identifies the customer.
+    /// `consent.PURPOSE` and `unsubscribed` record consent, and every other column is a trait. An
+    /// import is safe to repeat, and triggers no journeys without --start-journeys. An opt-in never
+    /// overrides a later opt-out.
     ///
     /// Invalid values are reported by line and column, and skipped; the exit code is then 1.
     #[command(after_help = "Examples:
   journeyctl customer import-list customers.csv --dry-run
   journeyctl customer import-list customers.csv --as-of 2026-01-05
+  journeyctl customer import-list nightly.csv --start-journeys --clear-empty
   journeyctl customer import-list shop.csv --column 'Accepts Marketing=consent.marketing'")]
     ImportList(ImportListArguments),
     /// List the customers in a journey, with their step and what they wait for.
@@ -233,10 +235,19 @@ pub struct ImportListArguments {
     #[arg(long)]
     pub dry_run: bool,
     /// When the list was exported. Newer traits and consent are kept. A date means the end of that
-    /// day in UTC [default: the file's modification time].
+    /// day in UTC. A column such as `updated_at` gives a row an earlier time [default: the file's
+    /// modification time; the traits in another tool's export replace none from other sources].
     #[arg(long, value_name = "TIME")]
     pub as_of: Option<String>,
-    /// Column with the customer IDs [default: customer_id, user_id, external_id or id].
+    /// Send the rows as live events, so that changed traits and segments trigger journeys, which
+    /// can send messages.
+    #[arg(long)]
+    pub start_journeys: bool,
+    /// Remove the trait of each empty cell. Consent is never removed.
+    #[arg(long)]
+    pub clear_empty: bool,
+    /// Column with the customer IDs [default: customer_id, user_id, external_id or id, or else the
+    /// email addresses].
     #[arg(long, value_name = "COLUMN")]
     pub id_column: Option<String>,
     /// Text to put before each ID, such as `email:`.

@@ -38,7 +38,7 @@ pub(super) async fn run(
     let file = InputFile::at(&arguments.file);
     let (plan, remarks) = read_import_list(&file, options)?;
     tell_remarks(&remarks);
-    report_columns(&plan, file.name());
+    report_columns(&plan);
     if arguments.dry_run {
         return dry_run(&plan, file.name(), as_of, output);
     }
@@ -53,7 +53,11 @@ pub(super) async fn run(
         batcher.finish()
     };
     let sending = ingest::Options {
-        mode: wire::IngestMode::History,
+        mode: if arguments.start_journeys {
+            wire::IngestMode::Live
+        } else {
+            wire::IngestMode::History
+        },
         n_events_max: BATCH_EVENTS,
         shows_progress: !output.is_json(),
     };
@@ -90,6 +94,9 @@ fn options(arguments: &ImportListArguments, workspace: &str) -> anyhow::Result<I
     });
     let workspace = WorkspaceId::new(workspace).context("--workspace")?;
     let mut options = ImportOptions {
+        is_as_of_stated: arguments.as_of.is_some(),
+        starts_journeys: arguments.start_journeys,
+        clears_empty: arguments.clear_empty,
         id_column: arguments.id_column.clone(),
         id_prefix: arguments.id_prefix.clone().unwrap_or_default(),
         renames: arguments.renames.clone(),
@@ -105,13 +112,13 @@ fn options(arguments: &ImportListArguments, workspace: &str) -> anyhow::Result<I
     Ok(options)
 }
 
-/// Reports the list's tool, the columns that were recognized as consent, and doubtful columns.
-fn report_columns(plan: &ImportPlan, file: &str) {
-    for notice in plan.notices(file) {
+/// Reports the list's tool, the columns that were recognized, and doubtful columns.
+fn report_columns(plan: &ImportPlan) {
+    for notice in plan.notices() {
         remark(format_args!("journeyctl: {notice}"));
     }
     for column in plan.columns() {
-        if column.is_recognized_consent() {
+        if column.is_recognized() {
             let (header, description) = (&column.header, column.description());
             remark(format_args!(
                 "journeyctl: column `{header}` is read as: {description}"

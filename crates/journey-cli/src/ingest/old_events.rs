@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use journey_client::{Client, ClientError, Pages, wire, wire_to_timestamp};
+use journey_event_files::ImportPlan;
 use journey_types::{TimeSpan, Timestamp};
 use tonic::Code;
 
@@ -44,7 +45,9 @@ impl OldEvents {
     /// because the `ingest` role may not list them. A failure does not stop the import.
     pub(super) async fn check(&mut self, read: &ReadEvent) {
         let occurred_at = read.event.occurred_at.as_ref().map(wire_to_timestamp);
-        if occurred_at.is_none_or(|at| self.now.since(at) <= OLD_FROM) {
+        // A list import has its own notice, and no --history.
+        let is_of_list = read.event.source == ImportPlan::SOURCE;
+        if is_of_list || occurred_at.is_none_or(|at| self.now.since(at) <= OLD_FROM) {
             return;
         }
         if let Some(client) = self.client.take() {

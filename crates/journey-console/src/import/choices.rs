@@ -41,6 +41,7 @@ fn read_role(sent: &Sent, idx: usize, header: &str) -> Result<ImportRole, Fault>
         }
         ("trait", name) => ImportRole::Trait(name.to_owned(), ImportKind::named(field("kind"))),
         ("opted_in_at", _) => ImportRole::OptedInAt,
+        ("changed_at", _) => ImportRole::ChangedAt,
         ("summaries|", _) => ImportRole::Summaries(None),
         (value, _) if value.starts_with("summaries|") => {
             ImportRole::Summaries(value.split_once('|').map(|(_, it)| it.to_owned()))
@@ -131,6 +132,9 @@ pub(super) fn read(
         workspace: workspace
             .map_err(|it| Fault::unusable(format!("The workspace is invalid: {it}.")))?,
         as_of: as_of(&choices.exported_on, sent.visit.time_zone(), uploaded_at)?,
+        is_as_of_stated: !choices.exported_on.is_empty(),
+        starts_journeys: !sent.field("start_journeys").is_empty(),
+        clears_empty: !sent.field("clear_empty").is_empty(),
         id_prefix: if has_bare_ids { "" } else { id_prefix }.to_owned(),
         has_decimal_comma: sent.field("comma").parse().ok(),
         is_day_first: sent.field("day_first").parse().ok(),

@@ -33,6 +33,7 @@ const EXAMPLE_CHARS_MAX: usize = 40;
 pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     let upload = super::find(&app, &visit).await?;
     let answers = answers(suggestions(&app).await);
+    let erased = super::erased::lines(&app, &upload).await?;
     let state = upload.state.lock();
     if state.editable_file().is_none() {
         let fault = Fault::conflict("This import has already started.");
@@ -47,15 +48,15 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
         .zip(columns)
         .map(|(idx, it)| (idx.as_str(), it.header.as_str()));
     let ids = select("id_column", &ids.collect::<Vec<_>>(), &id_idx.to_string());
-    let id_hint = "Use the id that your app sends, if the file has it. With an email address as the id, \
-                   an existing customer who has that address under another id is not updated.";
+    let id_hint = "Use the id that your app sends, if the file has it. An email address finds the customer \
+                   who has that address.";
     let content = html! {
         @for remark in &state.reading.remarks { p.callout.warn { (remark) "." } }
         form #mapping method="post" action=(upload.address("columns")) data-enhance {
             div.panel { (field("Identify customers by", id_hint, &ids)) }
             div.scroll tabindex="0" { table.stacked.mapping {
                 thead { tr { th { "Column" } th { "Import as" } th { "Trait name" } th { "Type" } } }
-                tbody { @for (idx, column) in columns.iter().enumerate() { (row(idx, column, &answers)) } }
+                tbody { @for (idx, column) in columns.iter().enumerate() { (row(idx, column, &answers, erased.contains(&column.example_line()))) } }
             } }
             (options(&state, &answers))
         }
@@ -125,6 +126,7 @@ fn role_value(role: &ImportRole) -> String {
         ImportRole::Status(scope) => scoped("status", scope),
         ImportRole::Bounced(scope) => scoped("bounced", scope),
         ImportRole::OptedInAt => "opted_in_at".to_owned(),
+        ImportRole::ChangedAt => "changed_at".to_owned(),
         ImportRole::Summaries(event) => {
             format!("summaries|{}", event.as_deref().unwrap_or_default())
         }
@@ -132,11 +134,12 @@ fn role_value(role: &ImportRole) -> String {
     }
 }
 
-fn row(idx: usize, column: &ImportColumn, answers: &[ImportRole]) -> Html {
+fn row(idx: usize, column: &ImportColumn, answers: &[ImportRole], hides_example: bool) -> Html {
     let pair = |value: &str, label: &str| (value.to_owned(), label.to_owned());
     let mut roles = vec![pair("trait", "Trait"), pair("email", "Email address")];
     roles.extend(answers.iter().map(|it| (role_value(it), labels(it).0)));
     roles.push(pair("opted_in_at", "Opt-in date"));
+    roles.push(pair("changed_at", "Last change"));
     roles.push(pair(
         "",
         if column.role == ImportRole::Id {
@@ -157,7 +160,8 @@ fn row(idx: usize, column: &ImportColumn, answers: &[ImportRole]) -> Html {
     } else {
         (column.trait_name(), None, None)
     };
-    let example: String = column.example().chars().take(EXAMPLE_CHARS_MAX).collect();
+    let example = if hides_example { "" } else { column.example() };
+    let example: String = example.chars().take(EXAMPLE_CHARS_MAX).collect();
     html! { tr {
         th scope="row" {
             (header) span.quiet { (example) }
@@ -200,12 +204,25 @@ pub(super) fn doubt(column: &ImportColumn) -> Option<String> {
              a purpose."
                 .to_owned()
         }
+        ImportDoubt::Status(text) => format!(
+            "The value “{text}” stops no messages. If it is an opt-out, import the column as consent."
+        ),
+        ImportDoubt::Unknown(noun, text) => {
+            format!("“{text}” is not a known {noun}. Such customers get the default one.")
+        }
         ImportDoubt::AllChannels(channel) => {
             format!(
                 "This opts in on all channels, but the column seems to be about {channel} only."
             )
         }
     })
+}
+
+fn switch(name: &str, is_on: bool, label: &str, hint: &str) -> Html {
+    html! { label {
+        input type="checkbox" name=(name) value="yes" checked[is_on] aria-label=(label) aria-description=(hint);
+        span { strong { (label) } small.hint { (hint) } }
+    } }
 }
 
 fn options(state: &UploadState, answers: &[ImportRole]) -> Html {
@@ -257,6 +274,12 @@ fn options(state: &UploadState, answers: &[ImportRole]) -> Html {
                 (field("Phone country", "For numbers without a country code, such as US or DE.",
                     &html! { input name="phone_country" value=(choices.phone_country) autocomplete="off"; }))
                 (field("Workspace", "", &html! { input name="workspace" value=(options.workspace); }))
+            }
+            div.choices {
+                (switch("start_journeys", options.starts_journeys, "Start journeys",
+                    "Changed traits and segments trigger journeys, which can send messages."))
+                (switch("clear_empty", options.clears_empty, "Clear empty cells",
+                    "An empty cell removes its trait from the customer."))
             }
         }
     } }

@@ -1,5 +1,7 @@
 //! The pages of an import, except for the column mapping.
 
+use std::collections::BTreeSet;
+
 use journey_edit::condition::{Condition, Row};
 use journey_event_files::{ImportDoubt, ImportRole};
 use maud::{Html, html};
@@ -37,7 +39,7 @@ pub(super) fn frame(step: usize, subtitle: &str, content: &Html) -> Page {
 
 pub(super) async fn start(app: App, visit: Visit) -> Result<Page, Fault> {
     let subtitle = "Add customers, consent or a suppression list from a spreadsheet or another tool's export. \
-         An import sends no messages.";
+         By default, an import sends no messages.";
     if !visit.may_change() {
         let content = empty("Sign in to import", Fault::not_allowed().text(), &html! {});
         return Ok(frame(0, subtitle, &content));
@@ -93,6 +95,7 @@ pub(super) fn discard_button(upload: &Upload) -> Html {
 /// The review, the progress or the result.
 pub(super) async fn status(app: App, visit: Visit) -> Result<Page, Fault> {
     let upload = super::find(&app, &visit).await?;
+    let erased = super::erased::lines(&app, &upload).await?;
     let state = upload.state.lock();
     let (n_done, n_rows) = (state.imported.n_rows, state.reading.tally.n_rows);
     let done = format!("{} of {}", count(n_done), counted(n_rows, "row"));
@@ -101,7 +104,7 @@ pub(super) async fn status(app: App, visit: Visit) -> Result<Page, Fault> {
             let fault = Fault::conflict("The columns of this file are not mapped yet.");
             return Err(fault.with_link("Map columns", upload.address("columns")));
         }
-        Stage::Checked => frame(2, &upload.name, &review(&upload, &state)),
+        Stage::Checked => frame(2, &upload.name, &review(&upload, &state, &erased)),
         Stage::Running => {
             let content = html! { div.panel {
                 h2 { "Importing…" }
@@ -119,7 +122,7 @@ pub(super) async fn status(app: App, visit: Visit) -> Result<Page, Fault> {
             };
             frame(3, &upload.name, &content)
         }
-        Stage::Finished => frame(3, &upload.name, &result(&state)),
+        Stage::Finished => frame(3, &upload.name, &result(&state, &erased)),
     })
 }
 
@@ -134,7 +137,7 @@ fn start_buttons(upload: &Upload, state: &UploadState, label: &str) -> Html {
     } }
 }
 
-fn review(upload: &Upload, state: &UploadState) -> Html {
+fn review(upload: &Upload, state: &UploadState, erased: &BTreeSet<u64>) -> Html {
     let Reading {
         columns,
         preview,
@@ -150,19 +153,36 @@ fn review(upload: &Upload, state: &UploadState) -> Html {
                 "channel, including transactional ones. No customers are created."
             }
             (start_buttons(upload, state, "Suppress addresses"))
-            (problems(tally))
+            (problems(tally, erased))
         };
     }
-    let is_about_consent =
-        |it: &ImportDoubt| matches!(it, ImportDoubt::NoPurpose | ImportDoubt::AllChannels(_));
+    let is_shown = |doubt: &ImportDoubt| {
+        matches!(
+            doubt,
+            ImportDoubt::NoPurpose
+                | ImportDoubt::AllChannels(_)
+                | ImportDoubt::Status(_)
+                | ImportDoubt::Unknown(..)
+        )
+    };
+    let preview: Vec<_> = preview
+        .iter()
+        .filter(|(line, _)| !erased.contains(line))
+        .collect();
     let has_email = |it: &ImportRole| matches!(it, ImportRole::Trait(name, _) if name == "email");
     html! {
         (totals(tally, "Ready to import"))
         @for column in columns.iter().filter(|it| it.doubt() == Some(ImportDoubt::Consent)) {
             p.callout.warn { "The column “" (column.header) "” looks like consent, but it is imported as a trait. It stops no messages." }
         }
-        @for column in columns.iter().filter(|it| it.doubt().as_ref().is_some_and(is_about_consent)) {
+        @for column in columns.iter().filter(|it| it.doubt().as_ref().is_some_and(is_shown)) {
             p.callout.warn { "Column “" (column.header) "”: " (doubt(column).unwrap_or_default()) }
+        }
+        @if state.reading.options.starts_journeys {
+            p.callout.warn { "This import starts journeys, which can send messages to these customers." }
+        }
+        @if state.reading.options.clears_empty {
+            p.callout.warn { "Each empty cell removes its trait from the customer." }
         }
         @for remark in remarks { p.callout.warn { (remark) "." } }
         @if !columns.iter().any(|it| has_email(&it.role)) {
@@ -172,7 +192,7 @@ fn review(upload: &Upload, state: &UploadState) -> Html {
             h2 { "Preview" }
             div.scroll tabindex="0" { table.stacked {
                 thead { tr { th { "Customer" } th { "Traits" } } }
-                tbody { @for event in preview { tr {
+                tbody { @for (_, event) in preview { tr {
                     th scope="row" { (event.customer.customer.without_prefix()) }
                     td { div.values { @for (name, value) in &event.properties {
                         span { span.quiet { (name) } " " (value.as_text().map_or_else(|| value.to_string(), str::to_owned)) }
@@ -181,11 +201,11 @@ fn review(upload: &Upload, state: &UploadState) -> Html {
             } }
         }
         (start_buttons(upload, state, "Start import"))
-        (problems(tally))
+        (problems(tally, erased))
     }
 }
 
-fn result(state: &UploadState) -> Html {
+fn result(state: &UploadState, erased: &BTreeSet<u64>) -> Html {
     let Choices {
         list_name,
         list_trait,
@@ -219,7 +239,7 @@ fn result(state: &UploadState) -> Html {
             a.button href=(with_query("/console/customers", &[("workspace", state.reading.options.workspace.as_str())])) { "Show customers" }
             a.button href=(IMPORT) { "Import another file" }
         }
-        (problems(tally))
+        (problems(tally, erased))
     }
 }
 
@@ -233,7 +253,7 @@ fn totals(tally: &Tally, label: &str) -> Html {
     html! { div.cards { @for (label, n) in cards { (stat(label, &count(n), &html! {})) } } }
 }
 
-fn problems(tally: &Tally) -> Html {
+fn problems(tally: &Tally, erased: &BTreeSet<u64>) -> Html {
     html! { @if !tally.problems.is_empty() {
         h2 { "Rows with errors" }
         p.quiet {
@@ -244,7 +264,10 @@ fn problems(tally: &Tally) -> Html {
         }
         div.scroll tabindex="0" { table {
             thead { tr { th.n { "Line" } th { "Error" } } }
-            tbody { @for (line, message) in &tally.problems { tr { td.n { (line) } td { (prose(message)) } } } }
+            tbody { @for (line, message) in &tally.problems { tr {
+                td.n { (line) }
+                td { @if erased.contains(line) { "This customer was erased." } @else { (prose(message)) } }
+            } } }
         } }
     } }
 }

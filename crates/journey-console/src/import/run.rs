@@ -6,7 +6,9 @@ use std::sync::Arc;
 use journey_client::limits::{RETRIES_SPAN_MAX, RETRY_PAUSE_MAX};
 use journey_client::wire::event_result::Status;
 use journey_client::{Client, event_to_wire, should_retry_now, wire};
-use journey_event_files::{ImportMapping, ImportOptions, ImportPlan, InputFile, read_import_list};
+use journey_event_files::{
+    ImportColumn, ImportMapping, ImportOptions, ImportPlan, InputFile, read_import_list,
+};
 use journey_types::{IDENTIFY, Timestamp, Value, with_sources};
 use tokio::sync::mpsc;
 use tokio::task::spawn_blocking;
@@ -39,7 +41,7 @@ fn read(file: &InputFile, options: ImportOptions) -> Result<(ImportPlan, Vec<Str
     if plan.n_rows() == 0 {
         return Err(format!("{name} has no rows below its header"));
     }
-    let mut notices = plan.notices(name);
+    let mut notices = plan.notices();
     notices.extend(remarks.iter().map(ToString::to_string));
     Ok((plan, notices))
 }
@@ -98,15 +100,19 @@ pub(super) async fn check(
         };
         if reading.options.mapping == ImportMapping::Guessed {
             reading.tally.n_rows = plan.n_rows() as u64;
-            return Ok(reading);
+        } else {
+            for batch in batches(&plan, reading.options.as_of) {
+                let events = batch.events.iter();
+                let traits = events.filter(|(_, event)| event.name.as_str() == IDENTIFY);
+                let n_wanted = PREVIEW_CUSTOMERS - reading.preview.len();
+                reading.preview.extend(traits.take(n_wanted).cloned());
+                reading.tally.add(batch);
+            }
         }
-        for batch in batches(&plan, reading.options.as_of) {
-            let events = batch.events.iter().map(|(_, event)| event);
-            let traits = events.filter(|it| it.name.as_str() == IDENTIFY);
-            let n_wanted = PREVIEW_CUSTOMERS - reading.preview.len();
-            reading.preview.extend(traits.take(n_wanted).cloned());
-            reading.tally.add(batch);
-        }
+        let lines = reading.columns.iter().map(ImportColumn::example_line);
+        let lines = lines.chain(reading.preview.iter().map(|(line, _)| *line));
+        let lines = lines.chain(reading.tally.problems.iter().map(|(line, _)| *line));
+        reading.shown = lines.map(|line| (line, plan.customers_at(line))).collect();
         Ok(reading)
     });
     let checked: Result<Reading, String> = checked.await.unwrap_or_else(|it| Err(it.to_string()));
@@ -122,6 +128,11 @@ pub(super) async fn import(
     permit: ListPermit,
 ) {
     let suppression = upload.state.lock().choices.suppression;
+    let mode = if options.starts_journeys {
+        wire::IngestMode::Live
+    } else {
+        wire::IngestMode::History
+    };
     let (queue, mut queued) = mpsc::channel(1);
     let memory = permit.reserve().await;
     let reader = spawn_blocking(move || {
@@ -134,7 +145,7 @@ pub(super) async fn import(
         while let Some(mut batch) = queued.recv().await {
             match suppression {
                 Some(reason) => suppress(&app.client, &mut batch, reason).await?,
-                None => send(&app.client, &mut batch).await?,
+                None => send(&app.client, &mut batch, mode).await?,
             }
             upload.state.lock().imported.add(batch);
         }
@@ -177,13 +188,13 @@ async fn suppress(
 }
 
 /// Sends a batch, and turns its rejected events into errors. Event ids make retries safe.
-async fn send(client: &Client, batch: &mut Batch) -> Result<(), String> {
+async fn send(client: &Client, batch: &mut Batch, mode: wire::IngestMode) -> Result<(), String> {
     let mut pending = std::mem::take(&mut batch.events);
     let mut deadline = Instant::now() + RETRIES_SPAN_MAX;
     while !pending.is_empty() {
         let request = wire::IngestRequest {
             events: pending.iter().map(|(_, it)| event_to_wire(it)).collect(),
-            mode: wire::IngestMode::History.into(),
+            mode: mode.into(),
         };
         let (n_sent, mut reason) = (pending.len(), String::new());
         match Box::pin(client.ingest(request)).await {

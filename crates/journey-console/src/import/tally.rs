@@ -1,9 +1,9 @@
 //! The results of a dry run and of an import.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use journey_event_files::{ImportColumn, ImportOptions};
-use journey_types::{CustomerEvent, IDENTIFY, Value};
+use journey_types::{CustomerEvent, CustomerId, IDENTIFY, Value};
 
 /// Maximum number of listed errors. One wrong column repeats in every row.
 const PROBLEMS_MAX: usize = 200;
@@ -15,8 +15,10 @@ pub(super) struct Reading {
     pub(super) columns: Vec<ImportColumn>,
     pub(super) id_idx: usize,
     pub(super) remarks: Vec<String>,
-    /// The traits of the first customers.
-    pub(super) preview: Vec<CustomerEvent>,
+    /// The traits of the first customers, each with its line number.
+    pub(super) preview: Vec<(u64, CustomerEvent)>,
+    /// The customers of each line whose values a page shows.
+    pub(super) shown: BTreeMap<u64, Vec<CustomerId>>,
     pub(super) tally: Tally,
 }
 
@@ -28,6 +30,7 @@ impl Reading {
             id_idx: 0,
             remarks: Vec::new(),
             preview: Vec::new(),
+            shown: BTreeMap::new(),
             tally: Tally::default(),
         }
     }

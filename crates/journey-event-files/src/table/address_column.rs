@@ -25,7 +25,9 @@ pub fn find_address_column(header: &[String], rows: &[Vec<String>]) -> Option<us
     let n_addresses = |idx: usize| {
         let cells = rows.iter().filter_map(|row| Some(row.get(idx)?.trim()));
         let values: Vec<&str> = cells.filter(|cell| !cell.is_empty()).collect();
-        let mut addresses: Vec<_> = values.iter().filter(|cell| is_email(cell)).collect();
+        // `email:ann@example.org` is a customer id.
+        let is_address = |cell: &&&str| is_email(cell) && !cell.contains(':');
+        let mut addresses: Vec<_> = values.iter().filter(is_address).collect();
         let is_address_column = !addresses.is_empty() && 2 * addresses.len() >= values.len();
         addresses.sort_unstable();
         addresses.dedup();

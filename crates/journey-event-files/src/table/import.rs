@@ -7,11 +7,14 @@
 //! The whole table is held in memory, because a column's type depends on all of its values.
 
 mod answers;
+mod arrays;
 mod column;
 mod json;
+mod languages;
 mod mapping;
 mod plan;
 mod role;
+mod standard;
 mod values;
 mod vendors;
 mod zones;
@@ -28,11 +31,12 @@ pub use self::mapping::ImportMapping;
 pub use self::plan::ImportPlan;
 pub(super) use self::role::words;
 pub use self::role::{ImportRole, ImportScope};
+use self::standard::StandardTrait;
 pub use self::values::ImportKind;
 pub(super) use self::values::{is_email, read_date};
 use self::vendors::Vendor;
 use super::customer_list::is_fence;
-use super::layout::{Layout, Wanted};
+use super::layout::{Layout, Wanted, loose};
 
 /// The usual names of the column with the customer id. An earlier name takes precedence.
 const ID_COLUMNS: [&str; 6] = [
@@ -46,15 +50,22 @@ const ID_COLUMNS: [&str; 6] = [
 /// The largest list, after decompression: several million customers, held in memory.
 const LIST_SIZE_BYTES_MAX: usize = 512 * 1024 * 1024;
 /// The rows from which a column is recognized as email addresses: enough to get past empty cells.
-const GUESSED_ROWS_MAX: usize = 20;
+const GUESSED_ROWS_MAX: usize = 1_000;
 
 /// The choices of the user who imports a list.
 #[derive(Debug, Clone)]
 pub struct ImportOptions {
     /// The workspace of the customers.
     pub workspace: WorkspaceId,
-    /// When the list was exported. Traits and opt-outs get this time.
+    /// When the list was exported. Traits and opt-outs without a time of their own get this time.
     pub as_of: Timestamp,
+    /// Whether the user has stated `as_of`. Otherwise it is the time of a file or an upload, which
+    /// can be much later than the export.
+    pub is_as_of_stated: bool,
+    /// Whether the events are sent as live events, which trigger journeys.
+    pub starts_journeys: bool,
+    /// Whether an empty cell removes its trait.
+    pub clears_empty: bool,
     /// The column with the customer id, if it has none of the usual names.
     pub id_column: Option<String>,
     /// Text to put before each id, such as `email:`.
@@ -84,6 +95,9 @@ impl ImportOptions {
         Self {
             workspace,
             as_of,
+            is_as_of_stated: false,
+            starts_journeys: false,
+            clears_empty: false,
             id_column: None,
             id_prefix: String::new(),
             renames: Vec::new(),
@@ -132,8 +146,8 @@ impl ImportOptions {
 #[derive(Debug)]
 pub struct ImportTable {
     options: ImportOptions,
-    /// The layout and the position of the id column, once the header is found.
-    layout: Option<(Layout, usize)>,
+    /// The layout, and the position of the id column if there is one, once the header is found.
+    layout: Option<(Layout, Option<usize>)>,
     /// The header and the rows below it, each with its line number.
     rows: Vec<(u64, Box<str>)>,
     /// The fields of a list in JSON, in the order of their first use.
@@ -157,10 +171,10 @@ impl ImportTable {
     /// Finds the header in the first text of the file, which starts at `first_line`.
     ///
     /// # Errors
-    /// When no row names an id column.
+    /// When no row names the id column that the options have chosen.
     pub fn look_at(&mut self, text: &str, first_line: u64) -> Result<(), LineProblem> {
         if self.options.mapping != ImportMapping::ByName {
-            self.layout = Some((mapping::find_table(text, first_line), 0));
+            self.layout = Some((mapping::find_table(text, first_line), None));
             return Ok(());
         }
         let find = |name: &str| {
@@ -171,36 +185,24 @@ impl ImportTable {
                 columns: vec![&column],
             };
             let layout = Layout::of(text, first_line, &wanted);
-            layout.column_idx(&column).map(|id_idx| (layout, id_idx))
+            layout
+                .column_idx(&column)
+                .map(|id_idx| (layout, Some(id_idx)))
         };
-        let chosen = self.options.id_column.as_deref();
-        self.layout = match chosen {
-            Some(name) => find(name),
-            None => ID_COLUMNS.into_iter().find_map(find),
-        };
-        // Mailchimp, listmonk and others identify a customer by the email address. An id column
-        // below their header is a value, such as the country code `ID`.
-        let id_line = self.layout.as_ref().map(|(layout, _)| layout.header_line);
-        let is_export = |(layout, _): &(Layout, usize)| {
-            let header: Vec<String> = layout.header.keys().cloned().collect();
-            id_line.is_none_or(|it| it > layout.header_line) && Vendor::of(&header).is_some()
-        };
-        let mut by_email = mapping::EMAIL_COLUMNS.into_iter().filter_map(find);
-        if let Some(export) = by_email.find(is_export).filter(|_| chosen.is_none()) {
-            self.layout = Some(export);
-            if self.options.id_prefix.is_empty() {
-                self.options.id_prefix += IdentifierKind::Email.prefix();
-            }
-        }
-        if self.layout.is_some() {
+        if let Some(name) = &self.options.id_column {
+            let missing = || LineProblem::new("bad_header", no_id_column(name));
+            self.layout = Some(find(name).ok_or_else(missing)?);
             return Ok(());
         }
-        let name = chosen.unwrap_or(ID_COLUMNS[0]);
-        let message = format!(
-            "the header has no column `{name}`; name the column with the customer ids with \
-             --id-column"
-        );
-        Err(LineProblem::new("bad_header", message))
+        // An id column below the header of an export is a value, such as the country code `ID`.
+        let table = mapping::find_table(text, first_line);
+        let is_export = Vendor::of(&table.header.keys().cloned().collect::<Vec<_>>()).is_some();
+        let is_header = |(layout, _): &(Layout, _)| {
+            !mapping::is_data(layout) && (!is_export || layout.header_line <= table.header_line)
+        };
+        let with_id = ID_COLUMNS.into_iter().filter_map(find).find(is_header);
+        self.layout = with_id.or(Some((table, None)));
+        Ok(())
     }
 
     /// Finds the end of the first row of a text.
@@ -289,14 +291,14 @@ impl ImportTable {
             recognized.push(Some(role));
             nested.push(answer);
         }
+        let first = rows.iter().take(GUESSED_ROWS_MAX);
+        let first = first.filter_map(|(_, row)| layout.delimiter.columns(row).ok());
         let columns = match &self.options.mapping {
             ImportMapping::ByName => {
-                column::read_header(&header, &recognized, id_idx, &self.options)
-                    .map(|it| (it, id_idx))
+                let first: Vec<_> = first.collect();
+                by_name(&header, &recognized, id_idx, &first, &mut self.options)
             }
             ImportMapping::Guessed => {
-                let first = rows.iter().take(GUESSED_ROWS_MAX);
-                let first = first.filter_map(|(_, row)| layout.delimiter.columns(row).ok());
                 let (id_idx, roles) =
                     mapping::guess(&header, &recognized, &first.collect::<Vec<_>>());
                 by_position(&header, id_idx, &roles, &self.options)
@@ -311,7 +313,16 @@ impl ImportTable {
                 it == column.role && !matches!(it, ImportRole::Ignored | ImportRole::Summaries(_))
             });
             column.kept_trait = (is_recognized && idx < n_in_file).then(|| column.trait_name());
+            if column.role == ImportRole::ChangedAt && column.kept_trait.is_none() {
+                column.kept_trait = Some(column::UPDATED_AT.to_owned());
+            }
             column.has_nested_answers = nested.iter().any(|it| it.column_idx == idx);
+            if self.options.starts_journeys && matches!(column.role, ImportRole::Summaries(_)) {
+                return Err(bad_header(format!(
+                    "the column `{}` holds past events, which cannot start journeys; skip it",
+                    column.header
+                )));
+            }
         }
 
         Ok(ImportPlan::new(
@@ -329,6 +340,53 @@ impl ImportTable {
 fn mixed_formats() -> LineProblem {
     let message = "the file mixes JSON and CSV; export the list in one format";
     LineProblem::new("not_a_table", message)
+}
+
+fn no_id_column(name: &str) -> String {
+    format!(
+        "the header has no column `{name}`; name the column with the customer ids with --id-column"
+    )
+}
+
+/// Gives each column the role of its name, and finds the email addresses in the first `rows` if no
+/// column is named after them. Returns the columns and the position of the id. Without an id
+/// column, the address is the id.
+fn by_name(
+    header: &[String],
+    recognized: &[Option<ImportRole>],
+    id_idx: Option<usize>,
+    rows: &[Vec<String>],
+    options: &mut ImportOptions,
+) -> Result<(Vec<ImportColumn>, usize), String> {
+    let mut columns = column::read_header(header, recognized, id_idx, options)?;
+    let email = ImportRole::Trait("email".to_owned(), None);
+    let is_email_trait = |column: &ImportColumn| column::is_same_target(&column.role, &email);
+    let named_idx = columns.iter().position(is_email_trait);
+    let has_other_id = id_idx.is_some() && options.id_prefix != IdentifierKind::Email.prefix();
+    let address_idx = named_idx.or_else(|| mapping::address_idx(header, rows, has_other_id));
+    if let Some(idx) = address_idx.filter(|_| named_idx.is_none()) {
+        let column = &mut columns[idx];
+        let is_named = |name: &str| loose(name) == loose(&column.header);
+        let is_renamed = options.renames.iter().any(|(name, _)| is_named(name));
+        // The address in a column such as `user_id` can be one that the customer has given up.
+        let is_app_id = has_other_id && ID_COLUMNS.into_iter().any(is_named);
+        if !is_renamed && !is_app_id {
+            if let (ImportRole::Trait(name, _), Some(_)) = (&column.role, id_idx) {
+                column.standard = Some(StandardTrait::Text(name.clone()));
+            }
+            if column.header.is_empty() {
+                column.header = format!("Column {}", idx + 1);
+            }
+            (column.role, column.is_found_by_content) = (email, true);
+        }
+    }
+    if id_idx.is_none() && options.id_prefix.is_empty() {
+        options.id_prefix += IdentifierKind::Email.prefix();
+    }
+    let id_idx = id_idx
+        .or(address_idx)
+        .ok_or_else(|| no_id_column(ID_COLUMNS[0]))?;
+    Ok((columns, id_idx))
 }
 
 /// Gives each column its role. Returns the columns and the position of the id.

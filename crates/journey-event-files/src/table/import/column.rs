@@ -4,10 +4,12 @@ use journey_expression::{one_of, shortened};
 use journey_types::{Channel, nfc};
 
 use super::ImportOptions;
-use super::answers::{self, channel_of};
+use super::answers::{self, Statuses, channel_of, lists};
 use super::role::{ImportRole, ImportScope, words};
-use super::values::{ImportKind, Observed};
+use super::standard::StandardTrait;
+use super::values::{self, ImportKind, Observed};
 use super::vendors::Vendor;
+use crate::table::Refusal;
 use crate::table::layout::loose;
 
 /// Other names of the traits that channels use.
@@ -51,6 +53,16 @@ const CONSENT_WORDS: [&str; 10] = [
     "unsubscribed",
 ];
 
+/// The names of the column with a row's last change, without their separators.
+const CHANGED_AT_NAMES: &str = "changedat,datemodified,dateupdated,geändertam,hslastmodifieddate,\
+    lastchanged,lastmodified,lastmodifiedat,lastmodifieddate,lastupdate,lastupdated,lastupdatedat,\
+    letzteänderung,modified,modifiedat,modifiedon,profileupdatedon,updated,updatedat,updatedon,\
+    updatetime,zuletztgeändert";
+/// The name that maps any column to the row's last change.
+pub(super) const UPDATED_AT: &str = "updated_at";
+/// Traits in which `f` is a letter, and not PostgreSQL's false.
+const LETTER_WORDS: &str = "gender,geschlecht,grade,initial,sex,sexe,sexo";
+
 /// One column of a list, and how it is read.
 #[derive(Debug, Clone)]
 pub struct ImportColumn {
@@ -62,6 +74,14 @@ pub struct ImportColumn {
     pub(super) kept_trait: Option<String>,
     /// Whether further columns read the answers in this column's JSON objects.
     pub(super) has_nested_answers: bool,
+    /// Whether the column holds the email addresses, although it has another name.
+    pub(super) is_found_by_content: bool,
+    /// The standard trait that the column sets, whatever its own name is.
+    pub(super) standard: Option<StandardTrait>,
+    /// The first value that is not valid for the standard trait.
+    first_unknown: Option<String>,
+    /// The line of the example.
+    example_line: u64,
     pub(super) observed: Observed,
     pub(super) answers: AnswerCounts,
 }
@@ -73,6 +93,7 @@ pub(super) struct AnswerCounts {
     pub(super) n_unreadable: usize,
     pub(super) n_opt_ins: usize,
     pub(super) n_opt_outs: usize,
+    pub(super) statuses: Statuses,
 }
 
 /// Why a column is probably not read as its author meant.
@@ -88,6 +109,10 @@ pub enum ImportDoubt {
     NoPurpose,
     /// The name mentions this channel, and the column opts in on all channels.
     AllChannels(&'static str),
+    /// This status may be an opt-out, and is not read as one.
+    Status(String),
+    /// The column holds languages or time zones, as the noun says, and this value is none.
+    Unknown(&'static str, String),
 }
 
 impl ImportColumn {
@@ -97,6 +122,10 @@ impl ImportColumn {
             role,
             kept_trait: None,
             has_nested_answers: false,
+            is_found_by_content: false,
+            standard: None,
+            first_unknown: None,
+            example_line: 0,
             observed: Observed::default(),
             answers: AnswerCounts::default(),
         }
@@ -108,10 +137,37 @@ impl ImportColumn {
         self.role.scope()?.purpose.as_deref()
     }
 
-    /// Whether the column can opt out because it was recognized, and not because it was mapped.
+    /// Whether the column has a meaning that neither its name nor an option states exactly.
     #[must_use]
-    pub const fn is_recognized_consent(&self) -> bool {
-        self.kept_trait.is_some() && self.role.scope().is_some()
+    pub fn is_recognized(&self) -> bool {
+        let is_answer = self.kept_trait.is_some() && self.role.scope().is_some();
+        is_answer
+            || self.role == ImportRole::ChangedAt
+            || self.is_found_by_content
+            || self.second_trait().is_some()
+    }
+
+    /// The standard trait that the column sets beside its own.
+    pub(super) fn second_trait(&self) -> Option<&str> {
+        let ((own, _), standard) = self.as_trait().zip(self.standard.as_ref())?;
+        Some(standard.name(own)).filter(|name| *name != own)
+    }
+
+    /// Adds a cell to the statistics that determine the column's type and meaning.
+    pub(super) fn observe(&mut self, line: u64, text: &str, is_vendor_export: bool) {
+        if text.is_empty() {
+            return;
+        }
+        if self.example().is_empty() {
+            self.example_line = line;
+            if let (ImportRole::Trait(name, None), None) = (&self.role, &self.standard) {
+                self.standard = StandardTrait::of(name, text, is_vendor_export);
+            }
+        }
+        self.observed.add(text);
+        if let (Some(standard), None) = (&self.standard, &self.first_unknown) {
+            self.first_unknown = standard.read(text).is_none().then(|| text.to_owned());
+        }
     }
 
     /// The name and the chosen type of the trait that the column sets.
@@ -122,15 +178,20 @@ impl ImportColumn {
         Some((self.kept_trait.as_deref()?, None))
     }
 
-    /// Makes a recognized column a plain trait if its values show that it is not about consent.
-    pub(super) fn review_role(&mut self, is_vendor_export: bool) {
+    /// Makes a recognized column a plain trait if its values contradict its name.
+    pub(super) fn review_role(&mut self, vendor: Option<&Vendor>) {
         let counts = &self.answers;
         let is_idle = matches!(self.role, ImportRole::Status(_)) && counts.n_opt_outs == 0;
+        let of_vendor = vendor.and_then(|vendor| vendor.role_of(&self.header, ""));
         let is_misread = matches!(self.role, ImportRole::Subscription(_))
-            && !is_vendor_export
-            && 2 * counts.n_unreadable > counts.n_cells
-            && counts.n_opt_outs == 0;
-        if let Some(name) = self.kept_trait.take_if(|_| is_idle || is_misread) {
+            && of_vendor.is_none()
+            && counts.n_cells > 0
+            && counts.n_unreadable == counts.n_cells;
+        let is_no_time = self.role == ImportRole::ChangedAt && !values::is_time(self.example());
+        if let Some(name) = self
+            .kept_trait
+            .take_if(|_| is_idle || is_misread || is_no_time)
+        {
             self.role = ImportRole::Trait(name, None);
         }
     }
@@ -141,12 +202,22 @@ impl ImportColumn {
         &self.observed.example
     }
 
+    /// The line of [`Self::example`], or 0 if the column is empty.
+    #[must_use]
+    pub const fn example_line(&self) -> u64 {
+        self.example_line
+    }
+
     /// How the column is read, such as `trait orders (number)`.
     #[must_use]
     pub fn description(&self) -> String {
         match &self.role {
             ImportRole::Id => "customer id".to_owned(),
-            ImportRole::Trait(name, _) => format!("trait {name} ({})", self.kind().word()),
+            ImportRole::Trait(name, _) => {
+                let second = self.second_trait().map(|name| format!(" and trait {name}"));
+                let (kind, second) = (self.kind().word(), second.unwrap_or_default());
+                format!("trait {name} ({kind}){second}")
+            }
             ImportRole::Consent(scope) => format!("consent to {}", scope.words()),
             ImportRole::Subscription(scope) if scope.purpose.is_some() => {
                 let all = ImportScope::on(scope.channel.as_deref());
@@ -157,6 +228,7 @@ impl ImportColumn {
             | ImportRole::Status(scope) => format!("opt-out of {}", scope.words()),
             ImportRole::Bounced(_) => "hard bounce".to_owned(),
             ImportRole::OptedInAt => "time of the opt-ins".to_owned(),
+            ImportRole::ChangedAt => "time of the traits and opt-outs".to_owned(),
             ImportRole::Summaries(None) => "event summaries".to_owned(),
             ImportRole::Summaries(Some(event)) => format!("summary of `{event}` events"),
             ImportRole::Ignored => "ignored".to_owned(),
@@ -193,12 +265,21 @@ impl ImportColumn {
             ImportDoubt::AllChannels(channel) => format!(
                 "column `{header}` opts in on all channels; to opt in only on {channel}, use {as_consent}"
             ),
+            ImportDoubt::Status(text) => format!(
+                "column `{header}` has the value `{text}`, which stops no messages; if it is an opt-out, add {as_consent}"
+            ),
+            ImportDoubt::Unknown(noun, text) => format!(
+                "column `{header}` has the value `{text}`, which is not a known {noun}; such customers get the default one"
+            ),
         })
     }
 
     /// The doubt about a consent column, or about a trait whose type was inferred.
     #[must_use]
     pub fn doubt(&self) -> Option<ImportDoubt> {
+        if let Some(text) = self.answers.statuses.undecided() {
+            return Some(ImportDoubt::Status(shortened(text)));
+        }
         let has_opt_ins = self.answers.n_opt_ins > 0;
         if let Some(scope) = self.role.scope().filter(|_| has_opt_ins) {
             if scope.purpose.is_none() {
@@ -212,6 +293,9 @@ impl ImportColumn {
         let ImportRole::Trait(name, None) = &self.role else {
             return None;
         };
+        if let (Some(standard), Some(text)) = (&self.standard, &self.first_unknown) {
+            return Some(ImportDoubt::Unknown(standard.noun(), shortened(text)));
+        }
         let words = words(name);
         let is_date = words
             .last()
@@ -219,7 +303,11 @@ impl ImportColumn {
         if self.kind() == ImportKind::Number && is_date {
             return Some(ImportDoubt::DayNumbers);
         }
-        if words.iter().any(|it| CONSENT_WORDS.contains(&it.as_str())) {
+        let is_flag = values::read_bool(self.example()).is_ok() || self.kind() == ImportKind::Date;
+        if words.iter().any(|it| CONSENT_WORDS.contains(&it.as_str()))
+            || (is_flag && Refusal::of_status(name).is_some())
+            || self.answers.n_unreadable > 0
+        {
             return Some(ImportDoubt::Consent);
         }
         let (kind, text) = self.observed.outlier().filter(|_| !is_identifier(name))?;
@@ -232,12 +320,22 @@ impl ImportColumn {
         trait_name(&self.header)
     }
 
+    /// Whether the items of the column's arrays are numbers. Tags are always text.
+    pub(super) fn has_number_items(&self) -> bool {
+        !self.observed.has_text_items && self.as_trait().is_some_and(|(name, _)| name != TAGS)
+    }
+
     /// The chosen or the inferred type of the values.
     #[must_use]
     pub fn kind(&self) -> ImportKind {
         match self.as_trait() {
             Some((_, Some(kind))) => kind,
             Some((name, None)) if name == TAGS => ImportKind::List,
+            Some((name, None)) if self.example().len() == 1 && holds_letters(name) => {
+                Some(self.observed.kind())
+                    .filter(|kind| *kind != ImportKind::Bool)
+                    .unwrap_or(ImportKind::Text)
+            }
             Some((name, None)) if !is_identifier(name) => self.observed.kind(),
             Some(_) | None => ImportKind::Text,
         }
@@ -246,6 +344,9 @@ impl ImportColumn {
 
 /// The role of a column that is named like a trait, but is known to have another meaning.
 pub(super) fn recognize(header: &str, vendor: Option<&Vendor>) -> Option<ImportRole> {
+    if lists(CHANGED_AT_NAMES, &words(header).concat()) {
+        return Some(ImportRole::ChangedAt);
+    }
     let Ok(ImportRole::Trait(name, None)) = role_of(header.trim()) else {
         return None;
     };
@@ -257,7 +358,7 @@ pub(super) fn recognize(header: &str, vendor: Option<&Vendor>) -> Option<ImportR
 pub(super) fn read_header(
     header: &[String],
     recognized: &[Option<ImportRole>],
-    id_idx: usize,
+    id_idx: Option<usize>,
     options: &ImportOptions,
 ) -> Result<Vec<ImportColumn>, String> {
     let is_missing = |name: &&String| header.iter().all(|it| loose(it) != loose(name));
@@ -285,7 +386,7 @@ pub(super) fn read_header(
             role = known.clone();
         }
         // An address that serves as the id is still needed for messages.
-        if idx == id_idx
+        if Some(idx) == id_idx
             && !matches!(&role, ImportRole::Trait(it, _) if it == "email" || it == "phone")
         {
             role = ImportRole::Id;
@@ -328,7 +429,8 @@ pub(super) fn push_column(
 
 /// Whether a list cannot have both columns. Several columns can hold answers or their times.
 pub(super) fn is_repeat(one: &ImportRole, other: &ImportRole) -> bool {
-    one.scope().is_none() && *one != ImportRole::OptedInAt && is_same_target(one, other)
+    let is_time = matches!(one, ImportRole::OptedInAt | ImportRole::ChangedAt);
+    one.scope().is_none() && !is_time && is_same_target(one, other)
 }
 
 pub(super) fn is_same_target(one: &ImportRole, other: &ImportRole) -> bool {
@@ -368,6 +470,7 @@ pub(super) fn role_of(name: &str) -> Result<ImportRole, String> {
     Ok(match name.as_str() {
         "" => ImportRole::Ignored,
         "opted_in_at" => ImportRole::OptedInAt,
+        UPDATED_AT if kind.is_none() => ImportRole::ChangedAt,
         _ => ImportRole::Trait(name, kind),
     })
 }
@@ -392,4 +495,8 @@ fn is_identifier(name: &str) -> bool {
     words(name).last().is_some_and(|word| {
         TEXT_WORDS.contains(&word.as_str()) || TEXT_SUFFIXES.iter().any(|it| word.ends_with(it))
     })
+}
+
+fn holds_letters(name: &str) -> bool {
+    words(name).iter().any(|word| lists(LETTER_WORDS, word))
 }

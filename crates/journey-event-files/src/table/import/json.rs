@@ -133,7 +133,7 @@ impl Nested {
         let by_name = answers::role_of(&self.name(header)).or_else(|| answers::role_of(&path));
         // A field such as `status` or `newsletter` can be about anything.
         let is_idle = |it: &ImportRole| match answers::read(it, text) {
-            Some(answer) => matches!(it, ImportRole::Status(_)) && !answer.is_opt_out(),
+            Some(_) => matches!(it, ImportRole::Status(_)) && !answers::is_message_status(text),
             None => matches!(it, ImportRole::Subscription(_)),
         };
         by_name.filter(|it| !is_idle(it)).or_else(inherited)

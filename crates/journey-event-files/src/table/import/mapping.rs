@@ -5,13 +5,19 @@
 use journey_model::map::{ColumnRef, Delimiter};
 
 use super::ID_COLUMNS;
+use super::answers::lists;
 use super::column::{is_repeat, is_same_target, role_of, trait_name};
-use super::role::ImportRole;
+use super::role::{ImportRole, words};
 use super::values::is_email;
+use crate::table::find_address_column;
 use crate::table::layout::{Layout, Wanted, loose};
 
 /// Names that identify the header of a list without an id column.
-pub(super) const EMAIL_COLUMNS: [&str; 4] = ["email", "e_mail", "email_address", "e_mail_address"];
+const EMAIL_COLUMNS: [&str; 4] = ["email", "e_mail", "email_address", "e_mail_address"];
+/// The words that can stand beside `email` in the name of the customer's main address.
+const MAIN_ADDRESS_WORDS: &str = "account,addr,address,adres,adress,adresse,client,contact,\
+    customer,de,dirección,do,e,email,endereço,id,indirizzo,kontakt,kunde,login,mail,main,member,\
+    person,primary,recipient,subscriber,user,your";
 
 /// How the columns of a list get their roles.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -30,6 +36,23 @@ pub enum ImportMapping {
     },
 }
 
+/// Whether the row that was taken for the header is a customer.
+pub(super) fn is_data(layout: &Layout) -> bool {
+    layout.header.keys().any(|cell| is_email(cell))
+}
+
+/// The position of the customers' email addresses, by the content of the first rows. Beside an id
+/// column, a further address such as `billing_email` must not replace the main one.
+pub(super) fn address_idx(header: &[String], rows: &[Vec<String>], has_id: bool) -> Option<usize> {
+    let is_further = |idx: &usize| {
+        let name = header.get(*idx).map(|name| words(name)).unwrap_or_default();
+        name.iter().any(|word| lists("email,mail", word))
+            && !name.iter().all(|word| lists(MAIN_ADDRESS_WORDS, word))
+    };
+    let idx = find_address_column(header, rows).filter(|idx| *idx < header.len());
+    idx.filter(|idx| !has_id || !is_further(idx))
+}
+
 /// Finds the table in the first text of a file. `header_line` is 0 if it has no header.
 pub(super) fn find_table(text: &str, first_line: u64) -> Layout {
     let find = |column: ColumnRef| {
@@ -41,7 +64,6 @@ pub(super) fn find_table(text: &str, first_line: u64) -> Layout {
         let layout = Layout::of(text, first_line, &wanted);
         (layout.column_idx(&column).is_some(), layout)
     };
-    let is_data = |layout: &Layout| layout.header.keys().any(|it| is_email(it));
     let names = ID_COLUMNS.into_iter().chain(EMAIL_COLUMNS);
     let named = names.map(|name| find(ColumnRef::Name(name.to_owned())));
     // A later match is a value, such as the country code `ID`.
@@ -72,14 +94,10 @@ pub(super) fn guess(
         });
     }
     let email = ImportRole::Trait("email".to_owned(), None);
-    let has_emails = |idx: &usize| {
-        let cells = rows.iter().filter_map(|row| row.get(*idx));
-        2 * cells.filter(|it| is_email(it)).count() >= rows.len().max(1)
-    };
-    let email_idx = roles.iter().position(|it| is_same_target(it, &email));
-    let email_idx = email_idx.or_else(|| (0..header.len()).find(has_emails));
     let position = |name: &str| header.iter().position(|it| loose(it) == loose(name));
     let id_idx = ID_COLUMNS.into_iter().find_map(position);
+    let email_idx = roles.iter().position(|it| is_same_target(it, &email));
+    let email_idx = email_idx.or_else(|| address_idx(header, rows, id_idx.is_some()));
     if let Some(idx) = id_idx {
         roles[idx] = ImportRole::Id;
     }

@@ -1,15 +1,17 @@
 //! Turns the rows of a customer list into events.
 //!
 //! The times of the events make an import safe to repeat, and safe for an old list. Traits and
-//! opt-outs get the time of the list. An opt-in without a time of its own gets the earliest time,
-//! so that every recorded opt-out overrides it.
+//! opt-outs get the time of their row or of the list. An opt-in without a time of its own gets the
+//! earliest time, so that every recorded opt-out overrides it.
 
 mod consent;
+mod notices;
 mod summaries;
+mod times;
 
 use std::collections::BTreeMap;
 
-use journey_expression::{ZONE_TRAITS, shortened};
+use journey_expression::{shortened, zone_of_traits};
 use journey_model::LineProblem;
 use journey_model::map::{DateOrder, DecimalMark, Delimiter, NumberFormat};
 use journey_types::{
@@ -20,29 +22,18 @@ use xxhash_rust::xxh3::xxh3_128;
 
 use super::column::ImportColumn;
 use super::json::Nested;
+use super::standard::StandardTrait;
 use super::values::{self, ImportKind, unguarded};
 use super::vendors::Vendor;
-use super::{ImportMapping, ImportOptions, zones};
+use super::{ImportMapping, ImportOptions};
 use crate::table::layout::Layout;
 use crate::table::row::TOTALS;
 
-/// The `source` of the events.
-const SOURCE: &str = "import_list";
 /// The traits that hold addresses.
 const EMAIL: &str = "email";
 const PHONE: &str = "phone";
-/// Parts of the name of a file in which everyone has probably opted out.
-const OPT_OUT_FILE_NAMES: [&str; 9] = [
-    "blacklist",
-    "blocklist",
-    "bounce",
-    "cleaned",
-    "complain",
-    "donot",
-    "optout",
-    "suppress",
-    "unsub",
-];
+/// The most ids that are returned for one line. A JSON array can have all rows on one line.
+const CUSTOMERS_OF_LINE_MAX: usize = 10;
 
 /// A list whose columns are known.
 #[derive(Debug)]
@@ -56,6 +47,9 @@ pub struct ImportPlan {
     nested: Vec<Nested>,
     /// The roles of [`ImportOptions::constants`], as columns.
     constants: Vec<ImportColumn>,
+    /// The opt-in that the export implies for each row with an opt-in time, as a column.
+    implied_opt_in: Option<ImportColumn>,
+    file_name: String,
     id_idx: usize,
     rows: Vec<(u64, Box<str>)>,
 }
@@ -69,8 +63,10 @@ type Cells<'p> = [(&'p ImportColumn, &'p str)];
 type Addresses = BTreeMap<&'static str, String>;
 
 impl ImportPlan {
-    /// The time of an opt-in whose list does not say when it was given.
+    /// The time of an update whose list does not say when it was made.
     pub const UNDATED: Timestamp = Timestamp::from_unix_ms(1);
+    /// The `source` of the events.
+    pub const SOURCE: &str = "import_list";
 
     pub(super) fn new(
         options: ImportOptions,
@@ -88,7 +84,7 @@ impl ImportPlan {
         };
         while rows.pop_if(|(_, row)| is_blank(row)).is_some() {}
         rows.pop_if(|(_, row)| delimiter.columns(row).is_ok_and(|it| is_total(&it)));
-        rows.retain(|(_, row)| {
+        rows.retain(|(line, row)| {
             // A row that cannot be split stays, and is reported with the others.
             let Ok(cells) = delimiter.columns(row) else {
                 return true;
@@ -96,27 +92,30 @@ impl ImportPlan {
             // Files that were joined repeat their header.
             let is_header = cells
                 .get(id_idx)
-                .is_some_and(|it| it.trim() == columns[id_idx].header);
+                .is_some_and(|it| !it.is_empty() && it.trim() == columns[id_idx].header);
             if is_header || cells.iter().all(|it| it.trim().is_empty()) {
                 return false;
             }
             let cells = with_nested(cells, columns.len(), &nested).unwrap_or_default();
             for (column, cell) in columns.iter_mut().zip(&cells) {
-                column.observed.add(unguarded(cell));
+                column.observe(*line, unguarded(cell), vendor.is_some());
                 consent::count(column, unguarded(cell), vendor);
             }
             true
         });
         for column in &mut columns {
-            column.review_role(vendor.is_some());
+            column.review_role(vendor);
         }
         let has_comma = |it: &ImportColumn| {
             it.kind() == ImportKind::Number && it.observed.mark == Some(DecimalMark::Comma)
         };
         let constants = options.constants.iter();
         let constants = constants.map(|(role, text)| ImportColumn::new(text, role.clone()));
+        let constants: Vec<_> = constants.collect();
         Self {
-            constants: constants.collect(),
+            implied_opt_in: consent::implied_opt_in(vendor, &columns, &constants),
+            file_name: String::new(),
+            constants,
             options,
             delimiter,
             may_group_by_point: layout.suggests_decimal_comma() || columns.iter().any(has_comma),
@@ -128,6 +127,16 @@ impl ImportPlan {
         }
     }
 
+    /// Sets the name of the file, which can show that its rows are not subscribers.
+    #[must_use]
+    pub fn with_file_name(mut self, file_name: &str) -> Self {
+        file_name.clone_into(&mut self.file_name);
+        if self.is_named_like_opt_outs() {
+            self.implied_opt_in = None;
+        }
+        self
+    }
+
     /// The columns, in the order of the file.
     #[must_use]
     pub fn columns(&self) -> &[ImportColumn] {
@@ -137,44 +146,15 @@ impl ImportPlan {
     /// The consent purposes that the columns and the values for all rows name.
     pub fn purposes(&self) -> impl Iterator<Item = &str> {
         let columns = self.columns.iter().chain(&self.constants);
-        columns.filter_map(ImportColumn::purpose)
+        columns
+            .chain(&self.implied_opt_in)
+            .filter_map(ImportColumn::purpose)
     }
 
     /// The name of the tool that has exported the list, if it is recognized.
     #[must_use]
     pub fn vendor(&self) -> Option<&'static str> {
         self.vendor.map(|it| it.name)
-    }
-
-    /// Messages about the list as a whole: its tool, and opt-outs that it may lack.
-    #[must_use]
-    pub fn notices(&self, file: &str) -> Vec<String> {
-        let of_vendor = self.vendor.map(|vendor| {
-            let gap = vendor
-                .gap
-                .map(|it| format!(". Import all opt-outs before you send: {it}"));
-            format!(
-                "{file} is a {} export{}",
-                vendor.name,
-                gap.unwrap_or_default()
-            )
-        });
-        let name = file.rsplit(['/', '\\']).next().unwrap_or(file);
-        let name = name.to_lowercase().replace([' ', '_', '-'], "");
-        let n_opt_outs: usize = self.columns.iter().map(|it| it.answers.n_opt_outs).sum();
-        let is_suspect = OPT_OUT_FILE_NAMES.iter().any(|it| name.contains(it))
-            && n_opt_outs < self.rows.len()
-            && self.constants.iter().all(|it| it.role.scope().is_none());
-        let remedy = self.remedy(
-            "add `--everyone unsubscribed`",
-            "set “Everyone in this file”",
-        );
-        let of_name = is_suspect.then(|| {
-            format!(
-                "{file} is named like a list of opt-outs; if everyone in it has opted out, {remedy}"
-            )
-        });
-        of_vendor.into_iter().chain(of_name).collect()
     }
 
     /// The position of the column with the customer id.
@@ -200,6 +180,24 @@ impl ImportPlan {
             };
             outcomes.into_iter().map(move |it| (*line, it))
         })
+    }
+
+    /// The ids under which the person on a line can be known: the row's id and its addresses.
+    #[must_use]
+    pub fn customers_at(&self, line: u64) -> Vec<CustomerId> {
+        let start = self.rows.partition_point(|(at, _)| *at < line);
+        let rows = self.rows[start..].iter().take(CUSTOMERS_OF_LINE_MAX);
+        let mut customers = Vec::new();
+        for (_, row) in rows.take_while(|(at, _)| *at == line) {
+            let cells = self.delimiter.columns(row).unwrap_or_default();
+            let id = cells.get(self.id_idx).map(|cell| unguarded(cell));
+            customers.extend(id.and_then(|id| self.customer_id(id).ok()));
+            let emails = cells.iter().filter(|cell| values::is_email(cell));
+            customers.extend(emails.filter_map(|email| id_of_email(email)));
+        }
+        customers.dedup();
+        customers.truncate(CUSTOMERS_OF_LINE_MAX);
+        customers
     }
 
     /// Each consent answer is an event of its own, so an invalid trait cannot hide an opt-out.
@@ -238,7 +236,9 @@ impl ImportPlan {
         outcomes.extend(self.read_answers(&customer, &cells, &addresses, is_complete));
         if is_complete {
             let traits = self.traits(&cells, &addresses);
-            outcomes.push(traits.map(|it| self.event(&customer, IDENTIFY, self.options.as_of, it)));
+            outcomes.push(traits.and_then(|traits| {
+                Ok(self.event(&customer, IDENTIFY, self.traits_time(&cells)?, traits))
+            }));
             outcomes.extend(self.read_summaries(&customer, &cells));
         }
         outcomes
@@ -259,7 +259,31 @@ impl ImportPlan {
             let value = value.map(|value| (name.to_owned(), value));
             Some(value.map_err(|reason| problem("bad_trait", column, text, &reason)))
         });
-        traits.collect()
+        let mut traits: BTreeMap<String, Value> = traits.collect::<Result<_, _>>()?;
+        for &(column, text) in cells {
+            let (Some(name), Some(standard)) = (column.second_trait(), &column.standard) else {
+                continue;
+            };
+            // A column with the standard name takes precedence, and then an earlier column.
+            let has_zone = *standard == StandardTrait::Zone && zone_of_traits(&traits).is_some();
+            if let Some(value) = standard.read(text).filter(|_| !has_zone) {
+                traits.entry(name.to_owned()).or_insert(Value::Text(value));
+            }
+        }
+        if self.options.clears_empty {
+            // `cells` has the columns that are not empty, in the same order.
+            let mut filled = cells.iter().map(|(column, _)| *column).peekable();
+            let is_empty = |column: &&ImportColumn| {
+                filled
+                    .next_if(|next| std::ptr::eq(*next, *column))
+                    .is_none()
+            };
+            let empty = self.columns.iter().filter(is_empty);
+            for (name, _) in empty.filter_map(ImportColumn::as_trait) {
+                traits.entry(name.to_owned()).or_insert(Value::Null);
+            }
+        }
+        Ok(traits)
     }
 
     /// The trait and its checked value, if the column holds addresses.
@@ -305,7 +329,12 @@ impl ImportPlan {
             return Err(LineProblem::new("no_customer", message));
         }
         let id = values::read_text(text).and_then(|text| {
-            let id = CustomerId::new(format!("{}{text}", self.options.id_prefix));
+            let prefix = &self.options.id_prefix;
+            let id = if prefix == IdentifierKind::Email.prefix() {
+                CustomerId::new(format!("{prefix}{}", bare_email(text)))
+            } else {
+                CustomerId::new(format!("{prefix}{text}"))
+            };
             id.map_err(|error| error.to_string())
         });
         id.map_err(|reason| problem("bad_id", column, text, &reason))
@@ -314,16 +343,19 @@ impl ImportPlan {
     fn value(&self, column: &ImportColumn, text: &str) -> Result<Value, String> {
         match column.kind() {
             ImportKind::Text => {
-                let is_zone = column
-                    .as_trait()
-                    .is_some_and(|(it, _)| ZONE_TRAITS.contains(&it));
-                let zone = self
-                    .vendor
-                    .filter(|_| is_zone)
-                    .and_then(|_| zones::translate(text));
-                values::read_text(zone.as_deref().unwrap_or(text)).map(Value::text)
+                let standard = column
+                    .standard
+                    .as_ref()
+                    .filter(|_| column.second_trait().is_none());
+                // Conditions may compare a valid locale such as `de_DE` in its own spelling.
+                let is_other =
+                    |known: &String| !known.eq_ignore_ascii_case(&text.replace('_', "-"));
+                let known = standard
+                    .and_then(|standard| standard.read(text))
+                    .filter(is_other);
+                values::read_text(known.as_deref().unwrap_or(text)).map(Value::text)
             }
-            ImportKind::List => Ok(values::read_list(text)),
+            ImportKind::List => Ok(values::read_list(text, column.has_number_items())),
             ImportKind::Json => read_json(text).map_err(|it| format!("it is not valid JSON: {it}")),
             ImportKind::Bool => values::read_bool(text).map(Value::Bool),
             ImportKind::Date => self.date(column, text).map(Value::Text),
@@ -367,7 +399,8 @@ impl ImportPlan {
         }
     }
 
-    /// The id is a hash of the event, so the node recognizes a repeated import as duplicates.
+    /// The id is a hash of the event, so the node recognizes a repeated import as duplicates. For
+    /// traits, it includes the time of the list, because a later list can restore earlier values.
     fn event(
         &self,
         customer: &CustomerId,
@@ -375,17 +408,20 @@ impl ImportPlan {
         occurred_at: Timestamp,
         properties: BTreeMap<String, Value>,
     ) -> CustomerEvent {
-        let text = format!(
-            "{customer} {name} {occurred_at} {}",
-            json_of_map(&properties)
-        );
+        let version = match name {
+            IDENTIFY => self.options.as_of,
+            _ => occurred_at,
+        };
+        let text = format!("{customer} {name} {version} {}", json_of_map(&properties));
         let id = format!("{:032x}", xxh3_128(text.as_bytes()));
         CustomerEvent {
             customer: CustomerKey {
                 workspace: self.options.workspace.clone(),
                 customer: customer.clone(),
             },
-            source: SOURCE.parse().expect("the constant is a valid source"),
+            source: Self::SOURCE
+                .parse()
+                .expect("the constant is a valid source"),
             id: id.parse().expect("hexadecimal digits are a valid id"),
             name: name.parse().expect("the built-in event names are valid"),
             occurred_at,
@@ -402,14 +438,35 @@ fn address_trait(column: &ImportColumn) -> Option<&'static str> {
     [EMAIL, PHONE].into_iter().find(is_it)
 }
 
+/// An email address in lower case, without its display name.
+fn bare_email(text: &str) -> String {
+    let named = text
+        .trim()
+        .strip_suffix('>')
+        .and_then(|rest| rest.rsplit_once('<'));
+    named
+        .map_or(text, |(_, address)| address)
+        .trim()
+        .to_lowercase()
+}
+
 /// An id such as `email:ann@example.org`.
+fn id_of_email(email: &str) -> Option<CustomerId> {
+    CustomerId::new(format!(
+        "{}{}",
+        IdentifierKind::Email.prefix(),
+        bare_email(email)
+    ))
+    .ok()
+}
+
+/// The id of a row's email address, or else of its phone number.
 fn id_of_address(addresses: &Addresses) -> Option<CustomerId> {
-    let email = addresses
-        .get(EMAIL)
-        .map(|it| (IdentifierKind::Email, it.clone()));
-    let phone = || Some((IdentifierKind::Phone, phone::e164(addresses.get(PHONE)?)?));
-    let (kind, address) = email.or_else(phone)?;
-    CustomerId::new(format!("{}{address}", kind.prefix())).ok()
+    if let Some(email) = addresses.get(EMAIL) {
+        return id_of_email(email);
+    }
+    let number = phone::e164(addresses.get(PHONE)?)?;
+    CustomerId::new(format!("{}{number}", IdentifierKind::Phone.prefix())).ok()
 }
 
 fn problem(code: &'static str, column: &ImportColumn, text: &str, reason: &str) -> LineProblem {
@@ -439,7 +496,7 @@ fn with_nested(
     Ok(cells)
 }
 
-/// Whether a row has only a word such as `Total` and numbers.
+/// Whether a row has only a word such as `Total` and numbers, or is the `(3 rows)` of `psql`.
 fn is_total(cells: &[String]) -> bool {
     let mut texts = cells.iter().map(|it| it.trim()).filter(|it| !it.is_empty());
     let label = texts
@@ -448,5 +505,7 @@ fn is_total(cells: &[String]) -> bool {
         .trim_end_matches(':')
         .to_lowercase();
     let is_number = |it: &str| values::number_format(None, false).read(it) != Ok(None);
-    TOTALS.contains(&label.as_str()) && texts.all(is_number)
+    let is_row_count =
+        label.starts_with('(') && [" row)", " rows)"].iter().any(|end| label.ends_with(end));
+    (is_row_count || TOTALS.contains(&label.as_str())) && texts.all(is_number)
 }

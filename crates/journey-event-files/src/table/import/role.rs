@@ -16,12 +16,14 @@ pub enum ImportRole {
     /// An answer from a tool that has no purposes. No opts out of all purposes on the channel. Yes
     /// opts in only if the scope names a purpose.
     Subscription(ImportScope),
-    /// A status with any values, of which only one such as `unsubscribed` opts out.
+    /// A status with any values, of which only a refusal such as `unsubscribed` opts out.
     Status(ImportScope),
     /// A hard bounce: a flag, a date or a reason.
     Bounced(ImportScope),
     /// The time of the row's opt-ins.
     OptedInAt,
+    /// When the row was last changed. It is the time of the row's traits and opt-outs.
+    ChangedAt,
     /// Event summaries, as a JSON list of `name`, `first`, `last` and `count`. With an event name,
     /// all entries count as that event.
     Summaries(Option<String>),
@@ -48,9 +50,12 @@ impl ImportRole {
             | Self::Subscription(scope)
             | Self::Status(scope)
             | Self::Bounced(scope) => Some(scope),
-            Self::Id | Self::Trait(..) | Self::OptedInAt | Self::Summaries(_) | Self::Ignored => {
-                None
-            }
+            Self::Id
+            | Self::Trait(..)
+            | Self::OptedInAt
+            | Self::ChangedAt
+            | Self::Summaries(_)
+            | Self::Ignored => None,
         }
     }
 }

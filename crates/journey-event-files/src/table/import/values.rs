@@ -6,6 +6,7 @@ use journey_expression::TimeValue;
 use journey_model::map::{DateOrder, DecimalMark, NumberFormat, TimeFormat};
 use journey_types::{Timestamp, Value, read_json};
 
+use super::arrays;
 use crate::table::row::is_rounded;
 
 /// A whole number of ten digits is more likely a phone number, a card number or an id.
@@ -86,13 +87,17 @@ impl ImportKind {
     }
 
     fn of(text: &str) -> Self {
+        // PostgreSQL writes `t` and `f`.
         if ["true", "false"]
             .iter()
             .any(|it| it.eq_ignore_ascii_case(text))
+            || matches!(text, "t" | "f")
         {
             Self::Bool
         } else if text.starts_with(['{', '[']) && read_json(text).is_ok() {
             Self::Json
+        } else if arrays::items(text).is_some() {
+            Self::List
         } else if is_date(text) {
             Self::Date
         } else if is_quantity(text) {
@@ -111,6 +116,8 @@ pub(super) struct Observed {
     typed: Option<(ImportKind, usize)>,
     /// The first value without that type, and the number of such values.
     others: Option<(String, usize)>,
+    /// Whether an item of one of PostgreSQL's arrays is not a number.
+    pub(super) has_text_items: bool,
     pub(super) mark: Option<DecimalMark>,
     pub(super) order: Option<DateOrder>,
 }
@@ -122,6 +129,13 @@ impl Observed {
         }
         if self.example.is_empty() {
             text.clone_into(&mut self.example);
+        }
+        // `{}` is both an empty array and an empty JSON object, so the other values decide.
+        if text == "{}" {
+            return;
+        }
+        if let Some(items) = arrays::items(text).filter(|_| !self.has_text_items) {
+            self.has_text_items = items.iter().any(|item| number_item(item).is_none());
         }
         let (n_typed, n_others) = self.counts();
         if n_others <= n_typed.max(TEXTS_ANALYZED_MAX) {
@@ -140,15 +154,19 @@ impl Observed {
 
     /// A column has a type other than text only if all of its values have that type.
     pub(super) fn kind(&self) -> ImportKind {
-        let typed = self.typed.filter(|_| self.others.is_none());
-        typed.map_or(ImportKind::Text, |(kind, _)| kind)
+        match (self.typed, &self.others) {
+            (Some((kind, _)), None) => kind,
+            (None, None) if self.example == "{}" => ImportKind::Json,
+            _ => ImportKind::Text,
+        }
     }
 
     /// The type of most values, with a value that makes the column text. Digits with a leading zero
-    /// are no such outlier, because they show that the column holds codes.
+    /// are no such outlier, because they show that the column holds codes, and so does a letter.
     pub(super) fn outlier(&self) -> Option<(ImportKind, &str)> {
         let ((kind, n_typed), (text, n_others)) = self.typed.zip(self.others.as_ref())?;
-        let is_code = text.bytes().all(|it| it.is_ascii_digit());
+        let is_letter = kind == ImportKind::Bool && text.len() == 1;
+        let is_code = is_letter || text.bytes().all(|it| it.is_ascii_digit());
         (n_typed > *n_others && !is_code).then_some((kind, text.as_str()))
     }
 
@@ -268,8 +286,22 @@ pub(super) fn read_bool(text: &str) -> Result<bool, String> {
     answer.ok_or_else(|| "it is neither yes nor no; write `yes`, `no` or nothing".to_owned())
 }
 
-/// Reads tags: a JSON list, quoted words, or words between commas or semicolons.
-pub(super) fn read_list(text: &str) -> Value {
+/// An item of an array as a number, if it would lose nothing as one.
+fn number_item(item: &str) -> Option<Value> {
+    let number = read_json(item).ok();
+    number.filter(|number| matches!(number, Value::Int(_) | Value::Double(_)) && is_quantity(item))
+}
+
+/// Reads tags: a JSON list, an array of PostgreSQL, quoted words, or words between commas or
+/// semicolons. With `has_numbers`, the items of an array are numbers.
+pub(super) fn read_list(text: &str, has_numbers: bool) -> Value {
+    if let Some(items) = arrays::items(text) {
+        let number = |item: &str| number_item(item).filter(|_| has_numbers);
+        let values = items
+            .into_iter()
+            .map(|item| number(&item).unwrap_or(Value::Text(item)));
+        return Value::List(values.collect());
+    }
     let items = text.strip_circumfix('[', ']');
     let items = items.unwrap_or(text);
     let is_json = items.len() < text.len() || text.starts_with('"');

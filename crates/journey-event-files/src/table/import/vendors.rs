@@ -8,6 +8,7 @@ use super::values::ImportKind;
 /// The purpose of an opt-in from a tool that has no purposes.
 const PURPOSE: &str = "marketing";
 const EMAIL: Option<&str> = Some("email");
+const MAILCHIMP: &str = "Mailchimp";
 
 /// A tool whose export is recognized. Column names are in lower case, with `_` between their words.
 #[derive(Debug)]
@@ -39,7 +40,7 @@ enum Meaning {
 
 static VENDORS: [Vendor; 7] = [
     Vendor {
-        name: "Mailchimp",
+        name: MAILCHIMP,
         markers: &[
             "member_rating",
             "leid euid",
@@ -174,6 +175,16 @@ impl Vendor {
         let has = |name: &str| names.iter().any(|it| it == name);
         let is_marked = |it: &&Self| it.markers.iter().any(|set| set.split(' ').all(has));
         VENDORS.iter().find(is_marked)
+    }
+
+    /// The opt-in of the rows, if the tool exports its subscribers in a file of their own. That
+    /// file has no consent column.
+    pub(super) fn implied_opt_in(&self) -> Option<ImportRole> {
+        let scope = ImportScope {
+            purpose: Some(PURPOSE.to_owned()),
+            channel: EMAIL.map(str::to_owned),
+        };
+        (self.name == MAILCHIMP).then_some(ImportRole::Consent(scope))
     }
 
     /// The role of a column that the table lists. `trait_name` is its name as a trait.

@@ -1,7 +1,10 @@
 //! Translates the time zone names of other tools to IANA names.
 
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
+
 use jiff::tz::TimeZoneDatabase;
-use journey_expression::find_zone;
+use journey_expression::{DEFAULT_ZONE, resolve_zone};
 
 /// The zone names of Ruby on Rails, which Braze exports, that are not the last part of an IANA name.
 const RAILS_ZONES: [(&str, &str); 42] = [
@@ -49,21 +52,33 @@ const RAILS_ZONES: [(&str, &str); 42] = [
     ("West Central Africa", "Africa/Algiers"),
 ];
 
-/// The IANA name for one such as `Eastern Time (US & Canada)`, `Berlin` or HubSpot's
-/// `europe_slash_berlin`. `None` if the name is unknown, or needs no translation.
-pub(super) fn translate(name: &str) -> Option<String> {
-    if find_zone(name).is_some() {
-        return None;
+/// The IANA names by their last part in lower case, such as `new_york`.
+static ZONES_BY_PLACE: LazyLock<BTreeMap<String, String>> = LazyLock::new(|| {
+    let mut zones = BTreeMap::new();
+    let database = TimeZoneDatabase::bundled();
+    for zone in database.available() {
+        let place = zone.as_str().rsplit('/').next().unwrap_or_default();
+        zones
+            .entry(place.to_lowercase())
+            .or_insert_with(|| zone.to_string());
     }
-    if let Some((_, zone)) = RAILS_ZONES.iter().find(|(it, _)| *it == name) {
+    zones
+});
+
+/// A zone that journeys understand: the name itself, or the IANA name for one such as `Berlin`,
+/// `(GMT-05:00) Eastern Time (US & Canada)` or HubSpot's `europe_slash_berlin`.
+pub(super) fn read(name: &str) -> Option<String> {
+    if name == DEFAULT_ZONE || resolve_zone(Some(name), None, None) != DEFAULT_ZONE {
+        return Some(name.to_owned());
+    }
+    let labeled = name.strip_prefix('(').and_then(|rest| rest.split_once(')'));
+    let places = labeled.map_or(name, |(_, places)| places);
+    let name = places.split(',').next()?.trim();
+    let mut of_rails = RAILS_ZONES.iter();
+    if let Some((_, zone)) = of_rails.find(|(known, _)| known.eq_ignore_ascii_case(name)) {
         return Some((*zone).to_owned());
     }
-    let place = name.rsplit("_slash_").next()?;
+    let place = name.rsplit("_slash_").next()?.rsplit('/').next()?;
     let place = place.replace("_hyphen_", "-").replace(' ', "_");
-    let database = TimeZoneDatabase::bundled();
-    let zone = database.available().find(|zone| {
-        let last = zone.as_str().rsplit('/').next();
-        last.is_some_and(|it| it.eq_ignore_ascii_case(&place))
-    });
-    zone.map(|it| it.to_string())
+    ZONES_BY_PLACE.get(&place.to_lowercase()).cloned()
 }

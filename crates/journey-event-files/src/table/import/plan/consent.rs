@@ -24,6 +24,8 @@ fn read(column: &ImportColumn, text: &str, vendor: Option<&Vendor>) -> Option<An
         && defaults.iter().any(|it| it.eq_ignore_ascii_case(text));
     if text.is_empty() || is_default || (column.has_nested_answers && json::is_object(text)) {
         Some(Answer::Silent)
+    } else if column.answers.statuses.opts_out(text) {
+        Some(Answer::OptOut)
     } else {
         answers::read(&column.role, text)
     }
@@ -36,10 +38,31 @@ pub(super) fn count(column: &mut ImportColumn, text: &str, vendor: Option<&Vendo
     }
     let answer = read(column, text, vendor);
     let counts = &mut column.answers;
+    if matches!(column.role, ImportRole::Status(_)) {
+        counts.statuses.add(text);
+    }
     counts.n_cells += 1;
     counts.n_unreadable += usize::from(answer.is_none());
     counts.n_opt_ins += usize::from(answer == Some(Answer::OptIn));
     counts.n_opt_outs += usize::from(answer.is_some_and(Answer::is_opt_out));
+}
+
+/// The opt-in of an export that holds only subscribers. The user's own consent mapping replaces it.
+pub(super) fn implied_opt_in(
+    vendor: Option<&Vendor>,
+    columns: &[ImportColumn],
+    constants: &[ImportColumn],
+) -> Option<ImportColumn> {
+    let vendor = vendor?;
+    let states_consent = |column: &ImportColumn| {
+        let of_vendor = vendor.role_of(&column.header, "");
+        matches!(column.role, ImportRole::Consent(_))
+            || of_vendor.is_some_and(|role| role.scope().is_some())
+    };
+    let is_stated = columns.iter().any(states_consent)
+        || constants.iter().any(|column| column.role.scope().is_some());
+    let role = vendor.implied_opt_in().filter(|_| !is_stated)?;
+    Some(ImportColumn::new("yes", role))
 }
 
 impl ImportPlan {
@@ -52,7 +75,12 @@ impl ImportPlan {
         may_opt_in: bool,
     ) -> Vec<Outcome> {
         let mut outcomes: Vec<Outcome> = Vec::new();
-        for &(column, text) in cells {
+        let is_dated = cells
+            .iter()
+            .any(|(column, _)| column.role == ImportRole::OptedInAt);
+        let implied = self.implied_opt_in.iter().filter(|_| is_dated);
+        let implied = implied.map(|column| (column, column.header.as_str()));
+        for (column, text) in cells.iter().copied().chain(implied) {
             let Some(scope) = column.role.scope() else {
                 continue;
             };
@@ -62,7 +90,12 @@ impl ImportPlan {
             });
             let mut new = Vec::new();
             if answer.is_opt_out() {
-                let events = self.opt_out(customer, &column.role, answer, addresses);
+                // Within a row, an opt-out overrides every opt-in.
+                let opt_in_times = cells
+                    .chunks(1)
+                    .flat_map(|cell| self.opted_in_at(cell, scope));
+                let at = opt_in_times.fold(self.opt_out_time(cells, column, text), Timestamp::max);
+                let events = self.opt_out(customer, &column.role, answer, addresses, at);
                 new.extend(events.into_iter().map(Ok));
             } else if answer == Answer::OptIn && may_opt_in && scope.purpose.is_some() {
                 let opt_in = |at| self.event(customer, "consent", at, properties(scope, true));
@@ -119,6 +152,7 @@ impl ImportPlan {
         role: &ImportRole,
         answer: Answer,
         addresses: &Addresses,
+        at: Timestamp,
     ) -> Vec<CustomerEvent> {
         let mut scope = role
             .scope()
@@ -140,7 +174,7 @@ impl ImportPlan {
             customer
                 .as_str()
                 .split_once(':')
-                .is_none_or(|(_, id)| id != *it)
+                .is_none_or(|(_, id)| !id.eq_ignore_ascii_case(it))
         };
         opt_out.extend(address.filter(is_new).map(|it| field("address", it)));
         let name = if matches!(role, ImportRole::Consent(_)) {
@@ -153,11 +187,10 @@ impl ImportPlan {
             Answer::Complaint => Some("message_complained"),
             Answer::Silent | Answer::OptIn | Answer::OptOut => None,
         };
-        let at = self.options.as_of;
         let mut events = vec![self.event(customer, name, at, opt_out)];
         events.extend(report.zip(address).map(|(name, address)| {
             let properties = [field("address", address), field("channel", channel)];
-            self.event(customer, name, at, properties.into())
+            self.event(customer, name, self.options.as_of, properties.into())
         }));
         events
     }
