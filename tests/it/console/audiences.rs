@@ -142,6 +142,40 @@ async fn import_an_export_and_suppressions(tab: &Tab<'_>, world: &World) -> anyh
 }
 
 #[tokio::test]
+async fn an_import_hides_an_erased_customer_and_starts_journeys_on_request() -> anyhow::Result<()> {
+    let Some(browser) = Browser::start() else {
+        return Ok(());
+    };
+    let journey = "journey: hello\nentry: [ { event: identify } ]\nsteps: { rest: { delay: 1d } }";
+    let world = World::with_journeys(journey).await?;
+    accept(&world.client, event("ann", "1", "signed_up")).await?;
+    let list = world.file("list.csv", "id,name\nann,Annabel\nben,Benedict\n")?;
+    let tab = open(&browser, &world).await?;
+    tab.click("Customers").await?;
+    tab.click("Import").await?;
+    tab.upload("CSV file", list.as_ref()).await?;
+    tab.click("Upload").await?;
+    tab.wait_for_text("Annabel").await?;
+    world.ctl.json(&["customer", "erase", "ann", "--yes"])?;
+
+    tab.click("More options").await?;
+    tab.click("Start journeys").await?;
+    tab.click("Review import").await?;
+    tab.wait_for_text("Benedict").await?;
+    assert!(!tab.text("main").await?.contains("Annabel"));
+    tab.click("Change mapping").await?;
+    tab.wait_for_text("Identify customers by").await?;
+    assert!(!tab.text("main").await?.contains("Annabel"));
+
+    tab.click("Review import").await?;
+    tab.click("Start import").await?;
+    tab.wait_for_text("1 of 2 rows imported").await?;
+    let listed = world.ctl.run(&["customer", "list", "--journey", "hello"])?;
+    assert!(listed.stdout.contains("ben"), "{listed:?}");
+    Ok(())
+}
+
+#[tokio::test]
 async fn build_a_segment() -> anyhow::Result<()> {
     let Some(browser) = Browser::start() else {
         return Ok(());

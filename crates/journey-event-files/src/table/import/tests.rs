@@ -1,6 +1,8 @@
 //! Customer lists as people export them, and the events that they become.
 
 mod exports;
+mod ordinary_files;
+mod row_times;
 
 use journey_types::{Timestamp, Value};
 
@@ -205,7 +207,7 @@ fn a_bad_row_is_reported_and_an_invalid_trait_keeps_the_opt_out() {
 #[test]
 fn options_choose_the_id_and_rename_columns() {
     let list = "Email,Accepts Marketing,Notes\na@x.example,no,rude";
-    let error = plan(list, options()).unwrap_err();
+    let error = plan("Name,Notes\nAnn,rude", options()).unwrap_err();
     assert!(error.contains("--id-column"), "{error}");
     let mut chosen = ImportOptions {
         id_column: Some("email".to_owned()),

@@ -3,7 +3,7 @@
 use journey_types::phone::Country;
 use journey_types::{Timestamp, Value};
 
-use super::super::{ImportMapping, ImportOptions, ImportPlan, ImportTable};
+use super::super::{ImportDoubt, ImportMapping, ImportOptions, ImportPlan, ImportTable};
 use super::{column, options, plan, read, read_with};
 
 /// The answers and the problems of a list, such as `ann unsubscribed email` or `3: bad_consent`.
@@ -132,10 +132,82 @@ fn an_opt_out_counts_in_any_spelling() {
         ("unsubscribe_url", "https://x.example/a", "yes", ""),
         ("newsletter", "weekly", "daily", ""),
         ("payment_status", "bounced", "denied", ""),
+        ("email_disabled", "true", "false", "a unsubscribed email"),
+        ("emails_enabled", "f", "t", "a unsubscribed email"),
+        ("no_marketing", "1", "0", "a unsubscribed"),
+        ("Désabonné", "oui", "non", "a unsubscribed"),
+        (
+            "email_status",
+            "gone",
+            "active",
+            "2: bad_consent, a unsubscribed email",
+        ),
+        ("WhatsApp No", "+4917155501", "+4917155502", ""),
+        ("disabled", "true", "false", ""),
     ] {
         let text = format!("id,{header}\na,{yes}\nb,{no}");
         assert_eq!(answers(&text), expected, "{header}");
     }
+}
+
+#[test]
+fn a_general_status_opts_out_only_by_a_refusal() {
+    let of = |statuses: &str| {
+        let rows = statuses
+            .split(',')
+            .map(|status| format!("{status},{status}"));
+        let list = format!("id,status\n{}", rows.collect::<Vec<_>>().join("\n"));
+        let plan = plan(&list, options()).unwrap();
+        (answers_of(&plan), plan.columns()[1].doubt())
+    };
+    let expected = "pending unsubscribed, junk unsubscribed, undeliverable unsubscribed email";
+    assert_eq!(
+        of("trial,pending,junk,undeliverable,cancelled,gold"),
+        (expected.to_owned(), None)
+    );
+    let expected = "cancelled unsubscribed, complained unsubscribed";
+    assert_eq!(
+        of("active,cancelled,complained"),
+        (expected.to_owned(), None)
+    );
+    let doubt = ImportDoubt::Status("cancelled".to_owned());
+    assert_eq!(of("active,cancelled"), (String::new(), Some(doubt)));
+    assert_eq!(
+        answers("id,last_order\nann,\"{\"\"status\"\":\"\"pending\"\"}\""),
+        ""
+    );
+}
+
+#[test]
+fn an_unknown_column_that_may_hold_refusals_gets_a_warning() {
+    for list in ["id,bounced_twice\nann,yes", "id,email_status\nann,gone"] {
+        let plan = plan(list, options()).unwrap();
+        assert_eq!(
+            plan.columns()[1].doubt(),
+            Some(ImportDoubt::Consent),
+            "{list}"
+        );
+    }
+}
+
+#[test]
+fn mailchimp_subscribers_opt_in_unless_the_file_or_the_user_says_otherwise() {
+    let list = "Email Address,MEMBER_RATING,CONFIRM_TIME\na@x.example,2,2025-03-01 10:00:00";
+    let opt_in = r#"email:a@x.example consent 2025-03-01 {"channel":"email","granted":true,"purpose":"marketing"}"#;
+    assert_eq!(read(list)[0], opt_in);
+    let named = plan(list, options())
+        .unwrap()
+        .with_file_name("nonsubscribed_members_export.csv");
+    assert_eq!(answers_of(&named), "");
+    let mut chosen = options();
+    chosen.add_answer("consent.news.email").unwrap();
+    assert_eq!(
+        answers_of(&plan(list, chosen).unwrap()),
+        "email:a@x.example yes news email"
+    );
+    let undated = plan("Email Address,MEMBER_RATING\na@x.example,2", options()).unwrap();
+    assert_eq!(answers_of(&undated), "");
+    assert!(undated.notices()[1].contains("nobody opts in"));
 }
 
 #[test]
@@ -163,7 +235,12 @@ fn an_opt_out_names_its_address_and_a_recognized_column_stays_a_trait() {
 #[test]
 fn options_cover_a_whole_file_and_map_a_topic() {
     let list = "id\nann";
-    let notices = |options| plan(list, options).unwrap().notices("x/Unsubscribed.csv");
+    let notices = |options| {
+        plan(list, options)
+            .unwrap()
+            .with_file_name("x/Unsubscribed.csv")
+            .notices()
+    };
     assert!(notices(options())[0].contains("--everyone unsubscribed"));
     let mut everyone = options();
     everyone.add_answer("unsubscribed.all.sms").unwrap();
