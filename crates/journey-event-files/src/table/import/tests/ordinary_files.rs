@@ -58,6 +58,7 @@ fn any_column_with_a_language_or_a_zone_sets_it() {
             r#"{"locale":"en-GB","ui_lang":"English (GB)"}"#,
         ),
         ("locale", "French", r#"{"locale":"fr"}"#),
+        ("zone", "West", r#"{"zone":"West"}"#),
         ("locale", "de_CH", r#"{"locale":"de_CH"}"#),
         ("lang;locale", "fr;de", r#"{"lang":"fr","locale":"de"}"#),
         ("course_language", "de", r#"{"course_language":"de"}"#),
