@@ -14,6 +14,8 @@
 //!       ◄─────────── Return ─────────  the share, and its instances in their current state
 //! ```
 //!
+//! An `email:` profile also joins the customer who has its address: see `merge::by_address`.
+//!
 //! Other areas may call this function of a turn: `shred`.
 
 mod attribution;
@@ -35,3 +37,4 @@ pub use self::state::{
 pub(crate) use self::attribution::attribute;
 pub(crate) use self::erasure::shred;
 pub(crate) use self::merge::backfill::backfill_summaries;
+pub(crate) use self::merge::{by_address, unproved};

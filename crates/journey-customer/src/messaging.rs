@@ -2,7 +2,7 @@
 //!
 //! Other areas may call these functions of a turn: `call`, `cancel_work`,
 //! `catch_up_global_holdout`, `dissolve_digests`, `emit_scoring_call`, `exit_completed`,
-//! `match_receipt`, `reconsider_deferred`, `reconsider_excluded`, `recount_global_holdout`,
+//! `joining_address`, `joining_address_id`, `is_identity_pending`, `match_receipt`, `reconsider_deferred`, `reconsider_excluded`, `recount_global_holdout`,
 //! `remove_addresses`, `request_message`, `resume_wait`, `select_ended_senders`, `sync_addresses`,
 //! `task`, `track`, `withdraw_all`, `withdraw_deleted`, `withdraw_ineligible`, `withdraw_launched`,
 //! `withdraw_since`.
@@ -62,7 +62,7 @@ pub use self::transactional::SendRequest;
 pub use self::transactional::envelope::{AttachmentInfo, Envelope, NamedRecipient};
 
 // For the kernel and the areas above this one.
-pub(crate) use self::address::record;
+pub(crate) use self::address::{owner, proof, record};
 pub(crate) use self::arbiter::{claimed_address, reach};
 #[cfg(test)]
 pub(crate) use self::contact::DEVICES_MAX;

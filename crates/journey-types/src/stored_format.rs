@@ -51,6 +51,8 @@ impl StoredFormat {
     /// From this format on, a merge and a paused turn store the age of an old event that caused
     /// them.
     pub const OLD_EVENT_AGE: Self = Self(6);
+    /// From this format on, an `email:` profile joins the customer who has its address.
+    pub const ADDRESS_JOINS: Self = Self(6);
 
     /// The format of that number.
     #[must_use]

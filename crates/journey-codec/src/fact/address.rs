@@ -64,6 +64,9 @@ message! { AddressBook as "AddressBook" {
     3 => replacements,
     30 => watched,
     31 => unwatched,
+    32 => from_browser,
+    33 => proved,
+    34 => may_rejoin,
 }}
 
 message! { AddressLookup as "AddressLookup" {
@@ -86,6 +89,8 @@ message! { AddressRecord as "AddressRecord" {
     260 => keywords,
     261 => claims,
     330 => chunk,
+    4 => joins_holders,
+    5 => erased_at,
 }}
 
 message! { Holder as "Holder" {
@@ -126,6 +131,7 @@ kinds! { AddressChange as "AddressChange" {
         2 => Release,
         3 => Erase,
         7 => Expire,
+        9 => EraseOwner,
         30 => Watch,
     }
     newtypes {
@@ -159,4 +165,6 @@ message! { AddressStatus as "AddressStatus" {
     2 => workspace,
     3 => acknowledges,
     4 => lookup,
+    5 => same_person,
+    6 => erased_at,
 }}

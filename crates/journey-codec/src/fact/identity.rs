@@ -121,6 +121,7 @@ message! { Link as "Link" {
     3 => since,
     4 => login_at,
     5 => is_leaving,
+    6 => is_by_address,
 }}
 
 message! { Erasure as "Erasure" {
@@ -200,6 +201,7 @@ message! { Member as "Member" {
     4 => has_past,
     5 => is_former,
     6 => share,
+    7 => unproved_address,
 }}
 
 message! { AwaitedMerge as "AwaitedMerge" {
@@ -261,6 +263,7 @@ kinds! { RelayBody as "RelayBody" {
         8 => Split,
         11 => Erase,
         13 => Readmit,
+        22 => FindOwner,
     }
     newtypes {
         1 => Join,
@@ -280,6 +283,7 @@ kinds! { RelayBody as "RelayBody" {
             3 => link,
             4 => transfer,
             5 => old_age,
+            6 => address,
         },
         4 => Event as "ForwardedEvent" {
             1 => event,
@@ -323,6 +327,10 @@ kinds! { RelayBody as "RelayBody" {
             1 => link,
             2 => opt_outs,
         },
+        21 => Detach as "Detach" {
+            1 => link,
+            2 => may_rejoin,
+        },
     }
 }}
 
@@ -333,4 +341,5 @@ message! { Join as "Join" {
     4 => is_asked,
     5 => size_bytes,
     6 => old_age,
+    7 => address,
 }}

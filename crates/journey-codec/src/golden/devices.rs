@@ -42,6 +42,8 @@ pub(super) fn facts() -> Vec<FactBody> {
         keywords: Vec::new(),
         claims: Vec::new(),
         chunk: None,
+        joins_holders: false,
+        erased_at: None,
         restrictions: Restrictions {
             registered_at: Some(at(5)),
             ..Restrictions::default()

@@ -56,6 +56,7 @@ fn merges() -> Merges {
         has_past: true,
         is_former: true,
         share: Some(share()),
+        unproved_address: None,
     };
     let awaited = AwaitedMerge {
         until: at(2),
@@ -113,6 +114,7 @@ fn bodies() -> [RelayBody; 17] {
             is_asked: true,
             size_bytes: 9,
             old_age: None,
+            address: None,
         }),
         RelayBody::Declined {
             named: id("a"),
@@ -124,6 +126,7 @@ fn bodies() -> [RelayBody; 17] {
             link: NUMBER,
             transfer: Some(Box::new(transfer(holdings()))),
             old_age: None,
+            address: None,
         },
         RelayBody::Event {
             depth: 0,
@@ -191,6 +194,7 @@ fn identity() -> Identity {
             since: at(1),
             login_at: at(2),
             is_leaving: true,
+            is_by_address: false,
         }),
         merges: merges(),
         speaker: Some(id("a")),

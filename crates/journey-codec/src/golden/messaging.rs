@@ -69,8 +69,7 @@ fn addresses() -> Addresses {
             current: BTreeMap::from([(ADDRESS, lookup())]),
             former: vec![AddressId::new([8; 10])],
             replacements: Vec::new(),
-            watched: BTreeMap::new(),
-            unwatched: Vec::new(),
+            ..AddressBook::default()
         },
         record: Some(Box::new(AddressRecord {
             workspace: id("shop"),
@@ -79,6 +78,8 @@ fn addresses() -> Addresses {
             keywords: Vec::new(),
             claims: Vec::new(),
             chunk: None,
+            joins_holders: false,
+            erased_at: None,
         })),
         holders: BTreeMap::from([(id("ann"), Holder { released_at })]),
     }
@@ -295,6 +296,8 @@ fn relay_messages() -> Vec<RelayMessage> {
         workspace: id("shop"),
         acknowledges: Sequence::new(4),
         lookup: lookup(),
+        same_person: Vec::new(),
+        erased_at: None,
     }));
     let bodies = requests.into_iter().chain([status]);
     bodies

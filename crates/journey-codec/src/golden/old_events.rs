@@ -49,6 +49,7 @@ fn a_join_and_a_merge_keep_the_age() {
         login_at: None,
         is_asked: false,
         size_bytes: 0,
+        address: None,
         old_age: Some(AGE),
     });
     let merge = RelayBody::Merge {
@@ -56,6 +57,7 @@ fn a_join_and_a_merge_keep_the_age() {
         via: id("b"),
         link: Sequence::new(1),
         transfer: None,
+        address: None,
         old_age: Some(AGE),
     };
     for body in [join, merge] {

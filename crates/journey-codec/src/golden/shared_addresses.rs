@@ -40,5 +40,7 @@ fn claims_and_replacements_are_read_through_the_generated_code() {
         keywords: Vec::new(),
         claims: vec![claim],
         chunk: None,
+        joins_holders: false,
+        erased_at: None,
     });
 }

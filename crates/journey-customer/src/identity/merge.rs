@@ -3,6 +3,7 @@
 
 mod assignments;
 pub(crate) mod backfill;
+pub(crate) mod by_address;
 mod duplicates;
 pub(crate) mod holdings;
 mod join;
@@ -11,3 +12,4 @@ mod renumber;
 pub(crate) mod share;
 mod transfer;
 mod unite;
+pub(crate) mod unproved;

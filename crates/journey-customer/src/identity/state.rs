@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use journey_types::{
-    AggregateId, CatalogRevision, CustomerEvent, CustomerId, DefinitionVersion, JourneyId,
-    Sequence, Timestamp,
+    AddressId, AggregateId, CatalogRevision, CustomerEvent, CustomerId, DefinitionVersion,
+    JourneyId, Sequence, Timestamp,
 };
 
 use super::merge::share::Share;
@@ -66,6 +66,8 @@ pub struct Link {
     pub login_at: Timestamp,
     /// Whether a split is in progress: the identifier is a customer again and awaits its data.
     pub is_leaving: bool,
+    /// Whether only a common address made the link. Since stored format 6.
+    pub is_by_address: bool,
 }
 
 /// The identifiers that are merged into a person.
@@ -110,6 +112,9 @@ pub struct Member {
     pub is_former: bool,
     /// The data that a split returns to the member.
     pub share: Option<Arc<Share>>,
+    /// The address by which the member joined, until the person proves it. The member keeps its
+    /// share meanwhile. Since stored format 6.
+    pub unproved_address: Option<AddressId>,
 }
 
 /// The events buffered for instances that are in transit in a merge.

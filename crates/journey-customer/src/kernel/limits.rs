@@ -159,6 +159,10 @@ pub const SHARE_KEPT_FOR: TimeSpan = TimeSpan::from_days(31);
 /// partition stays without a leader.
 pub const MERGE_AWAITED_FOR: TimeSpan = TimeSpan::from_hours(1);
 
+/// How long an `email:` profile holds its events for the customer whom it has asked to join. It
+/// outlasts an election. Afterwards, the profile processes them itself.
+pub const ADDRESS_JOIN_AWAITED_FOR: TimeSpan = TimeSpan::from_secs(60);
+
 /// Maximum total size of the events buffered for pending merges: hundreds of typical events, and an
 /// eighth of the state size limit. Further events are not buffered.
 pub const MISSED_EVENTS_SIZE_BYTES_MAX: usize = 128 * 1024;

@@ -24,7 +24,7 @@ enum Phase {
 }
 
 /// The phases of a turn, in order.
-const PHASES: [Phase; 25] = [
+const PHASES: [Phase; 26] = [
     // First, because it reads the stamp of the last turn, which the first fact overwrites.
     CatchUp(|turn, _| turn.sync_schedules()),
     // Before new conditions read these aggregates, and before a message evicts an older status.
@@ -68,6 +68,8 @@ const PHASES: [Phase; 25] = [
     Closing(|turn| turn.drop_expired_savepoints()),
     // After the last change of a trait or a device.
     Closing(|turn| turn.sync_changed_addresses()),
+    // After the address book, which shows a proved or a changed address.
+    Closing(crate::identity::unproved::review),
     // After the address book, whose addresses need no watch, and after the last fallback.
     Closing(|turn| turn.sync_watched()),
     // After the last event, merge or split, which change the purchase history.

@@ -11,11 +11,14 @@
 //!      ◄─── AddressStatus (push) ──────   another customer or an operator changed a restriction
 //! ```
 //!
-//! The record also decides which of its customers sends a broadcast: see [`SendClaim`].
+//! The record also decides which of its customers sends a broadcast (see [`SendClaim`]), and which
+//! of them are one person (see `owner`).
 
 mod book;
 pub(crate) mod fact;
 mod normalize;
+pub(crate) mod owner;
+pub(crate) mod proof;
 pub(crate) mod record;
 mod request;
 
@@ -59,6 +62,14 @@ pub struct AddressBook {
     /// The records that were watched, oldest first. Reports about them count, and an erasure must
     /// reach them.
     pub unwatched: Vec<AddressId>,
+    /// The email address that only a browser key has set. It joins no profile. Since stored
+    /// format 6, like the next two fields.
+    pub from_browser: Option<AddressId>,
+    /// The email address that the customer has last proved to own.
+    pub proved: Option<AddressId>,
+    /// Whether the last split only followed a change of address. After any other split, the
+    /// identifier does not join the same customer by an address again.
+    pub may_rejoin: bool,
 }
 
 impl AddressBook {
@@ -120,6 +131,11 @@ pub struct AddressRecord {
     pub claims: Vec<SendClaim>,
     /// The bytes of a record that stores a chunk of a file instead of an address.
     pub chunk: Option<FileChunk>,
+    /// Whether the record introduces its holders to each other. The first registration in stored
+    /// format 6 sets it, so that older pairs wait for an operator.
+    pub joins_holders: bool,
+    /// When the last owner of the address was erased. Since stored format 6.
+    pub erased_at: Option<Timestamp>,
 }
 
 impl AddressRecord {
@@ -189,6 +205,9 @@ impl Empty for Addresses {
             replacements: Vec::new(),
             watched: BTreeMap::new(),
             unwatched: Vec::new(),
+            from_browser: None,
+            proved: None,
+            may_rejoin: false,
         },
         record: None,
         holders: BTreeMap::new(),
@@ -202,7 +221,8 @@ impl Measure for AddressBook {
         let n_ids = 2 * (self.current.len() + self.watched.len())
             + self.former.len()
             + self.unwatched.len()
-            + self.replacements.len();
+            + self.replacements.len()
+            + self.from_browser.iter().chain(&self.proved).count();
         current.sum::<usize>() + n_ids * ADDRESS_ID_SIZE_BYTES
     }
 }

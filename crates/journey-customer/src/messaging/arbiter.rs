@@ -120,6 +120,8 @@ pub(crate) enum Reason {
     BetterHour,
     /// A split has not yet returned the customer's consent and addresses.
     SplitPending,
+    /// Another profile with the customer's address may still bring the consent.
+    IdentityPending,
     /// An item of a rendered digest may not leave any more.
     DigestChanged,
     /// The journey or the instance is paused, or the customer has paused messages.
@@ -188,6 +190,7 @@ impl Reason {
             Self::AlreadySent => "already_sent".to_owned(),
             Self::BetterHour => "better_hour".to_owned(),
             Self::SplitPending => "split_pending".to_owned(),
+            Self::IdentityPending => "identity_pending".to_owned(),
             Self::Struggle(words) => format!("{STRUGGLE}{words}"),
             Self::Exclusive(group) => format!("exclusive: {group}"),
             Self::DeferredTooLong(held_by) => {
@@ -275,6 +278,12 @@ pub(super) fn rule(turn: &Turn<'_>, intent: &Intent<'_>) -> Ruling {
                     ruling
                 };
             }
+            Verdict::Refuse(Reason::NoConsent) if waits_for_join(turn, intent) => {
+                return Ruling::Defer {
+                    until: turn.stamp.plus(HOLD_RECHECK_MIN),
+                    reason: Reason::IdentityPending,
+                };
+            }
             Verdict::Refuse(reason) => return Ruling::Refuse(reason),
         }
     }
@@ -307,6 +316,14 @@ fn waits_for_split(turn: &Turn<'_>, intent: &Intent<'_>) -> bool {
     turn.state().awaits_split()
         && intent.holds_its_instance()
         && intent.channels().iter().any(is_blocked)
+}
+
+/// Whether the customer has made no choice, but a subscriber with the same address may have. The
+/// reply of the address record, or the join, resubmits the deferred messages.
+fn waits_for_join(turn: &Turn<'_>, intent: &Intent<'_>) -> bool {
+    intent.holds_its_instance()
+        && turn.state().contact.consents.is_empty()
+        && super::owner::is_identity_pending(turn)
 }
 
 /// A fallback or a transactional message has no instance that could wait for a cap, so it is

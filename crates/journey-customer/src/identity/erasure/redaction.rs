@@ -315,7 +315,10 @@ impl RelayMessage {
             | RelayBody::Unlink { member: id, .. }
             | RelayBody::Settle { emitter: id, .. }
             | RelayBody::Leave(id) => vec![id],
+            RelayBody::FromAddress(status) => status.same_person.iter().collect(),
             RelayBody::Split
+            | RelayBody::Detach { .. }
+            | RelayBody::FindOwner
             | RelayBody::Return(_)
             | RelayBody::Erase
             | RelayBody::Forget { .. }
@@ -324,14 +327,13 @@ impl RelayMessage {
             | RelayBody::Readmit
             | RelayBody::Import { .. }
             | RelayBody::ToAddress(_)
-            | RelayBody::FromAddress(_)
             | RelayBody::Delivered { .. } => Vec::new(),
         };
         about.into_iter().chain([&self.to])
     }
 
     /// The subjects, plus the identifiers in the message's holdings.
-    pub(super) fn identifiers(&self) -> impl Iterator<Item = &CustomerId> {
+    pub(crate) fn identifiers(&self) -> impl Iterator<Item = &CustomerId> {
         let carried = self.body.holdings().into_iter();
         (self.subjects()).chain(carried.flat_map(|it| it.merges.identifiers()))
     }

@@ -420,7 +420,8 @@ impl Merges {
     /// Members whose shares are no longer needed for a split.
     fn settled(&self, now: Timestamp) -> impl Iterator<Item = &CustomerId> {
         let is_settled = move |it: &Member| {
-            it.share.is_some() && (it.is_former || it.since.plus(SHARE_KEPT_FOR) < now)
+            let is_final = it.unproved_address.is_none() && it.since.plus(SHARE_KEPT_FOR) < now;
+            it.share.is_some() && (it.is_former || is_final)
         };
         self.members
             .iter()

@@ -5,18 +5,48 @@ use std::sync::Arc;
 
 use journey_types::limits::CUSTOMER_STATE_SIZE_BYTES_MAX;
 use journey_types::{
-    CustomerEvent, CustomerId, IdentifierKind, JOINING_EVENTS, LOGIN, PLACEHOLDER_ID, Sequence,
-    Timestamp, Value,
+    AddressId, CustomerEvent, CustomerId, IdentifierKind, JOINING_EVENTS, LOGIN, PLACEHOLDER_ID,
+    Sequence, Timestamp, Value,
 };
 
+use super::by_address;
 use super::holdings::Holdings;
 use crate::identity::fact::{IdentityChange, IdentityFact};
 use crate::identity::state::Link;
 use crate::kernel::limits::{MEMBERS_MAX, MERGE_AWAITED_FOR, MISSED_EVENTS_SIZE_BYTES_MAX};
 use crate::kernel::{Join, Measure, Rejection, RelayBody, Transfer, Turn};
+use crate::messaging::Address;
 
 const ERASED: &str = "the other identifier was erased";
 const PLACEHOLDER: &str = "one of the identifiers is a placeholder for a missing id";
+
+/// The reason for a join.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum JoinCause {
+    /// An event of a verified source names both identifiers.
+    Event,
+    /// The API requested the merge.
+    Request,
+    /// Both identifiers have this address.
+    Address(AddressId),
+}
+
+impl JoinCause {
+    const fn of(join: &Join) -> Self {
+        match join.address {
+            Some(address) => Self::Address(address),
+            None if join.is_asked => Self::Request,
+            None => Self::Event,
+        }
+    }
+
+    const fn address(self) -> Option<AddressId> {
+        match self {
+            Self::Address(address) => Some(address),
+            Self::Event | Self::Request => None,
+        }
+    }
+}
 
 impl Turn<'_> {
     /// Joins an e-mail address or a phone number in another spelling to its normalized identifier.
@@ -49,6 +79,7 @@ impl Turn<'_> {
             is_asked: false,
             size_bytes: self.state.bounded_size_bytes() as u64,
             old_age: self.journeys.arrival.age_to_store(self.context),
+            address: None,
         };
         self.send(&normalized, RelayBody::Join(join));
         Ok(is_forwarded)
@@ -88,7 +119,7 @@ impl Turn<'_> {
             self.ensure_capacity()?;
             let login_at = Some(event.occurred_at.min(self.stamp));
             if other.is_weaker_than(own) {
-                self.request_merge(&other, own, login_at, false);
+                self.request_merge(&other, own, login_at, JoinCause::Event);
             } else {
                 let join = Join {
                     named: own.clone(),
@@ -97,6 +128,7 @@ impl Turn<'_> {
                     is_asked: false,
                     size_bytes: 0,
                     old_age: self.journeys.arrival.age_to_store(self.context),
+                    address: None,
                 };
                 self.send(own, RelayBody::Join(join));
             }
@@ -109,12 +141,12 @@ impl Turn<'_> {
         self.record_change(IdentityChange::NotMerged, &reason);
     }
 
-    fn request_merge(
+    pub(super) fn request_merge(
         &mut self,
         named: &CustomerId,
         with: &CustomerId,
         login_at: Option<Timestamp>,
-        is_asked: bool,
+        cause: JoinCause,
     ) {
         let members = &self.state.identity.merges.members;
         if members.len() >= MEMBERS_MAX && !members.contains_key(named) {
@@ -135,14 +167,15 @@ impl Turn<'_> {
             named: named.clone(),
             with: with.clone(),
             login_at,
-            is_asked,
+            is_asked: cause == JoinCause::Request,
             size_bytes,
             old_age: self.journeys.arrival.age_to_store(self.context),
+            address: cause.address(),
         };
         self.send(named, RelayBody::Join(join));
     }
 
-    fn is_known_as(&self, identifier: &CustomerId) -> bool {
+    pub(super) fn is_known_as(&self, identifier: &CustomerId) -> bool {
         let member = self.state.identity.merges.members.get(identifier);
         *identifier == self.state.key.customer || member.is_some_and(|it| !it.is_former)
     }
@@ -180,20 +213,27 @@ impl Turn<'_> {
             .all(|id| id.kind() == IdentifierKind::Customer);
         // While a split is possible, much of a person's data is duplicated in shares.
         let size_bytes = 2 * (self.state.bounded_size_bytes() as u64 + join.size_bytes);
-        if are_customers && !join.is_asked {
+        if let Err(reason) = by_address::check_join(self, join) {
+            self.decline(join, reason);
+        } else if are_customers && !join.is_asked {
             self.decline(join, "the other identifier belongs to another customer id");
         } else if !join.is_asked && (own.is_placeholder() || join.with.is_placeholder()) {
             // The join has followed a link to a placeholder.
             self.decline(join, PLACEHOLDER);
         } else if join.with.is_weaker_than(own) {
-            self.request_merge(&join.with, own, None, join.is_asked);
+            self.request_merge(&join.with, own, None, JoinCause::of(join));
         } else if size_bytes > CUSTOMER_STATE_SIZE_BYTES_MAX as u64 {
             self.decline(
                 join,
                 "the merged data would exceed half of the 1 MiB limit per customer",
             );
         } else {
-            let transfer = self.take_holdings();
+            let is_blank = join.address.is_some() && by_address::is_blank(&self.state);
+            let mut transfer = self.take_holdings();
+            if is_blank {
+                // The person has never been in the segments of an empty profile.
+                transfer.met.clear();
+            }
             self.link_to(join, Some(transfer));
         }
     }
@@ -222,6 +262,9 @@ impl Turn<'_> {
 
     fn link_to(&mut self, join: &Join, transfer: Option<Box<Transfer>>) {
         let link = self.state.last_sequence.next();
+        // Two spellings of one address need no proof.
+        let spellings = [&self.state.key.customer, &join.with].map(Address::of_identifier);
+        let address = join.address.filter(|_| spellings[0] != spellings[1]);
         self.record(IdentityFact::LinkSet {
             link: Some(Link {
                 to: join.with.clone(),
@@ -229,6 +272,7 @@ impl Turn<'_> {
                 since: self.stamp,
                 login_at: join.login_at.unwrap_or(self.stamp),
                 is_leaving: false,
+                is_by_address: join.address.is_some(),
             }),
         });
         let (member, via) = (self.state.key.customer.clone(), join.with.clone());
@@ -240,6 +284,7 @@ impl Turn<'_> {
                 link,
                 transfer,
                 old_age: self.journeys.arrival.age_to_store(self.context),
+                address,
             },
         );
     }
@@ -259,6 +304,7 @@ impl Turn<'_> {
                 until: None,
             });
             self.record_change(IdentityChange::NotMerged, reason);
+            by_address::resubmit_waiting(self);
             // Sharing a device does not make two customers the same person.
             if !named.kind().changes_hands() && reason != ERASED {
                 self.trait_handler().record_candidate(named.as_str());

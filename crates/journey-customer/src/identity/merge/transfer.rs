@@ -4,7 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::sync::Arc;
 
-use journey_types::{CustomerEvent, CustomerId, EffectKey, InstanceNumber, Sequence, Timestamp};
+use journey_types::{
+    AddressId, CustomerEvent, CustomerId, EffectKey, InstanceNumber, Sequence, Timestamp,
+};
 
 use super::holdings::Holdings;
 use super::recent::evicted;
@@ -15,7 +17,9 @@ use crate::insight::{Care, Learning};
 use crate::journeys::{Instance, Journeys, Overrides};
 use crate::kernel::limits::SPLIT_WITHIN;
 use crate::kernel::{Changes, CustomerState, FactBody, Rejection, RelayBody, Transfer, Turn};
-use crate::messaging::{Closing, Contact, FallbackScope, IncidentFact, IncidentRef, Outbox};
+use crate::messaging::{
+    AddressBook, AddressFact, Closing, Contact, FallbackScope, IncidentFact, IncidentRef, Outbox,
+};
 use crate::profile::{History, Profile, RecentEvent};
 
 impl Turn<'_> {
@@ -126,7 +130,9 @@ impl Turn<'_> {
         via: &CustomerId,
         link: Sequence,
         transfer: Option<&Transfer>,
+        address: Option<AddressId>,
     ) {
+        let proved = self.state.addresses.book.proved;
         let member = Member {
             via: via.clone(),
             link,
@@ -134,6 +140,7 @@ impl Turn<'_> {
             has_past: transfer.is_some(),
             is_former: false,
             share: None,
+            unproved_address: address.filter(|address| proved != Some(*address)),
         };
         self.record_change(IdentityChange::Merged, id.as_str());
         let nothing = self.transfer_of(Holdings::default(), BTreeSet::new());
@@ -253,7 +260,6 @@ impl Turn<'_> {
     /// The identifier is not merged, or the merge is too old to undo.
     pub(crate) fn begin_split(&mut self) -> Result<(), Rejection> {
         let refused = |reason: String| Err(Rejection::IdentityRejected { reason });
-        let own = self.state.key.customer.clone();
         let link = match self.state.identity.link.clone() {
             // A retry after a lost reply.
             None if !self.state.identity.merges.split_from.is_empty() => return Ok(()),
@@ -270,18 +276,7 @@ impl Turn<'_> {
                 link.since
             ));
         }
-        self.send(&link.to, RelayBody::Leave(own.clone()));
-        self.record(IdentityFact::LinkSet {
-            link: Some(Link {
-                is_leaving: true,
-                ..link
-            }),
-        });
-        self.record(IdentityFact::Awaited {
-            identifier: own,
-            until: Some(Timestamp::MAX),
-        });
-        self.store_all_conditions();
+        leave(self, link, false);
         Ok(())
     }
 
@@ -392,6 +387,30 @@ impl Turn<'_> {
             }
         }
     }
+}
+
+/// Ends a link, and requests the identifier's data.
+pub(super) fn leave(turn: &mut Turn<'_>, link: Link, may_rejoin: bool) {
+    let own = turn.state.key.customer.clone();
+    turn.send(&link.to, RelayBody::Leave(own.clone()));
+    turn.record(IdentityFact::LinkSet {
+        link: Some(Link {
+            is_leaving: true,
+            ..link
+        }),
+    });
+    turn.record(IdentityFact::Awaited {
+        identifier: own,
+        until: Some(Timestamp::MAX),
+    });
+    let book = &turn.state.addresses.book;
+    if book.may_rejoin != may_rejoin {
+        turn.record(AddressFact::BookSet(AddressBook {
+            may_rejoin,
+            ..book.clone()
+        }));
+    }
+    turn.store_all_conditions();
 }
 
 impl Holdings {

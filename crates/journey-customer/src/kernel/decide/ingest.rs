@@ -5,14 +5,14 @@ use std::sync::Arc;
 use journey_types::limits::DEDUPE_IDS_MAX;
 use journey_types::{CustomerEvent, CustomerId, EVENT_SUMMARIES, Fingerprint};
 
-use crate::identity::IdentityFact;
+use crate::identity::{IdentityFact, by_address};
 use crate::kernel::browser;
 use crate::kernel::command::Reply;
 use crate::kernel::limits::IDENTIFIERS_MAX;
 use crate::kernel::rejection::Rejection;
 use crate::kernel::relay::message::RelayBody;
 use crate::kernel::turn::{Incoming, Turn};
-use crate::messaging::outbox;
+use crate::messaging::{outbox, proof};
 use crate::profile::{IngestMode, read_summaries};
 
 /// The number of event ids up to which a customer accepts opt-outs. It still bounds a producer that
@@ -67,17 +67,19 @@ pub(crate) fn take(
             if n_ids < OPT_OUT_IDS_MAX && turn.is_opt_out(event) => {}
         checked => checked?,
     }
+    // A later event must not overtake the held ones.
+    if !is_forwarded && turn.state().last_held_event().is_some() {
+        return by_address::hold(turn, event, mode).map(|()| Reply::Accepted);
+    }
     outbox::forward(turn, event, mode)?;
     if let Some(person) = turn.state().merged_into().cloned() {
         browser::reject_trait_change(event)?;
-        turn.forward(
-            &person,
-            RelayBody::Event {
-                event: Arc::clone(event),
-                mode,
-                depth,
-            },
-        )?;
+        let body = RelayBody::Event {
+            event: Arc::clone(event),
+            mode,
+            depth,
+        };
+        turn.forward(&person, body)?;
         turn.opt_out_member_addresses(event);
         turn.record(IdentityFact::IdsRemembered {
             ids: vec![fingerprint],
@@ -99,23 +101,39 @@ pub(crate) fn take(
         // merge, which can overtake the event.
         return Ok(Reply::Accepted);
     }
-    turn.trait_handler().date_traits();
-    turn.expire_merges();
-    turn.join_named(sent)?;
-    let may_set_traits = sent.customer == event.customer || !browser::is_unproven(sent);
-    let event = turn
-        .trait_handler()
-        .apply_default_traits(event, may_set_traits);
-    let event = turn.apply_device_event(event, sent);
+    if !is_forwarded && by_address::must_hold(turn, event, mode) {
+        return by_address::hold(turn, event, mode).map(|()| Reply::Accepted);
+    }
     let incoming = Incoming {
-        event,
+        event: Arc::clone(event),
         fingerprint: Some(fingerprint),
         mode,
         raised_by: None,
         depth,
     };
+    apply(turn, incoming, sent)
+}
+
+/// Applies an event that has reached its person.
+fn apply(
+    turn: &mut Turn<'_>,
+    mut incoming: Incoming,
+    sent: &Arc<CustomerEvent>,
+) -> Result<Reply, Rejection> {
+    let event = &incoming.event;
+    turn.trait_handler().date_traits();
+    turn.expire_merges();
+    turn.join_named(sent)?;
+    proof::record_evidence(turn, event, sent);
+    let may_set_traits = sent.customer == event.customer || !browser::is_unproven(sent);
+    let event = turn
+        .trait_handler()
+        .apply_default_traits(event, may_set_traits);
+    let event = by_address::without_former_address(&turn.state, event, sent);
+    incoming.event = turn.apply_device_event(event, sent);
     turn.apply_event(&incoming);
-    if mode == IngestMode::Live {
+    by_address::register_new_profile(turn);
+    if incoming.mode == IngestMode::Live {
         outbox::settle_message(turn, &incoming.event);
     }
     Ok(Reply::Accepted)

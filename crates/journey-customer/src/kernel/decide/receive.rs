@@ -5,12 +5,13 @@ use std::sync::Arc;
 use journey_types::{CustomerEvent, Sequence};
 
 use super::{enroll, ingest, upgrade};
-use crate::identity::IdentityFact;
+use crate::identity::{IdentityFact, by_address, unproved};
 use crate::kernel::command::Reply;
 use crate::kernel::rejection::Rejection;
 use crate::kernel::relay::message::{RelayBody, RelayMessage};
 use crate::kernel::turn::Turn;
 use crate::messaging::{record, settle};
+use crate::profile::IngestMode;
 
 /// Duplicates change nothing. The sender keeps a rejected message and retries it.
 pub(super) fn decide(turn: &mut Turn<'_>, message: &RelayMessage) -> Result<Reply, Rejection> {
@@ -19,7 +20,7 @@ pub(super) fn decide(turn: &mut Turn<'_>, message: &RelayMessage) -> Result<Repl
         return Ok(Reply::Recorded);
     }
     if let RelayBody::FromAddress(status) = &message.body {
-        turn.apply_address_status(status);
+        by_address::receive_status(turn, status)?;
         return Ok(Reply::Recorded);
     }
     let to_address = match (&message.body, turn.state().key.is_address_record()) {
@@ -56,6 +57,9 @@ pub(super) fn decide(turn: &mut Turn<'_>, message: &RelayMessage) -> Result<Repl
         return Ok(record::reply(turn, &message.from, request));
     }
     turn.run_until_idle()?;
+    if message.from == message.to && matches!(message.body, RelayBody::Event { .. }) {
+        by_address::release_held(turn)?;
+    }
     turn.journeys.arrival.old_age = message.body.old_age();
     match turn
         .state()
@@ -90,18 +94,11 @@ fn open(turn: &mut Turn<'_>, body: &RelayBody) -> Result<(), Rejection> {
             via,
             link,
             transfer,
+            address,
             ..
-        } => turn.merge_member(member, via, *link, transfer.as_deref()),
+        } => turn.merge_member(member, via, *link, transfer.as_deref(), *address),
         RelayBody::Event { event, mode, depth } => {
-            let member = &event.customer.customer;
-            let own = Arc::new(CustomerEvent {
-                customer: turn.state().key.clone(),
-                ..CustomerEvent::clone(event)
-            });
-            let taken = turn.attributed_to(member, |turn| {
-                ingest::take(turn, &own, event, *mode, *depth)
-            });
-            return ignore_permanent(taken);
+            return ignore_permanent(take_forwarded(turn, event, *mode, *depth));
         }
         RelayBody::Enroll { member, enrollment } => {
             return ignore_permanent(
@@ -120,8 +117,13 @@ fn open(turn: &mut Turn<'_>, body: &RelayBody) -> Result<(), Rejection> {
         }
         RelayBody::Unlink { member, link } => turn.unlink(member, *link),
         RelayBody::Split => return turn.begin_split(),
+        RelayBody::Detach { link, may_rejoin } => unproved::detach(turn, *link, *may_rejoin),
+        RelayBody::FindOwner => by_address::find_owner(turn),
         RelayBody::Leave(member) => turn.release_member(member),
-        RelayBody::Return(transfer) => turn.end_split(transfer),
+        RelayBody::Return(transfer) => {
+            turn.end_split(transfer);
+            by_address::find_owner(turn);
+        }
         RelayBody::Erase if turn.state().identity.erasure.is_tombstone => {}
         RelayBody::Erase => turn.erase(),
         RelayBody::Forget { link } => turn.forget(*link),
@@ -138,12 +140,30 @@ fn open(turn: &mut Turn<'_>, body: &RelayBody) -> Result<(), Rejection> {
             turn.apply_backfill(member, *is_historical, counted, summarized);
         }
         RelayBody::Redact { identifiers } => return turn.redact_erased(identifiers),
-        RelayBody::Readmit => return turn.readmit(),
+        RelayBody::Readmit => {
+            turn.readmit()?;
+            by_address::find_owner(turn);
+        }
         RelayBody::Import { origin, share } => return turn.import(origin, share),
         // These need no open journeys, and were handled before.
         RelayBody::Delivered { .. } | RelayBody::ToAddress(_) | RelayBody::FromAddress(_) => {}
     }
     Ok(())
+}
+
+fn take_forwarded(
+    turn: &mut Turn<'_>,
+    event: &Arc<CustomerEvent>,
+    mode: IngestMode,
+    depth: u8,
+) -> Result<Reply, Rejection> {
+    let own = Arc::new(CustomerEvent {
+        customer: turn.state().key.clone(),
+        ..CustomerEvent::clone(event)
+    });
+    turn.attributed_to(&event.customer.customer, |turn| {
+        ingest::take(turn, &own, event, mode, depth)
+    })
 }
 
 /// Ignores permanent rejections, which would block later relay messages.

@@ -27,7 +27,7 @@ impl RelayLane {
                 | AddressChange::Lift { .. }
                 | AddressChange::Keyword { .. }
                 | AddressChange::OptOut { .. } => Self::Restrictions,
-                AddressChange::Erase => Self::Identities,
+                AddressChange::Erase | AddressChange::EraseOwner => Self::Identities,
                 AddressChange::RegisterDevice { .. }
                 | AddressChange::Claim(_)
                 | AddressChange::Watch

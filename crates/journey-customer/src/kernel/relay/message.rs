@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use journey_types::{
-    CatalogRevision, ConditionId, CustomerEvent, CustomerId, CustomerKey, Fingerprint, Sequence,
-    TimeSpan, Timestamp,
+    AddressId, CatalogRevision, ConditionId, CustomerEvent, CustomerId, CustomerKey, Fingerprint,
+    Sequence, TimeSpan, Timestamp,
 };
 
 use crate::identity::{Holdings, Share};
@@ -55,6 +55,8 @@ pub enum RelayBody {
         transfer: Option<Box<Transfer>>,
         /// The age of the event that caused the merge, if it was old. Since stored format 6.
         old_age: Option<TimeSpan>,
+        /// The address that alone connects the two. Since stored format 6.
+        address: Option<AddressId>,
     },
     /// An event that names a member.
     Event {
@@ -92,6 +94,16 @@ pub enum RelayBody {
     },
     /// A request: the receiver's merge is undone.
     Split,
+    /// Undoes a join by an address that was never proved, however old. Since stored format 6.
+    Detach {
+        /// The number of the receiver's link.
+        link: Sequence,
+        /// Whether the two join again when they have the same address again.
+        may_rejoin: bool,
+    },
+    /// A request: an `email:` profile asks the record of its address for the owner. Since stored
+    /// format 6.
+    FindOwner,
     /// This member is being split off and requests its data.
     Leave(CustomerId),
     /// The reply to [`Self::Leave`].
@@ -161,6 +173,8 @@ pub struct Join {
     pub size_bytes: u64,
     /// The age of the event that caused the join, if it was old. Since stored format 6.
     pub old_age: Option<TimeSpan>,
+    /// The address that caused the join, which both must still have. Since stored format 6.
+    pub address: Option<AddressId>,
 }
 
 /// Holdings in transit.
@@ -218,6 +232,7 @@ impl RelayBody {
             is_asked: true,
             size_bytes: 0,
             old_age: None,
+            address: None,
         })
     }
 
@@ -270,6 +285,8 @@ impl RelayBody {
             Self::Settle { .. } => "settle",
             Self::Unlink { .. } => "unlink",
             Self::Split => "split",
+            Self::Detach { .. } => "detach",
+            Self::FindOwner => "find owner",
             Self::Leave(_) => "leave",
             Self::Return(_) => "return",
             Self::Erase => "erase",
@@ -315,6 +332,8 @@ impl Measure for RelayMessage {
             | Body::Merge { .. }
             | Body::Unlink { .. }
             | Body::Split
+            | Body::Detach { .. }
+            | Body::FindOwner
             | Body::Leave(_)
             | Body::Erase
             | Body::Forget { .. }

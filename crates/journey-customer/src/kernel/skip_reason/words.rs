@@ -117,6 +117,10 @@ const REFUSALS: &[(&str, &str)] = &[
         "the customer had entered before, and `again` is `never`",
     ),
     ("render_failed", "the message could not be rendered"),
+    (
+        "identity_pending",
+        "another profile with the customer's address could still have had the consent",
+    ),
     ("split_pending", "a split of the customer was in progress"),
     ("stopped", "the journey was stopped"),
     (

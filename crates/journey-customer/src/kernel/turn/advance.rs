@@ -197,7 +197,7 @@ impl Turn<'_> {
     ///
     /// # Errors
     /// The work exceeds one turn's budget. A sweep then completes it.
-    pub(in crate::kernel) fn run_until_idle(&mut self) -> Result<(), Rejection> {
+    pub(crate) fn run_until_idle(&mut self) -> Result<(), Rejection> {
         self.advance_if_moving();
         if self.can_move() || !self.queues.out_of_steps.is_empty() {
             Err(Rejection::not_now(

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use journey_types::{AddressId, Channel, CustomerEvent, IdentifierKind, Timestamp, Value};
 
 use super::fact::AddressFact;
+use super::owner::joining_address;
 use super::{
     Address, AddressBook, AddressChange, AddressLookup, AddressRequest, AddressStatus,
     AddressSuppression, SendClaim, SuppressionReason,
@@ -107,11 +108,14 @@ impl Turn<'_> {
     pub(crate) fn sync_addresses(&mut self) {
         self.prune_devices();
         self.messaging.addresses_may_differ = false;
-        let addresses = if self.state.is_person() {
-            addresses_of(self)
-        } else {
-            Vec::new()
-        };
+        let mut addresses = Vec::new();
+        if self.state.is_person() {
+            addresses = addresses_of(self);
+            // An `email:` id without the trait still stands for its address.
+            if self.state.key.customer.kind() == IdentifierKind::Email {
+                addresses.extend(joining_address(self));
+            }
+        }
         let spellings = addresses.iter().filter(|it| it.is_phone());
         let spellings = spellings.flat_map(|it| self.address_ids(it, None).split_off(1));
         let spellings: Vec<AddressId> = spellings.collect();

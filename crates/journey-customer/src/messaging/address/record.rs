@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use journey_types::{Channel, CustomerId, Timestamp};
+use journey_types::{Channel, CustomerId, StoredFormat, Timestamp};
 
 use super::fact::AddressFact;
 use super::{
@@ -27,13 +27,50 @@ pub(crate) fn decide(
     if before.workspace != request.workspace {
         return Ok(());
     }
+    let was_shared = turn.state().addresses.is_shared();
     let mut record = before.clone();
-    record.address = record.address.or_else(|| request.address.clone());
+    apply_change(turn, &mut record, sender, request)?;
+    let is_erasure = request.change == AddressChange::Erase;
+    let is_removal = is_erasure || request.change == AddressChange::Expire;
+    let is_in_use = turn.state().addresses.current_holders().next().is_some();
+    if !is_in_use && (is_removal || record.restrictions.suppressions.is_empty()) {
+        record.address = None;
+    }
+    let must_notify = record.restrictions != before.restrictions
+        || (was_shared && record.joins_holders && turn.state().addresses.has_pair());
+    // Tokens and erasures find a holder through the record's workspace.
+    let addresses = &turn.state().addresses;
+    if record != before || (addresses.record.is_none() && !addresses.holders.is_empty()) {
+        turn.record(AddressFact::RecordSet(record));
+    }
+    if must_notify {
+        notify_holders(turn, sender, request)?;
+    }
+    if is_erasure {
+        turn.on_holder_erased(sender, request);
+    }
+    Ok(())
+}
+
+fn apply_change(
+    turn: &mut Turn<'_>,
+    record: &mut AddressRecord,
+    sender: &CustomerId,
+    request: &AddressRequest,
+) -> Result<(), Rejection> {
+    record.address = record.address.take().or_else(|| request.address.clone());
     record.chunk.take_if(|_| ends_watch(turn, sender, request));
     match &request.change {
-        AddressChange::Register => register(turn, sender),
+        AddressChange::Register => {
+            register(turn, sender);
+            record.joins_holders |= request
+                .address
+                .as_ref()
+                .is_some_and(|text| text.contains('@'))
+                && turn.context.stored_format >= StoredFormat::ADDRESS_JOINS;
+        }
         AddressChange::Watch => add_holder(turn, sender, Holder::WATCHER),
-        AddressChange::Store(chunk) => store(&mut record, chunk)?,
+        AddressChange::Store(chunk) => store(record, chunk)?,
         AddressChange::RegisterDevice { at } => {
             register(turn, sender);
             let newest = &mut record.restrictions.registered_at;
@@ -41,6 +78,7 @@ pub(crate) fn decide(
         }
         AddressChange::Release => release(turn, sender),
         AddressChange::Erase | AddressChange::Expire => remove_erased(turn, sender)?,
+        AddressChange::EraseOwner => record.erased_at = Some(turn.stamp),
         AddressChange::Suppress(suppression) => record.restrictions.suppress(suppression),
         AddressChange::Lift { channel, reason } => {
             record.restrictions.lift(channel.as_ref(), *reason);
@@ -70,24 +108,6 @@ pub(crate) fn decide(
             set_opt_out(&mut record.restrictions, channel, since);
         }
     }
-    let is_erasure = request.change == AddressChange::Erase;
-    let is_removal = is_erasure || request.change == AddressChange::Expire;
-    let is_in_use = turn.state().addresses.current_holders().next().is_some();
-    if !is_in_use && (is_removal || record.restrictions.suppressions.is_empty()) {
-        record.address = None;
-    }
-    let must_notify = record.restrictions != before.restrictions;
-    // Tokens and erasures find a holder through the record's workspace.
-    let addresses = &turn.state().addresses;
-    if record != before || (addresses.record.is_none() && !addresses.holders.is_empty()) {
-        turn.record(AddressFact::RecordSet(record));
-    }
-    if must_notify {
-        notify_holders(turn, sender, request)?;
-    }
-    if is_erasure {
-        turn.on_holder_erased(sender, request);
-    }
     Ok(())
 }
 
@@ -106,6 +126,8 @@ fn record_of(turn: &Turn<'_>, request: &AddressRequest) -> AddressRecord {
         keywords: Vec::new(),
         claims: Vec::new(),
         chunk: None,
+        joins_holders: false,
+        erased_at: None,
     })
 }
 
@@ -199,7 +221,7 @@ fn remove_erased(turn: &mut Turn<'_>, customer: &CustomerId) -> Result<(), Rejec
         .identity
         .outgoing
         .iter()
-        .any(|it| it.to == *customer)
+        .any(|message| message.identifiers().any(|id| id == customer))
     {
         return Err(Rejection::not_now(
             "a notification still names the erased customer",
@@ -247,7 +269,14 @@ fn status_for(turn: &Turn<'_>, customer: &CustomerId, request: &AddressRequest) 
     } else {
         None
     };
+    let same_person = if record.joins_holders {
+        turn.state().addresses.same_person_as(customer)
+    } else {
+        Vec::new()
+    };
     RelayBody::FromAddress(Box::new(AddressStatus {
+        same_person,
+        erased_at: record.erased_at,
         id: request.id,
         workspace: record.workspace,
         acknowledges,

@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use journey_types::{
-    AddressId, Channel, ClusterKey, CustomerKey, Fingerprint, Sequence, Timestamp, WorkspaceId,
+    AddressId, Channel, ClusterKey, CustomerId, CustomerKey, Fingerprint, Sequence, Timestamp,
+    WorkspaceId,
 };
 
 use super::{AddressLookup, AddressSuppression, SendClaim, SuppressionReason};
@@ -43,6 +44,8 @@ pub enum AddressChange {
     Erase,
     /// As [`Self::Erase`], for a sender that has expired. Backups of the record stay unchanged.
     Expire,
+    /// A node reports that the owner of the address is being erased. Since stored format 6.
+    EraseOwner,
     /// Suppresses the address.
     Suppress(AddressSuppression),
     /// Removes suppressions.
@@ -85,6 +88,10 @@ pub struct AddressStatus {
     pub acknowledges: Sequence,
     /// The state.
     pub lookup: AddressLookup,
+    /// The other holders that are the same person as that customer. Since stored format 6.
+    pub same_person: Vec<CustomerId>,
+    /// As [`super::AddressRecord::erased_at`].
+    pub erased_at: Option<Timestamp>,
 }
 
 impl Measure for AddressRequest {
@@ -99,7 +106,11 @@ impl Measure for AddressRequest {
 
 impl Measure for AddressStatus {
     fn size_bytes(&self) -> usize {
-        size_of::<Self>() + self.lookup.address.size_bytes() + self.lookup.restrictions.size_bytes()
+        let ids = self.same_person.iter().map(|id| id.as_str().len());
+        size_of::<Self>()
+            + self.lookup.address.size_bytes()
+            + self.lookup.restrictions.size_bytes()
+            + ids.sum::<usize>()
     }
 }
 

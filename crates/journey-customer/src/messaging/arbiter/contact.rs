@@ -64,6 +64,7 @@ fn denial_reason(reason: Reason, reach: impl FnOnce() -> Reach) -> DenialReason 
         | Reason::AskedEnough
         | Reason::BetterHour
         | Reason::SplitPending
+        | Reason::IdentityPending
         | Reason::DigestChanged
         | Reason::Unpublished
         | Reason::DuplicateAddress

@@ -430,6 +430,11 @@ impl<'a> Turn<'a> {
         intent: &Intent<'a>,
         channel: &Channel,
     ) -> Result<(ChosenVariant, RenderedMessage), String> {
+        if let Some((state, intent)) = super::visibility::restrict(self, intent, channel) {
+            let mut restricted = Turn::open(&state, self.context);
+            restricted.stamp = self.stamp;
+            return restricted.write(&intent, channel);
+        }
         let (texts, item_notes, skip_reason) = self.digest_texts(intent, channel);
         let skip_reason = skip_reason.filter(|_| texts.is_empty());
         self.evaluation.gathered = texts;

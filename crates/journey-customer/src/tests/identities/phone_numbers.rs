@@ -72,6 +72,8 @@ fn a_suppression_under_the_typed_digits_still_applies() {
         keywords: Vec::new(),
         claims: Vec::new(),
         chunk: None,
+        joins_holders: false,
+        erased_at: None,
     }));
     people.records.states.insert(key, record);
     people.script("ann identify phone='+4407700900123'; ann sms");

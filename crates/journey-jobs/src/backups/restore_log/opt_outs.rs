@@ -196,7 +196,9 @@ fn changes_of(state: &CustomerState) -> Vec<(ChangeKind, Timestamp)> {
             .filter(|_| !state.key.is_address_record())
             .map(|at| (ChangeKind::Erasure, at)),
     );
-    if let Some(link) = identity.link.as_ref().filter(|it| !it.is_leaving) {
+    // A repeated merge would count as proved. The address joins the two again if both return.
+    let link = identity.link.as_ref();
+    if let Some(link) = link.filter(|link| !link.is_leaving && !link.is_by_address) {
         let into = link.to.to_string();
         changes.push((ChangeKind::Merge { into }, link.since));
     }
