@@ -7,6 +7,7 @@
 )]
 
 mod added;
+mod address_joins;
 mod assignees;
 mod care;
 mod contact;

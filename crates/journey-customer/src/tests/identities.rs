@@ -1,5 +1,7 @@
 //! Merges, splits and erasures: small models in every order, and their expected results.
 
+mod address_joins;
+mod address_orders;
 mod assignees;
 mod assignments;
 mod catch_up;
