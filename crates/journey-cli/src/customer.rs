@@ -9,6 +9,7 @@ mod find;
 mod identity;
 mod import_list;
 mod inside;
+mod join_addresses;
 mod journey_map;
 mod timeline;
 

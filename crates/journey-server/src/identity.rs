@@ -1,6 +1,7 @@
 //! Merges, splits, erasures and exports. Any node can coordinate a call: it sends commands to the
 //! customers' partition leaders and polls until they are applied.
 
+mod by_address;
 mod deletion;
 mod erasures;
 mod export;
@@ -73,10 +74,22 @@ impl IdentityService for IdentityApi {
             .map(Response::new)
     }
 
+    async fn join_by_address(
+        &self,
+        request: Request<wire::JoinByAddressRequest>,
+    ) -> Answer<wire::JoinByAddressResponse> {
+        Self::admit(&request, &request.get_ref().workspace, "anybody")?;
+        audit(&self.0, &request).await?;
+        by_address::join(&self.0, request.get_ref())
+            .await
+            .map(Response::new)
+    }
+
     async fn split(&self, request: Request<wire::IdentifierRequest>) -> Answer<wire::Person> {
         let (node, key) = (&self.0, self.audited(&request).await?);
-        node.person(&key).await?;
-        node.ask(&key, RelayBody::Split).await?;
+        let person = node.person(&key).await?.state;
+        node.ask(&key, by_address::split_request(&person, &key.customer))
+            .await?;
         let split = until("the split", || async {
             let state = node.identifier(&key).await?.state;
             Ok(state

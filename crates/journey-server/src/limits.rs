@@ -5,6 +5,13 @@ use std::time::Duration;
 use journey_node::limits::EVENTS_PER_BATCH_MAX;
 use journey_types::TimeSpan;
 
+/// Maximum number of profiles in one `JoinByAddress` call. Each takes three reads, and the call must
+/// end within seconds.
+pub(crate) const ADDRESS_JOINS_MAX: usize = 1_000;
+
+/// How many profiles of that call are read concurrently: enough to share the leaders' batches.
+pub(crate) const ADDRESS_JOINS_AT_ONCE: usize = 32;
+
 /// Maximum number of customers in one enroll call, equal to the limit for events in a batch. A
 /// larger request is rejected.
 pub(crate) const ENROLLMENTS_PER_CALL_MAX: usize = EVENTS_PER_BATCH_MAX;

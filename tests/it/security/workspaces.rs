@@ -182,6 +182,7 @@ async fn nothing_is_seen_or_changed_across_workspaces() -> anyhow::Result<()> {
         "CustomerService/SearchCustomers" search_customers SearchCustomersRequest
         "CustomerService/ListCustomers" list_customers ListCustomersRequest
         "DecisionService/GetLearned" get_learned GetLearnedRequest
+        "IdentityService/JoinByAddress" join_by_address JoinByAddressRequest
         "MessageService/GetMessageStatus" get_message_status GetMessageStatusRequest
         "MessageService/SendMessage" send_message SendMessageRequest
         "MessageService/SendTestMessage" send_test_message SendTestMessageRequest

@@ -100,7 +100,8 @@ async fn a_suppression_survives_an_erasure_and_a_restore_as_a_hash() -> anyhow::
 
     said(&ctl, &["customer", "erase", CUSTOMER, "--yes"]).await?;
     let status = said(&ctl, &["customer", "erasures", "--wait"]).await?;
-    assert!(status.starts_with("1 identifier erased; "), "{status}");
+    // The customer id, and the `email:` id of the address.
+    assert!(status.starts_with("2 identifiers erased; "), "{status}");
     let after = back_up()?;
     node.kill()?;
     assert!(!is_readable(&data)?, "in the node's data directory");

@@ -154,6 +154,19 @@ pub enum IdentityCommand {
         /// Identifier that becomes a separate customer again.
         id: String,
     },
+    /// Preview or join the email: profiles whose address a customer has.
+    #[command(
+        after_help = "New profiles join automatically. Run this once after an upgrade.
+
+Examples:
+  journeyctl customer join-addresses
+  journeyctl customer join-addresses --apply"
+    )]
+    JoinAddresses {
+        /// Join the profiles. Without it, the command only lists them.
+        #[arg(long)]
+        apply: bool,
+    },
     /// List possible duplicate customers, without merging them.
     #[command(after_help = "Examples:
   journeyctl customer candidates --limit 20")]

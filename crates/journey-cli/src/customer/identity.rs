@@ -7,7 +7,7 @@ use std::time::Duration;
 use anyhow::Context;
 use journey_client::{Client, ClientError, wire};
 
-use super::candidates;
+use super::{candidates, join_addresses};
 use crate::arguments::IdentityCommand;
 use crate::nodes::Nodes;
 use crate::output::{Output, counted, instant, must_confirm, remark};
@@ -47,10 +47,7 @@ pub(super) async fn run(
         ),
         IdentityCommand::Erase { id, yes } => {
             if !yes {
-                must_confirm(&format!(
-                    "Erase {id} and all linked identifiers? This cannot be undone, even from a \
-                     backup."
-                ))?;
+                confirm_erasure(&id)?;
             }
             (
                 client.erase(named(id)).await?,
@@ -88,11 +85,20 @@ pub(super) async fn run(
         IdentityCommand::Erasures { wait, backups } => {
             return erasures(client, wait, backups.unwrap_or_default(), output).await;
         }
+        IdentityCommand::JoinAddresses { apply } => {
+            return join_addresses::run(client, &workspace, apply, output).await;
+        }
         IdentityCommand::Candidates { limit } => {
             return candidates::run(nodes, client, &workspace, limit, output).await;
         }
     };
     tell(&person, what, output)
+}
+
+fn confirm_erasure(id: &str) -> anyhow::Result<()> {
+    must_confirm(&format!(
+        "Erase {id} and all linked identifiers? This cannot be undone, even from a backup."
+    ))
 }
 
 fn tell(person: &wire::Person, what: &str, output: Output) -> anyhow::Result<ExitCode> {

@@ -25,6 +25,10 @@ impl Client {
         merge, identity_service, MergeRequest => Person
     );
     unary!(
+        /// Lists or starts the joins of `email:` profiles with the owners of their addresses.
+        join_by_address, identity_service, JoinByAddressRequest => JoinByAddressResponse
+    );
+    unary!(
         /// Undoes the merge of an identifier.
         split, identity_service, IdentifierRequest => Person
     );

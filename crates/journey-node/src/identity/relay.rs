@@ -10,7 +10,7 @@ use journey_proto::internal::node_service_client::NodeServiceClient;
 use journey_proto::internal::{RelayRequest, RelayResponse};
 use journey_types::{CustomerKey, PartitionId};
 use tokio::time::{Instant, sleep};
-use tonic::Status;
+use tonic::{Code, Status};
 
 use super::erased;
 use crate::convert::requested_customer;
@@ -67,12 +67,31 @@ impl Node {
         })
     }
 
+    /// As [`Self::identifier`], with `None` for an unknown identifier or address record.
+    ///
+    /// # Errors
+    /// When its leader is unavailable.
+    pub async fn find_identifier(
+        &self,
+        key: &CustomerKey,
+    ) -> Result<Option<Arc<CustomerState>>, Status> {
+        match self.identifier(key).await {
+            Ok(found) => Ok(Some(found.state)),
+            Err(status) if status.code() == Code::NotFound => Ok(None),
+            Err(status) => Err(status),
+        }
+    }
+
     /// Follows an identifier's merges to the last one, and waits for relay messages in flight.
     ///
     /// # Errors
     /// When an identifier is unknown, a leader is unavailable, or the wait times out.
     pub async fn end_of_links(&self, key: &CustomerKey) -> Result<Remembered, Status> {
         let mut found = self.identifier(key).await?;
+        if found.state.last_held_event().is_some() {
+            self.await_relayed(&found.state).await?;
+            found = self.identifier(key).await?;
+        }
         // Ends: every link leads to a stronger identifier.
         while let Some(stronger) = found.state.merged_into() {
             self.await_relayed(&found.state).await?;

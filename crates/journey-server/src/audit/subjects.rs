@@ -107,6 +107,7 @@ audited! {
     ReadArchiveRequest: it => (it.is_export && it.partition == 0 && it.after_index == 0)
         .then(|| format!("export of events of workspace {}", named(&it.workspace)));
     ImportRequest: it => Some(format!("a customer of workspace {}", named(&it.workspace)));
+    JoinByAddressRequest: it => it.apply.then(|| format!("{} profiles of workspace {}", it.customer_ids.len(), named(&it.workspace)));
     MergeRequest: it => Some(format!("two customers of workspace {}", named(&it.workspace)));
     ChangeRejectedEventsRequest: it => {
         (!it.dry_run).then(|| rejected_subject(it))

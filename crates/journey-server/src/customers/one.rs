@@ -63,10 +63,15 @@ impl CustomerApi {
     {
         let mut scope = RequestScope::of(request.metadata())?;
         let mut request = request.into_inner();
+        // An identifier can hold events at all times, so only the first attempt waits for them.
+        let mut is_first = true;
         loop {
             let attempt = || async {
                 match self.find(&scope, &request).await? {
-                    CustomerLocation::Here(_, state) if !state.is_person() => {
+                    CustomerLocation::Here(_, state)
+                        if !state.is_person()
+                            || (is_first && state.last_held_event().is_some()) =>
+                    {
                         Ok(Continue(state.key.clone()))
                     }
                     CustomerLocation::Here(partition, state) => {
@@ -83,6 +88,7 @@ impl CustomerApi {
                 Break(answer) => return Ok(Response::new(answer)),
                 Continue(merged) => merged,
             };
+            is_first = false;
             request.follow(
                 self.node
                     .person(&merged)

@@ -1,9 +1,10 @@
 //! Erases a person, and reports the progress of erasures in the files and backups of all nodes.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use futures::future::join_all;
-use journey_customer::kernel::RelayBody;
+use journey_customer::kernel::{CustomerState, RelayBody};
 use journey_node::archive::moved;
 use journey_node::error::{ServerError, internal};
 use journey_node::identity::backup_erasure::erase_from_place;
@@ -20,7 +21,7 @@ use journey_transport::CallChannel;
 use journey_types::CustomerKey;
 use tonic::Status;
 
-use super::person_to_wire;
+use super::{by_address, person_to_wire};
 use crate::received::rejected;
 
 /// Erases the person behind an identifier. An identifier that only rejected events name also gets a
@@ -48,29 +49,57 @@ async fn erase_known(node: &Node, key: &CustomerKey) -> Result<wire::Person, Sta
         .within(&key.workspace)
         .identity
         .normalized(&key.customer);
-    let typed = erase_person(node, key).await;
+    let typed = erase_with_addresses(node, key).await;
     let Some(normalized) = normalized else {
         return typed;
     };
-    match (typed, erase_person(node, &key.beside(&normalized)).await) {
+    match (
+        typed,
+        erase_with_addresses(node, &key.beside(&normalized)).await,
+    ) {
         (Err(status), other) if status.code() == tonic::Code::NotFound => other,
         (typed, Err(status)) if status.code() == tonic::Code::NotFound => typed,
         (typed, other) => other.and(typed),
     }
 }
 
-/// Returns once the erasure of each of the person's identifiers is journaled.
-async fn erase_person(node: &Node, key: &CustomerKey) -> Result<wire::Person, Status> {
+/// Erases a customer at the customer's own request. The address may be a stranger's, so the profiles
+/// that hold it stay unless the customer has proved it.
+pub(super) async fn erase_own(node: &Node, person: &CustomerState) -> Result<wire::Person, Status> {
+    by_address::detach_unproved(node, person).await?;
+    if by_address::has_proved_address(node, person) {
+        erase_with_addresses(node, &person.key).await
+    } else {
+        erase_person(node, &person.key).await
+    }
+}
+
+/// The person goes last, so that a repeated call still finds the addresses.
+async fn erase_with_addresses(node: &Node, key: &CustomerKey) -> Result<wire::Person, Status> {
+    let person = last_of_links(node, key).await?;
+    for profile in by_address::erase_addresses(node, &person).await? {
+        node.ask(&profile, RelayBody::Erase).await?;
+        erase_person(node, &profile).await?;
+    }
+    erase_person(node, key).await
+}
+
+async fn last_of_links(node: &Node, key: &CustomerKey) -> Result<Arc<CustomerState>, Status> {
     // Do not wait for undeliverable cross-partition messages: a customer at the size limit must
     // still be erasable.
     let mut person = node.identifier(key).await?.state;
     while let Some(stronger) = person.merged_into() {
-        match node.identifier(&key.beside(stronger)).await {
-            Ok(found) => person = found.state,
-            Err(status) if status.code() == tonic::Code::NotFound => break,
-            Err(status) => return Err(status),
+        match node.find_identifier(&key.beside(stronger)).await? {
+            Some(found) => person = found,
+            None => break,
         }
     }
+    Ok(person)
+}
+
+/// Returns once the erasure of each of the person's identifiers is journaled.
+async fn erase_person(node: &Node, key: &CustomerKey) -> Result<wire::Person, Status> {
+    let person = last_of_links(node, key).await?;
     node.ask(&person.key, RelayBody::Erase).await?;
     let members = person
         .identity

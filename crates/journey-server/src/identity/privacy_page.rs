@@ -16,6 +16,7 @@ use journey_model::Policies;
 use journey_node::api_metrics::code_name;
 use journey_node::error::ServerError;
 use journey_node::node::Node;
+use journey_partition::Remembered;
 use journey_proto::v1 as wire;
 use journey_proto::v1::get_own_view_request::Wish;
 use journey_proto::v1::ingest_service_server::IngestService as _;
@@ -66,13 +67,15 @@ impl OwnViewService for PrivacyPageApi {
                     .await?
             }
             Some(Wish::Export(true)) => {
-                export = export::export(node, &person).await?.document;
+                export = export::export(node, &visible(person.clone()))
+                    .await?
+                    .document;
                 audit_export(node, &link).await?;
             }
             Some(Wish::Erase(true)) => {
                 let call = AuditedCall::new(Arc::clone(node), "Erase");
                 call.begin(node, OWN_SOURCE, link.audit_subject()).await?;
-                let erased = erasures::erase(node, &state.key).await;
+                let erased = erasures::erase_own(node, state).await;
                 let failure = erased.as_ref().err().map(|it| code_name(it.code()));
                 call.finish(failure).await;
                 erased?;
@@ -83,7 +86,7 @@ impl OwnViewService for PrivacyPageApi {
             }
             Some(Wish::Export(false) | Wish::Erase(false)) | None => {}
         }
-        let person = link.person(node).await?;
+        let person = visible(link.person(node).await?);
         let timeline_items = export::timeline_items(node, &person).await?;
         let catalog = node.catalog();
         let consent = ConsentReader::new(&catalog, node.cluster_key(), &state.key.workspace);
@@ -170,6 +173,17 @@ impl PrivacyPageApi {
             Some(it) => Err(ServerError::invalid("wish", it.message).into()),
             None => Ok(()),
         }
+    }
+}
+
+/// The part of a person that the person may see.
+fn visible(person: Remembered) -> Remembered {
+    match person.state.without_unproved() {
+        Some(state) => Remembered {
+            state: Arc::new(state),
+            ..person
+        },
+        None => person,
     }
 }
 

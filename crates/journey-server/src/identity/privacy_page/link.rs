@@ -62,6 +62,14 @@ pub(in crate::identity) async fn create_link(
         )
     })?;
     let state = node.person(key).await?.state;
+    if state.unproved_members().any(|(id, _)| *id == key.customer) {
+        let reason = format!(
+            "{} has joined {}, who has not proved the address, so they may be two people; \
+             create the link for that customer id, or split the two",
+            key.customer, state.key.customer
+        );
+        return Err(ServerError::Precondition { reason }.into());
+    }
     let mut correctable: BTreeSet<String> = request.correctable.iter().cloned().collect();
     if correctable.is_empty() {
         // Exclude email and phone, or anyone with the link could redirect the customer's messages.
