@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use journey_customer::kernel::CustomerState;
 use journey_delivery::ReportedMessage;
 use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
@@ -73,6 +74,16 @@ pub(crate) async fn message_of(
         address_id: it.address_id.map(|id| id.to_string()),
         message_token: Some(token.to_owned()),
     }))
+}
+
+/// The state of an identifier or an address record, also after a merge or an erasure.
+pub(crate) async fn identifier(
+    backend: &Backend,
+    key: CustomerKey,
+) -> Result<Option<Arc<CustomerState>>, HttpError> {
+    let node = Arc::clone(&backend.node);
+    let call = async move { node.identifier(&key).await.map(|found| found.state) };
+    read(backend, Box::pin(call)).await
 }
 
 /// Runs a read on the runtime of the gRPC API. `NOT_FOUND` becomes `None`.

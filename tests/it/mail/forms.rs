@@ -1,5 +1,7 @@
 //! The rules that keep a sign-up form from being abused.
 
+mod people;
+
 use serde_json::Value;
 use tests::{HttpAnswer, MailServer, http_get, http_post, http_request, wait_until};
 

@@ -120,9 +120,10 @@ async fn a_deletion_needs_a_verified_key_and_keeps_the_opt_out() -> anyhow::Resu
         assert_eq!(delete(public, server, "ann")?, "200");
     }
     assert_eq!(put("ann", json!({}))?, "400 ERASED");
-    assert_eq!(put("ann%40example.org", json!({}))?, "200");
+    assert_eq!(put("ann%40example.org", json!({}))?, "400 ERASED");
+    assert_eq!(put("ann2", json!({ "email": "ann@example.org" }))?, "200");
     wait_until("the opt-out of the address", || async {
-        let found = denial(client, "ann@example.org", "email", "marketing").await;
+        let found = denial(client, "ann2", "email", "marketing").await;
         (found.ok()? == Reason::NoConsent).then_some(())
     })
     .await?;
@@ -143,4 +144,34 @@ async fn no_key_deletes_by_default() -> anyhow::Result<()> {
     let answer = http_request(&shop.public, "DELETE /api/v1/customers/ann", &headers, b"")?;
     assert_eq!(verdict(&parsed(&answer)?), "403 erasure_disabled");
     Ok(())
+}
+
+#[tokio::test]
+async fn a_call_by_address_reaches_the_person() -> anyhow::Result<()> {
+    let shop = Shop::start(&[]).await?;
+    let login = base64::engine::general_purpose::STANDARD.encode(format!("site:{}", shop.server));
+    let login = format!("Basic {login}");
+    let put = |id: &str, body: Value| {
+        let (line, body) = (format!("PUT /api/v1/customers/{id}"), body.to_string());
+        let headers = [("Authorization", login.as_str())];
+        let answer = http_request(&shop.public, &line, &headers, body.as_bytes())?;
+        anyhow::Ok(verdict(&parsed(&answer)?))
+    };
+    let has_trait = async |id: &str, name: &str| {
+        wait_until(name, || async {
+            shop.traits(id).await.ok()?.get(name).map(drop)
+        })
+        .await
+    };
+    assert_eq!(put("cio_a3000001", json!({}))?, "400 bad_id");
+    let update = json!({ "_update": true, "seats": 2 });
+    assert_eq!(put("lee%40corp.example", update.clone())?, "200");
+    let shown = ["customer", "show", "email:lee@corp.example"];
+    assert_ne!(shop.world.ctl.run(&shown)?.code, 0);
+
+    assert_eq!(put("Lee%40Corp.example", json!({ "lead": true }))?, "200");
+    assert_eq!(put("lee%40corp.example", json!({ "id": 43 }))?, "200");
+    has_trait("43", "lead").await?;
+    assert_eq!(put("LEE%40corp.example", update)?, "200");
+    has_trait("43", "seats").await
 }

@@ -10,6 +10,7 @@
 
 mod confirmation;
 mod mailbox;
+mod owner;
 mod proof_of_work;
 mod signup;
 mod subscriber;

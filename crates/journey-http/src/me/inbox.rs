@@ -70,7 +70,7 @@ async fn read_inbox(
         Ok(if state.key != key && key.customer.kind().changes_hands() {
             wire::CustomerInbox::default()
         } else {
-            node.inbox(&state, reader)
+            node.inbox(state.without_unproved().as_ref().unwrap_or(&state), reader)
         })
     };
     let inbox = read(me.backend, Box::pin(call)).await;

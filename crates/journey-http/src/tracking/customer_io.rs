@@ -1,5 +1,7 @@
 //! Customer.io's Track API. Identify and track become Segment calls, and delete is an erasure.
 
+mod identifier;
+
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -9,10 +11,11 @@ use axum::http::{Method, StatusCode};
 use axum::response::Response;
 use journey_proto::v1 as wire;
 use journey_server::{CallConnection, erase_customer};
-use journey_types::{Timestamp, Value, json_of_map, percent_decode};
+use journey_types::{IdentifierKind, Timestamp, Value, json_of_map, percent_decode};
 use serde_json::json;
 use tonic::Code;
 
+use self::identifier::Identifier;
 use super::payload::{Payload, parse_object};
 use crate::backend::{Backend, Port};
 use crate::body;
@@ -41,23 +44,29 @@ pub(crate) async fn receive(
         let message = "the customer id in the path is malformed; percent-encode it as UTF-8";
         HttpError::invalid("bad_id", message)
     })?;
+    let workspace = &caller.defaults.workspace;
     if request.method == Method::DELETE {
         caller.admit(backend, 1)?;
         body::discard(body).await;
         let connection = request.extensions.get::<CallConnection>();
         let _active = connection.map(CallConnection::begin_call);
-        return delete(backend, &caller, id).await;
+        return delete(backend, &caller, &id).await;
     }
     caller.admit(backend, 0)?;
     let (bytes, mut reservation) = backend.server_bodies.read(&request.headers, body).await?;
     let mut fields = parse_object(bytes, &mut reservation)?;
     let anonymous_id = fields.remove("anonymous_id").unwrap_or_default();
+    let mut customer = Identifier::resolve(backend, workspace, &id).await?;
     let (call_type, mut call) = if request.method == Method::PUT {
-        identify(&id, fields)
+        let is_update = fields.remove("_update") == Some(Value::Bool(true));
+        if is_update && !customer.exists(backend, workspace).await? {
+            return Ok(success());
+        }
+        identify(&mut customer, fields)
     } else {
         track(fields)
     };
-    call.insert("userId".to_owned(), Value::Text(id));
+    call.insert("userId".to_owned(), Value::Text(customer.id));
     call.insert("anonymousId".to_owned(), anonymous_id);
     if let Some(time) = call.get_mut("timestamp") {
         convert_unix_time(time);
@@ -80,15 +89,20 @@ fn convert_unix_time(time: &mut Value) {
 }
 
 /// As in Customer.io, an empty text removes a trait, and an address as the id sets `email`.
-fn identify(id: &str, mut traits: Fields) -> (&'static str, Fields) {
+/// With an address in the path, the attribute `id` gives the person a customer id.
+fn identify(customer: &mut Identifier, mut traits: Fields) -> (&'static str, Fields) {
     let time = traits.remove("_timestamp").unwrap_or_default();
-    traits.remove("_update");
     for value in traits.values_mut().filter(|it| it.as_text() == Some("")) {
         *value = Value::Null;
     }
-    if id.contains('@') {
+    if let Some(address) = &customer.address {
         let email = traits.entry("email".to_owned());
-        email.or_insert_with(|| Value::text(id));
+        email.or_insert_with(|| Value::text(address.as_str()));
+        if customer.id.starts_with(IdentifierKind::Email.prefix())
+            && let Some(id @ (Value::Text(_) | Value::Int(_))) = traits.remove("id")
+        {
+            customer.id = id.as_text().map_or_else(|| id.to_string(), str::to_owned);
+        }
     }
     let call = [("timestamp", time), ("traits", Value::Map(traits))];
     let call = call.map(|(name, value)| (name.to_owned(), value));
@@ -112,7 +126,7 @@ fn track(mut fields: Fields) -> (&'static str, Fields) {
 }
 
 /// An erasure cannot be undone, so only a key that is trusted with identities may request one.
-async fn delete(backend: &Backend, caller: &Caller, id: String) -> Result<Response, HttpError> {
+async fn delete(backend: &Backend, caller: &Caller, id: &str) -> Result<Response, HttpError> {
     let (sender, workspace) = (caller.sender(), caller.defaults.workspace.clone());
     let catalog = backend.node.catalog();
     let verified = &catalog.within(&workspace).identity.verified;
@@ -126,8 +140,7 @@ async fn delete(backend: &Backend, caller: &Caller, id: String) -> Result<Respon
             "deleting customers is turned off; set `allow-erasure = true` under `[public]`";
         return Err(HttpError::forbidden("erasure_disabled", message));
     }
-    // Customer.io also finds a customer by these, so here the customer can exist under another id.
-    let may_be_alias = id.contains('@') || id.starts_with("cio_");
+    let Identifier { id, address } = Identifier::resolve(backend, &workspace, id).await?;
     let (node, name) = (
         Arc::clone(&backend.node),
         format!("write key {}", sender.name),
@@ -144,10 +157,15 @@ async fn delete(backend: &Backend, caller: &Caller, id: String) -> Result<Respon
             let status = StatusCode::SERVICE_UNAVAILABLE;
             Err(HttpError::new(status, "OUTCOME_UNKNOWN", message))
         }
-        Err(_) if may_be_alias => {
-            let message = "no customer has this id; delete by id, not by address or `cio_id`";
+        // A customer id may have the address, but anybody can type an address into an app.
+        Err(_) if address.is_some() => {
+            let message = "no profile is known by this address; delete the customer by id";
             Err(HttpError::new(StatusCode::NOT_FOUND, "not_found", message))
         }
-        Ok(()) | Err(_) => Ok(json_response(StatusCode::OK, &json!({ "success": true }))),
+        Ok(()) | Err(_) => Ok(success()),
     }
+}
+
+fn success() -> Response {
+    json_response(StatusCode::OK, &json!({ "success": true }))
 }

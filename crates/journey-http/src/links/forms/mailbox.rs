@@ -11,11 +11,10 @@ use journey_customer::kernel::RelayBody;
 use journey_customer::messaging::{Address, AddressChange, AddressRequest, SendClaim};
 use journey_types::{AddressId, Timestamp, WorkspaceId};
 
-use super::subscriber::identifier;
 use crate::backend::Backend;
 use crate::error::HttpError;
 use crate::limits::{FORM_LINK_LIFETIME, FORM_UNCONFIRMED_MAX};
-use crate::message;
+use crate::message::{self, identifier};
 
 /// The record of a mailbox.
 pub(super) struct Mailbox<'m> {

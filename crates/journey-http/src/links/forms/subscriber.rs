@@ -9,15 +9,16 @@ use journey_node::outgoing::SIGNUP_TOKEN_KEY;
 use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
 use journey_proto::v1::event_result::Status;
-use journey_types::{CustomerId, CustomerKey, IDENTIFY, IdentifierKind, MessageStatus, Timestamp};
+use journey_types::{CustomerKey, IDENTIFY, MessageStatus, Timestamp};
 use serde_json::{Value, json};
 use tonic::Code;
 
 use super::mailbox::Mailbox;
+use super::owner::Owner;
 use super::signup::Signup;
 use crate::backend::Backend;
 use crate::error::HttpError;
-use crate::message;
+use crate::message::{self, identifier};
 use crate::submit::submit;
 
 /// The name and the properties of an event.
@@ -29,33 +30,22 @@ pub(super) struct Subscriber<'s> {
     form: &'s SignupForm,
     signup: &'s Signup,
     key: CustomerKey,
-    /// Whether the address has a record, which also keeps suppressions without a customer.
-    has_record: bool,
+    owner: Owner,
 }
 
 impl<'s> Subscriber<'s> {
-    /// Finds the strongest customer id that has the address, or else takes `email:ADDRESS`.
     pub(super) async fn find(
         backend: &'s Backend,
         form: &'s SignupForm,
         signup: &'s Signup,
     ) -> Result<Self, HttpError> {
-        let (address, workspace) = (&signup.address, form.workspace.clone());
-        let id = address.id(backend.node.cluster_key(), &workspace);
-        let record = identifier(backend, id.record_key()).await?;
-        let holders = record.iter().flat_map(|it| it.addresses.current_holders());
-        let own = CustomerId::new([IdentifierKind::Email.prefix(), address.as_str()].concat());
-        let customer = holders.max_by_key(|it| it.kind()).cloned().or(own.ok());
-        let customer = customer.ok_or_else(|| HttpError::unavailable("INTERNAL"))?;
+        let owner = Owner::find(backend, &form.workspace, &signup.address).await?;
         Ok(Self {
             backend,
             form,
             signup,
-            key: CustomerKey {
-                workspace,
-                customer,
-            },
-            has_record: record.is_some(),
+            key: owner.key.clone(),
+            owner,
         })
     }
 
@@ -78,7 +68,7 @@ impl<'s> Subscriber<'s> {
     /// Sends the confirmation email. Without double opt-in, subscribes an address that is new.
     /// Returns false if the customer's state rejects the request.
     async fn request(&self, attempt: u64) -> Result<bool, HttpError> {
-        let needs_owner = self.form.has_double_opt_in || self.has_record;
+        let needs_owner = self.form.has_double_opt_in || self.owner.has_record;
         if needs_owner || identifier(self.backend, self.key.clone()).await?.is_some() {
             return self.send_confirmation(attempt).await;
         }
@@ -112,6 +102,10 @@ impl<'s> Subscriber<'s> {
     /// Subscribes the owner of the address. Returns false if the link is no longer active.
     pub(super) async fn confirm(&self) -> Result<bool, HttpError> {
         let (node, signup) = (&self.backend.node, self.signup);
+        if self.owner.erased_at.is_some_and(|at| at > signup.at) {
+            return Ok(false);
+        }
+        self.owner.readmit(self.backend).await?;
         let state = self.state().await?;
         let address = signup.address.id(node.cluster_key(), &self.key.workspace);
         // The link proves only its own address, and cannot undo an opt-out since the submission.
@@ -133,7 +127,7 @@ impl<'s> Subscriber<'s> {
         let token = token.ok_or_else(|| HttpError::unavailable("INTERNAL"))?;
         let request = wire::SendMessageRequest {
             workspace: self.key.workspace.to_string(),
-            customer_id: self.key.customer.to_string(),
+            customer_id: self.owner.recipient().customer.to_string(),
             content: self.form.confirmation.to_string(),
             idempotency_key: idempotency_key(attempt),
             data_json: json!({ SIGNUP_TOKEN_KEY: token }).to_string(),
@@ -142,7 +136,7 @@ impl<'s> Subscriber<'s> {
         };
         let send = async move {
             match journey_server::send_message(&node, RequestScope::default(), &request).await {
-                // These depend on the customer, such as an erased one, so the response hides them.
+                // These depend on the customer, so the response hides them.
                 Err(it)
                     if matches!(it.code(), Code::FailedPrecondition | Code::InvalidArgument) =>
                 {
@@ -209,14 +203,4 @@ impl<'s> Subscriber<'s> {
 
 fn idempotency_key(attempt: u64) -> String {
     format!("form-{attempt:016x}")
-}
-
-/// The state of an identifier or an address record, also after a merge or an erasure.
-pub(super) async fn identifier(
-    backend: &Backend,
-    key: CustomerKey,
-) -> Result<Option<Arc<CustomerState>>, HttpError> {
-    let node = Arc::clone(&backend.node);
-    let read = async move { node.identifier(&key).await.map(|it| it.state) };
-    message::read(backend, Box::pin(read)).await
 }
