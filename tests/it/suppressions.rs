@@ -8,12 +8,14 @@ use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::time::Duration;
 
+use journey_client::wire::contact_decision::Reason;
 use journey_client::{Client, wire};
 use serde_json::{Value, json};
 use tests::{ClusterProcess, Ctl, groups_at_rest, wait_until};
 use tokio::time::Instant;
 
 use crate::cluster_world::{client_of, customers_of};
+use crate::denials::{POLICY, denial};
 use crate::identities::{said, tell};
 use crate::world::{World, programs, publish};
 
@@ -220,6 +222,31 @@ async fn an_import_continues_on_another_node_when_its_node_is_killed() -> anyhow
     let imported = import.await??;
     assert_eq!(imported.code, 0, "{imported:?}");
     assert_eq!(list(&ctl, &[])?[0]["address"], "ann@home.example");
+    Ok(())
+}
+
+#[tokio::test]
+async fn an_imported_unsubscribe_does_not_block_transactional_messages() -> anyhow::Result<()> {
+    let world = World::with_journeys(POLICY).await?;
+    let (client, ctl) = (&world.client, &world.ctl);
+    identify(client, "ann", "ann@mail.example").await?;
+    let list_file = "Email,Reason
+ann@mail.example,Unsubscribed\nben@mail.example,Bounced\ncy@mail.example,opt-out\n";
+    let list_file = world.file("export.csv", list_file)?;
+    let imported = ctl.run(&["suppression", "import", &list_file])?;
+    assert_eq!(imported.stdout, "Suppressed 1 address; unsubscribed 2.\n");
+    // This customer gets the address after the import.
+    identify(client, "cy", "cy@mail.example").await?;
+    for id in ["ann", "cy"] {
+        wait_until(&format!("{id} to be opted out"), || async {
+            let reason = denial(client, id, "email", "marketing").await.ok()?;
+            (reason == Reason::NoConsent).then_some(())
+        })
+        .await?;
+        let reason = denial(client, id, "email", "service").await?;
+        assert_eq!(reason, Reason::Unspecified);
+    }
+    assert_eq!(list(ctl, &[])?.len(), 1);
     Ok(())
 }
 

@@ -64,6 +64,7 @@ const fn reason_to_wire(reason: SuppressionReason) -> wire::SuppressionReason {
         SuppressionReason::Complained => wire::SuppressionReason::Complained,
         SuppressionReason::Manual => wire::SuppressionReason::Manual,
         SuppressionReason::OptedOut => wire::SuppressionReason::OptedOut,
+        SuppressionReason::Unsubscribed => wire::SuppressionReason::Unsubscribed,
     }
 }
 

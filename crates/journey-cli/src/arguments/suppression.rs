@@ -61,14 +61,19 @@ pub enum SuppressionCommand {
     /// `email`, `address`, `recipient` or `phone`. The columns `reason`, `channel` and `created_at`
     /// are optional, and override the flags. Times without an offset are read as UTC.
     ///
-    /// Without a header, only each row's email address is read, or else its phone number that starts
-    /// with `+`. Wildcards such as `*@example.com` are rejected.
+    /// With other column names or without a header, the address and the reason are found by their
+    /// content. A phone number must then start with `+`. Wildcards such as `*@example.com` are
+    /// rejected.
+    ///
+    /// An unsubscribe becomes an opt-out, which does not block transactional messages. Without a
+    /// reason, a file is read as unsubscribes if its name or a column name has that word.
     ///
     /// Invalid lines are reported by number and skipped; the exit code is then 1. It is safe to
     /// repeat an import.
     #[command(after_help = "Examples:
   journeyctl suppression import do-not-contact.txt
-  journeyctl suppression import bounces.csv --channel email --reason bounced")]
+  journeyctl suppression import bounces.csv --channel email --reason bounced
+  journeyctl suppression import leavers.csv --reason unsubscribed")]
     Import {
         /// The file, which may be compressed with gzip; `-` for standard input.
         file: PathBuf,
@@ -84,9 +89,9 @@ pub struct SuppressionDefaults {
     /// Suppress only this channel [default: all channels].
     #[arg(long, value_parser = NonEmptyStringValueParser::new())]
     pub channel: Option<String>,
-    /// The reason to record.
-    #[arg(long, value_enum, default_value_t = SuppressionReason::Manual)]
-    pub reason: SuppressionReason,
+    /// The reason to record [default: manual].
+    #[arg(long, value_enum)]
+    pub reason: Option<SuppressionReason>,
 }
 
 /// Selects suppressions.
@@ -119,4 +124,6 @@ pub enum SuppressionReason {
     /// The recipient sent a keyword such as STOP.
     #[value(name = "opted_out")]
     OptedOut,
+    /// The recipient unsubscribed. It is stored as an opt-out, so transactional messages still arrive.
+    Unsubscribed,
 }

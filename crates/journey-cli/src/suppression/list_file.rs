@@ -6,7 +6,7 @@
 mod values;
 
 use journey_customer::messaging::Address;
-use journey_event_files::{InputFile, Remark, RowTest, TableRow, read_table};
+use journey_event_files::{InputFile, Remark, RowTest, TableRow, find_address_column, read_table};
 use journey_types::Timestamp;
 
 use crate::arguments::SuppressionReason;
@@ -37,6 +37,8 @@ const ADDRESS_COLUMNS: [&str; 9] = [
     "mobile",
     "token",
 ];
+/// How many of the first [`ADDRESS_COLUMNS`] can only mean an email address or the recipient.
+const N_EMAIL_COLUMNS: usize = 4;
 const REASON_COLUMNS: [&str; 4] = ["reason", "suppressionreason", "type", "status"];
 const TIME_COLUMNS: [&str; 9] = [
     "since",
@@ -57,7 +59,20 @@ pub(super) struct Entry {
     pub(super) address: String,
     pub(super) channel: Option<String>,
     pub(super) reason: Option<SuppressionReason>,
+    /// The reason that the row's other cells or the names of the file and its columns suggest.
+    pub(super) implied_reason: Option<SuppressionReason>,
     pub(super) since: Option<Timestamp>,
+}
+
+impl Entry {
+    /// The reason to record, given the value of `--reason`.
+    pub(super) fn reason_with(&self, flag: Option<SuppressionReason>) -> Option<SuppressionReason> {
+        match (self.reason, flag) {
+            // SMS providers call a STOP an unsubscribe.
+            (Some(SuppressionReason::Unsubscribed), Some(SuppressionReason::OptedOut)) => flag,
+            _ => self.reason.or(flag).or(self.implied_reason),
+        }
+    }
 }
 
 /// The content of a file. Each message comes with its line number.
@@ -71,9 +86,13 @@ pub(super) struct List {
     pub(super) remarks: Vec<Remark>,
 }
 
-pub(super) fn read(file: &InputFile) -> anyhow::Result<List> {
+/// `channel` is the value of `--channel`.
+pub(super) fn read(file: &InputFile, channel: Option<&str>) -> anyhow::Result<List> {
     let mut list = List::default();
     let mut columns: Option<Columns> = None;
+    // The header, or until the table starts, the row that would be its header.
+    let (mut header, mut has_started): (Vec<String>, bool) = (Vec::new(), false);
+    let may_be_email = channel.is_none_or(|name| values::word(name).contains("email"));
     let mut size_bytes = 0;
     let remarks = read_table::<anyhow::Error>(file, &FIRST_ROW_TESTS, |line, row| {
         size_bytes += row.as_ref().map_or(0, |row| row.text.len());
@@ -88,20 +107,47 @@ pub(super) fn read(file: &InputFile) -> anyhow::Result<List> {
             "{} has more than {LIST_ROWS_MAX} rows; split it into several files",
             file.name()
         );
-        match (row, &mut columns) {
-            (Err(problem), _) => list.errors.push((line, problem.to_string())),
-            (Ok(row), Some(columns)) => columns.read(line, &row, &mut list),
-            (Ok(header), None) if header.is_first && is_header(&header.cells) => {
-                // The rows so far were titles.
-                list = List::default();
-                columns = Columns::of(line, &header, &mut list);
+        let row = match row {
+            Ok(row) => row,
+            Err(problem) => {
+                list.errors.push((line, problem.to_string()));
+                return Ok(());
             }
-            (Ok(row), None) => read_without_header(line, &row, &mut list),
+        };
+        has_started |= row.is_first;
+        if row.is_first && is_header(&row.cells) {
+            // The rows so far were titles.
+            list = List::default();
+            header = row.cells;
+            columns = Columns::of(line, &header, may_be_email, &mut list);
+            return Ok(());
+        }
+        if row.is_first && is_other_header(&header, &row, &list) {
+            let header_line = list.entries.last().map_or(line, |entry| entry.line);
+            let note = format!("note: `{}` is read as the header", header.join(", "));
+            list = List::default();
+            list.warnings.push((header_line, note));
+            columns = Columns::of(header_line, &header, may_be_email, &mut list);
+        }
+        match &mut columns {
+            Some(columns) => columns.read(line, &row, &header, &mut list),
+            None => read_without_header(line, &row, &mut list),
+        }
+        if !has_started {
+            header = row.cells;
         }
         Ok(())
     })?;
+    if values::names_unsubscribes(file.name(), &header) {
+        for entry in &mut list.entries {
+            entry
+                .implied_reason
+                .get_or_insert(SuppressionReason::Unsubscribed);
+        }
+    }
     if let Some(columns) = columns {
-        let unknown = "is not bounced, complained or manual; the value of --reason is used";
+        let unknown =
+            "is not bounced, complained, unsubscribed or manual; the value of --reason is used";
         list.warnings.extend(columns.reasons.warning(unknown));
         let unknown =
             "is not an unambiguous time such as 2026-01-05 09:30; the current time is used";
@@ -113,6 +159,25 @@ pub(super) fn read(file: &InputFile) -> anyhow::Result<List> {
 fn is_header(cells: &[String]) -> bool {
     let names_addresses = |cell: &String| ADDRESS_COLUMNS.contains(&&*values::word(unquoted(cell)));
     cells.iter().any(names_addresses) && !cells.iter().any(|cell| is_address(cell))
+}
+
+/// Whether the row above the first address is a header with unknown names, as in another language.
+fn is_other_header(cells: &[String], first_row: &TableRow<'_>, above: &List) -> bool {
+    let is_name = |cell: &String| !cell.starts_with(|letter: char| letter.is_ascii_digit());
+    cells.len() == first_row.cells.len()
+        && cells.iter().all(is_name)
+        && !above.entries.is_empty()
+        && !above
+            .entries
+            .iter()
+            .any(|entry| entry.address.contains('@'))
+}
+
+/// The reason in any cell but the address. Names precede reasons, so the last one counts.
+fn reason_in(row: &TableRow<'_>, address: &str) -> Option<SuppressionReason> {
+    let cells = row.cells.iter().rev().map(|cell| unquoted(cell));
+    let mut others = cells.filter(|cell| *cell != address && !cell.contains('@'));
+    others.find_map(values::reason)
 }
 
 fn is_address(text: &str) -> bool {
@@ -156,13 +221,15 @@ fn read_without_header(line: u64, row: &TableRow<'_>, list: &mut List) {
     {
         address = unquoted(cell);
         if list.warnings.is_empty() {
-            let message = "warning: the file has no header, so only the addresses are imported";
+            let message =
+                "warning: the file has no header, so only the addresses and reasons are imported";
             list.warnings.push((line, message.to_owned()));
         }
     }
     list.entries.push(Entry {
         line,
         address: address.to_owned(),
+        implied_reason: reason_in(row, address),
         ..Entry::default()
     });
 }
@@ -182,6 +249,8 @@ fn only_address(cells: &[String]) -> Option<&str> {
 /// The positions of the columns that a header names.
 struct Columns {
     address: Option<usize>,
+    /// Whether a column with another name may still turn out to hold the email addresses.
+    seeks_email: bool,
     channel: Option<usize>,
     reasons: OptionalColumn,
     times: OptionalColumn,
@@ -189,9 +258,8 @@ struct Columns {
 
 impl Columns {
     /// Returns `None` for a single column, whose lines need no splitting.
-    fn of(line: u64, header: &TableRow<'_>, list: &mut List) -> Option<Self> {
+    fn of(line: u64, header: &[String], may_be_email: bool, list: &mut List) -> Option<Self> {
         let names: Vec<String> = header
-            .cells
             .iter()
             .map(|cell| values::word(unquoted(cell)))
             .collect();
@@ -203,16 +271,32 @@ impl Columns {
             let message = format!("warning: column {number} ({name}) is not imported");
             list.warnings.push((line, message));
         }
+        let named_email = ADDRESS_COLUMNS[..N_EMAIL_COLUMNS].iter().find_map(position);
+        let channel = position(&"channel");
         (names.len() > 1).then(|| Self {
             address,
-            channel: position(&"channel"),
+            seeks_email: may_be_email
+                && named_email.is_none()
+                && (address.is_none() || channel.is_none()),
+            channel,
             reasons: OptionalColumn::new(REASON_COLUMNS.iter().find_map(position)),
             times: OptionalColumn::new(TIME_COLUMNS.iter().find_map(position)),
         })
     }
 
-    fn read(&mut self, line: u64, row: &TableRow<'_>, list: &mut List) {
-        let Some(address) = cell(row, self.address) else {
+    fn read(&mut self, line: u64, row: &TableRow<'_>, header: &[String], list: &mut List) {
+        let has_email = cell(row, self.address).is_some_and(is_email);
+        if self.seeks_email && !has_email {
+            let found = find_address_column(header, std::slice::from_ref(&row.cells));
+            (self.address, self.seeks_email) = (found.or(self.address), found.is_none());
+        }
+        self.seeks_email &= !has_email;
+        let mut phones = row.cells.iter().filter(|cell| is_international_phone(cell));
+        let address = match self.address {
+            Some(_) => cell(row, self.address),
+            None => phones.next().map(|cell| unquoted(cell)),
+        };
+        let Some(address) = address else {
             list.errors
                 .push((line, "the address column is empty".to_owned()));
             return;
@@ -222,6 +306,7 @@ impl Columns {
             address: address.to_owned(),
             channel: cell(row, self.channel).map(str::to_owned),
             reason: self.reasons.read(line, row, values::reason),
+            implied_reason: reason_in(row, address),
             since: self.times.read(line, row, values::time),
         });
     }

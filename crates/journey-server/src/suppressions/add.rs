@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use journey_customer::kernel::RelayBody;
 use journey_customer::messaging::{
-    Address, AddressChange, AddressRequest, AddressSuppression, SuppressionReason,
+    Address, AddressChange, AddressRequest, AddressSuppression, ConsentScope, SuppressionReason,
 };
 use journey_model::{Catalog, Policies};
 use journey_node::node::Node;
@@ -34,13 +34,14 @@ pub(super) async fn add(
     let mut changes = Vec::new();
     for (index, new) in (0..).zip(suppressions) {
         match validate(new, &channels, &catalog.policies, now) {
-            Ok((address, suppression)) => {
+            Ok((address, change)) => {
+                response.unsubscribed += u32::from(matches!(change, AddressChange::OptOut { .. }));
                 let id = address.id(node.cluster_key(), workspace);
                 let body = RelayBody::ToAddress(Box::new(AddressRequest {
                     id,
                     workspace: workspace.clone(),
                     address: Some(address.as_str().to_owned()),
-                    change: AddressChange::Suppress(suppression),
+                    change,
                 }));
                 changes.push(async move { node.ask(&id.record_key(), body).await });
                 response.accepted += 1;
@@ -69,17 +70,34 @@ fn validate(
     channels: &BTreeSet<String>,
     policies: &Policies,
     now: Timestamp,
-) -> Result<(Address, AddressSuppression), String> {
+) -> Result<(Address, AddressChange), String> {
     let channel = channel_named(&new.channel, channels)?;
     let kind = channel.as_ref().map(|it| policies.kind_of(it.as_str()));
     let address = address_on(&new.address, kind)?;
     let since = new.since.as_ref().map(timestamp_from_wire);
-    let suppression = AddressSuppression {
-        channel,
-        reason: requested_reason(new.reason)?.unwrap_or(SuppressionReason::Manual),
-        since: since.map_or(now, |since| since.min(now)),
+    let since = since.map_or(now, |since| since.min(now));
+    // An email has no STOP keyword, so its opt-out is an unsubscribe.
+    let is_unsubscribe = new.reason() == wire::SuppressionReason::Unsubscribed
+        || (new.reason() == wire::SuppressionReason::OptedOut && address.is_email());
+    let change = if is_unsubscribe {
+        let scope = ConsentScope {
+            purpose: None,
+            channel,
+            is_implicit: false,
+        };
+        AddressChange::OptOut {
+            scopes: vec![scope],
+            at: since,
+            unless_shared: false,
+        }
+    } else {
+        AddressChange::Suppress(AddressSuppression {
+            channel,
+            reason: requested_reason(new.reason)?.unwrap_or(SuppressionReason::Manual),
+            since,
+        })
     };
-    Ok((address, suppression))
+    Ok((address, change))
 }
 
 /// Rejects an unknown channel, because a suppression with a misspelled channel would block nothing.

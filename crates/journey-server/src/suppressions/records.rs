@@ -122,7 +122,7 @@ pub(super) fn suppression_to_wire(suppression: &AddressSuppression) -> wire::Add
 
 pub(super) const fn reason_from_wire(reason: wire::SuppressionReason) -> Option<SuppressionReason> {
     match reason {
-        wire::SuppressionReason::Unspecified => None,
+        wire::SuppressionReason::Unspecified | wire::SuppressionReason::Unsubscribed => None,
         wire::SuppressionReason::Bounced => Some(SuppressionReason::Bounced),
         wire::SuppressionReason::Manual => Some(SuppressionReason::Manual),
         wire::SuppressionReason::Complained => Some(SuppressionReason::Complained),
@@ -134,5 +134,10 @@ pub(super) const fn reason_from_wire(reason: wire::SuppressionReason) -> Option<
 pub(super) fn requested_reason(number: i32) -> Result<Option<SuppressionReason>, String> {
     let reason = wire::SuppressionReason::try_from(number);
     let reason = reason.map_err(|_| format!("{number} is not a suppression reason"))?;
+    if reason == wire::SuppressionReason::Unsubscribed {
+        let message = "an unsubscribe is an opt-out and not a suppression; see \
+                       `journeyctl customer consent`";
+        return Err(message.to_owned());
+    }
     Ok(reason_from_wire(reason))
 }

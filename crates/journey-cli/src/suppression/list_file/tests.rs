@@ -6,9 +6,13 @@ use super::{read, values};
 
 /// One line for each entry, warning and error.
 fn check(bytes: impl Into<Vec<u8>>) -> Vec<String> {
-    let list = read(&InputFile::in_memory("list.csv", bytes.into())).unwrap();
+    check_file("suppressions.csv", bytes.into())
+}
+
+fn check_file(name: &str, bytes: Vec<u8>) -> Vec<String> {
+    let list = read(&InputFile::in_memory(name, bytes), None).unwrap();
     let entries = list.entries.into_iter().map(|it| {
-        let reason = it.reason.map(|it| format!("{it:?}"));
+        let reason = it.reason_with(None).map(|it| format!("{it:?}"));
         let since = it.since.map(|it| it.to_string());
         let values = [Some(it.address), it.channel, reason, since];
         let values: Vec<String> = values.into_iter().flatten().collect();
@@ -41,7 +45,7 @@ fn addresses_above_a_header_are_not_skipped() {
 
 #[test]
 fn a_table_needs_no_header() {
-    let warning = "warning: the file has no header, so only the addresses are imported";
+    let warning = "warning: the file has no header, so only the addresses and reasons are imported";
     let text = "a@x.example,email,2026-01-05\n+14155550123,sms,\nb@x.example,c@x.example\n";
     let expected = [
         "1: a@x.example",
@@ -101,6 +105,64 @@ fn an_unreadable_reason_or_time_does_not_lose_the_address() {
         "{lines:?}"
     );
     assert_eq!(lines[4..], ["4: the address column is empty"]);
+}
+
+#[test]
+fn an_unsubscribe_is_not_a_manual_suppression() {
+    for reason in [
+        "Unsubscribed",
+        "UNSUBSCRIBE",
+        "global unsubscribe",
+        "non_transactional",
+    ] {
+        let text = format!("email,reason\na@x.example,{reason}\nb@x.example,USER_SUPPRESSED\n");
+        assert_eq!(
+            check(text),
+            ["2: a@x.example Unsubscribed", "3: b@x.example Manual"]
+        );
+    }
+    let without_header = check("a@x.example,unsubscribed\nspam@x.example,\n");
+    assert_eq!(
+        without_header[..2],
+        ["1: a@x.example Unsubscribed", "2: spam@x.example"]
+    );
+}
+
+#[test]
+fn a_list_of_unsubscribes_needs_no_reason_column() {
+    for (name, header, expected) in [
+        ("export.csv", "address,tags", " Unsubscribed"),
+        ("export.csv", "Email Address,UNSUB_TIME", " Unsubscribed"),
+        ("in/Unsubscribes.csv", "email,name", " Unsubscribed"),
+        ("unsubscribes/export.csv", "email,name", ""),
+        ("unsubscribes-and-bounces.csv", "email,name", ""),
+    ] {
+        let lines = check_file(name, format!("{header}\na@x.example,*\n").into());
+        assert_eq!(lines, [format!("2: a@x.example{expected}")], "{name}");
+    }
+}
+
+#[test]
+fn columns_in_another_language_are_found_by_their_content() {
+    let text =
+        "E-Mail-Adresse;Grund\na@x.example;Abgemeldet\nb@x.example;Unzustellbar\n*@y.example;\n";
+    let expected = [
+        "2: a@x.example Unsubscribed",
+        "3: b@x.example Bounced",
+        // The node rejects a whole domain.
+        "4: *@y.example",
+        "1: note: `E-Mail-Adresse, Grund` is read as the header",
+    ];
+    assert_eq!(check(text), expected);
+    assert_eq!(check("Courriel\na@x.example\n")[0], "2: a@x.example");
+    assert_eq!(
+        check("Nom;Portable\nAnn;+14155550123\n")[0],
+        "2: +14155550123"
+    );
+    assert_eq!(
+        check("Mobile,Courriel\n+14155550123,a@x.example\n"),
+        ["2: a@x.example"]
+    );
 }
 
 #[test]

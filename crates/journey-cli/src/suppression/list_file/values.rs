@@ -3,6 +3,7 @@
 use jiff::civil::{DateTime, Time};
 use jiff::fmt::{rfc2822, strtime};
 use jiff::tz::TimeZone;
+use journey_event_files::Refusal;
 use journey_types::Timestamp;
 
 use crate::arguments::SuppressionReason;
@@ -15,19 +16,30 @@ pub(super) fn word(text: &str) -> String {
     text.to_lowercase().replace([' ', '-', '_'], "")
 }
 
+/// The words that have their own meaning in a suppression list come first.
 pub(super) fn reason(text: &str) -> Option<SuppressionReason> {
-    match word(text).as_str() {
-        "bounced" | "bounce" | "bounces" | "hardbounce" | "invalid" | "invalidemail" => {
-            Some(SuppressionReason::Bounced)
-        }
-        "complained" | "complaint" | "complaints" | "spam" | "spamcomplaint" | "spamreport"
-        | "abuse" => Some(SuppressionReason::Complained),
-        "manual" | "manualsuppression" | "custom" | "unsub" | "unsubscribe" | "unsubscribed" => {
-            Some(SuppressionReason::Manual)
-        }
-        "optedout" | "optout" | "stop" => Some(SuppressionReason::OptedOut),
-        _ => None,
-    }
+    Some(match word(text).as_str() {
+        "manual" | "manualsuppression" | "custom" | "suppressed" | "usersuppressed"
+        | "blacklisted" | "blocklisted" | "donotcontact" => SuppressionReason::Manual,
+        "optedout" | "optout" | "stop" => SuppressionReason::OptedOut,
+        "nontransactional" => SuppressionReason::Unsubscribed,
+        _ => match Refusal::of_status(text)? {
+            Refusal::Unconfirmed | Refusal::OptOut => SuppressionReason::Unsubscribed,
+            Refusal::Bounce => SuppressionReason::Bounced,
+            Refusal::Complaint => SuppressionReason::Complained,
+        },
+    })
+}
+
+/// Whether the names of a file and of its columns describe a list of unsubscribes and nothing else.
+pub(super) fn names_unsubscribes(file: &str, header: &[String]) -> bool {
+    let file = file.rsplit(['/', '\\']).next().unwrap_or(file);
+    let (file, header) = (word(file), word(&header.join(",")));
+    let has = |part: &&str| file.contains(part) || header.contains(part);
+    // Mailgun's list has no such word.
+    let is_mailgun = header.starts_with("address,tag");
+    (is_mailgun || ["unsub", "optout", "optedout"].iter().any(has))
+        && !["bounce", "complain", "spam"].iter().any(has)
 }
 
 pub(super) fn time(text: &str) -> Option<Timestamp> {
