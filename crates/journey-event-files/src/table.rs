@@ -12,6 +12,7 @@ mod map_reader;
 mod refusal;
 mod row;
 mod send_log;
+mod send_outcome;
 mod start;
 
 pub use self::address_column::find_address_column;
@@ -25,6 +26,7 @@ pub use self::refusal::Refusal;
 pub use self::row::RowPlace;
 pub use self::send_log::LoggedSend;
 pub(crate) use self::send_log::SendLogReader;
+pub(crate) use self::send_outcome::SendOutcome;
 pub use self::start::RowTest;
 pub(crate) use self::start::TableStart;
 

@@ -44,8 +44,14 @@ pub enum MigrateCommand {
     /// The CSV file needs a column for the time (`sent`, `sent_at` or `timestamp`), for the customer
     /// (`customer_id`, `email` or `recipient`) and for the campaign (`campaign_id`, `campaign` or
     /// `flow_id`). A column for the message (`action_id`, `message` or `step`) makes the comparison
-    /// exact. Loading a row again changes nothing. Unreadable rows and unknown customers are listed,
-    /// and the exit code is 1. Needs the role `care`.
+    /// exact. The day can be in a separate column `date`.
+    ///
+    /// A column for the outcome (`status`, `event` or `metric`) is read: a failed, skipped or drafted
+    /// message was not sent. A delivery, an open or a click counts as a send only if the file has no
+    /// earlier row of that message.
+    ///
+    /// Loading a row again changes nothing. Unreadable rows and unknown customers are listed, and the
+    /// exit code is 1. It is also 1 if no row belongs to a journey. Needs the role `care`.
     #[command(after_help = "Examples:
   journeyctl migrate send-log deliveries.csv
   journeyctl migrate send-log recipients.csv --journey welcome --zone Europe/Berlin")]

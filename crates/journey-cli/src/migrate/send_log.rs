@@ -98,6 +98,11 @@ pub(super) async fn run(
         totals.n_rejected
     );
     output.print(&json, text)?;
+    ensure!(
+        totals.n_accepted + totals.n_duplicate + totals.n_rejected + n_unsent > 0,
+        "the send log has no row of a journey in a parallel run; check the dates and the campaigns \
+         of the export"
+    );
     Ok(totals.exit_code())
 }
 
