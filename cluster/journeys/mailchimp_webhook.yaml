@@ -10,8 +10,9 @@ events:
     id: body.type + '/' + body.fired_at
     occurred_at: timestamp(body.fired_at + ' UTC')
     properties: { channel: "'email'" }
-  # Mailchimp cleans an address after a hard bounce or a complaint. The report also stops `service` messages.
-  - where: body.type == 'cleaned'
+  # Mailchimp cleans an address after a hard bounce, and reports a complaint as a cleaning or an unsubscribe. The report
+  # also stops `service` messages.
+  - where: body.type == 'cleaned' || (body.type == 'unsubscribe' && body['data[reason]'] == 'abuse')
     name: "body[?'data[reason]'].orValue('') == 'abuse' ? 'message_complained' : 'message_bounced'"
     customer_id: "'email:' + body['data[email]'].lowerAscii()"
     id: "'report/' + body.fired_at"
@@ -28,6 +29,9 @@ tests:
   - name: a cleaned address has bounced
     body: { type: cleaned, fired_at: "2026-01-01 09:00:00", "data[email]": ann@example.org, "data[reason]": hard }
     expect: [{ name: unsubscribed }, { name: message_bounced, properties: { address: ann@example.org } }]
+  - name: an unsubscribe for abuse is a complaint
+    body: { type: unsubscribe, fired_at: "2026-01-01 09:00:00", "data[email]": ann@example.org, "data[reason]": abuse }
+    expect: [{ name: unsubscribed }, { name: message_complained }]
   - name: a subscription does not opt in
     body: { type: subscribe, fired_at: "2026-01-01 09:00:00", "data[email]": ann@example.org }
     expect: []

@@ -2,7 +2,8 @@
 //! them. `receipts` handles the webhooks of email providers, which need no document.
 //!
 //! A sender retries after any status but 2xx. A request that cannot be mapped therefore gets an
-//! error, so that a corrected document can still receive it.
+//! error, so that a corrected document can still receive it. The exception is a sender that keeps
+//! the order of its requests, because one error would hold back all opt-outs behind it.
 
 mod form;
 mod mailgun;
@@ -123,12 +124,27 @@ pub(crate) async fn receive(
     })?;
     let verified = WebhookRequest::new(&readable(&request.headers, url_secret), json, now);
     let events = document.events(&verified, &endpoint.defaults);
-    let events = events.map_err(|error| {
-        let problem = unprocessable(error.problem.reason, &error.problem.message);
-        reject(problem, error.customer)
-    })?;
-    let events = events.iter().map(event_to_wire).collect();
-    respond(&submit(backend, &sender, events, reservation).await?)
+    let response = match events {
+        Ok(events) => {
+            let events = events.iter().map(event_to_wire).collect();
+            respond(&submit(backend, &sender, events, reservation).await?)
+        }
+        Err(error) => {
+            let problem = unprocessable(error.problem.reason, &error.problem.message);
+            Err(reject(problem, error.customer))
+        }
+    };
+    response.or_else(|error| acknowledge_if_blocking(&endpoint.verifier, error))
+}
+
+/// Answers a permanent rejection, which is already recorded, with status 200 if it would block the
+/// sender's queue.
+fn acknowledge_if_blocking(verifier: &Verifier, error: HttpError) -> Result<Response, HttpError> {
+    if !verifier.sender_keeps_order() {
+        return Err(error);
+    }
+    let body = json!({ "success": false, "code": error.code, "message": error.message });
+    Ok(json_response(StatusCode::OK, &body))
 }
 
 pub(crate) fn sender_of(webhook: &str) -> wire::Sender {

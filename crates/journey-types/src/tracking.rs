@@ -6,8 +6,8 @@ use crate::ids::SourceName;
 /// The prefix of the source of events that were sent with a browser key. The key's name follows.
 pub const BROWSER_SOURCE_PREFIX: &str = "journeyd.browser:";
 
-/// The property that holds default values for the traits `timezone` and `locale`. It is removed
-/// before the event is stored, and schemas do not declare it.
+/// The property that holds default values for the traits `timezone`, `locale` and `email`. It is
+/// removed before the event is stored, and schemas do not declare it.
 pub const DEFAULT_TRAITS: &str = "journeyd.default_traits";
 
 impl SourceName {

@@ -118,6 +118,11 @@ impl Verifier {
         })
     }
 
+    /// Whether the sender holds back all later requests while it retries one.
+    pub(super) const fn sender_keeps_order(&self) -> bool {
+        matches!(self.scheme, SignatureScheme::CustomerIo)
+    }
+
     /// Extracts the credentials, so that a request without any is rejected before its body is read.
     pub(super) fn proof_in(
         &self,

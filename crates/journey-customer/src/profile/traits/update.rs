@@ -39,7 +39,7 @@ impl TraitHandler<'_> {
     }
 
     /// Returns the event without its default traits. With `may_set`, sets those that neither the
-    /// customer nor the event has.
+    /// customer nor the event has. A default `email` also replaces an earlier default.
     pub(crate) fn apply_default_traits(
         &mut self,
         event: &Arc<CustomerEvent>,
@@ -57,6 +57,12 @@ impl TraitHandler<'_> {
             if let Some(value) = defaults.field(name).filter(|_| may_set && !is_known) {
                 self.write_traits([(&name.to_owned(), value)], DEFAULT_TRAIT_SET_AT);
             }
+        }
+        let email = defaults
+            .field("email")
+            .filter(|email| email.as_text().is_some());
+        if let Some(email) = email.filter(|_| may_set) {
+            self.write_traits([(&"email".to_owned(), email)], DEFAULT_TRAIT_SET_AT);
         }
         let mut event = CustomerEvent::clone(event);
         event.properties.remove(DEFAULT_TRAITS);
