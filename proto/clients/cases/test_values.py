@@ -46,6 +46,15 @@ def test_the_node_holds_what_was_meant(library, node, workspace):
     assert "1795292668348461056" in shown and "2026-01-05T09:30:00.123Z" in shown and "gone" not in shown, shown
 
 
+def test_identify_sets_and_removes_traits(library):
+    traits = {"plan": "pro", "seats": 3, "trial": True}
+    for status in ["accepted", "duplicate"]:
+        assert library.do("identify", customer_id="ann", traits=traits, id="first")["status"] == status
+    library.do("identify", customer_id="ann", traits={"trial": None})
+    library.do("identify", customer_id="ann", traits={"plan": "old"}, occurred_at=PAID_AT)
+    assert library.do("traits", customer_id="ann") == {"plan": "pro", "seats": 3}
+
+
 def test_an_event_happens_when_it_says_or_now(library):
     library.do("track", customer_id="ann", name="identify", properties={"plan": "now"})
     older = library.do("track", customer_id="ann", name="identify", properties={"plan": "old"}, occurred_at=PAID_AT)

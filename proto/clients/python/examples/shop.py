@@ -93,7 +93,7 @@ class Order(Item):
 # A real shop takes the customer from its session, not from the path.
 @app.post("/customers/{customer_id}/profile")
 async def set_profile(customer_id: str, profile: Profile) -> dict[str, str]:
-    result = await client.track(customer_id, "identify", profile.model_dump())
+    result = await client.identify(customer_id, profile.model_dump())
     return {"status": result.status}
 
 

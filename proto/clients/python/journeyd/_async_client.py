@@ -68,6 +68,17 @@ class AsyncClient:
             raise result.error
         return result
 
+    async def identify(
+        self,
+        customer_id: Id,
+        traits: Mapping[str, object],
+        *,
+        id: Id | None = None,
+        occurred_at: datetime | None = None,
+    ) -> EventResult:
+        """Sets traits, and returns when they are durable. `None` removes a trait, and a newer value stays."""
+        return await self.track(customer_id, "identify", traits, id=id, occurred_at=occurred_at)
+
     async def ingest(self, events: Iterable[Event], *, history: bool = False) -> list[EventResult]:
         """Sends any number of events, in order per customer. Not atomic: check the result of each event.
 

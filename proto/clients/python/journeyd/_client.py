@@ -66,6 +66,17 @@ class Client:
         """Sends one event, and returns when it is durable. Raises if the event is rejected."""
         return self._wait(self._client.track(customer_id, name, properties, id=id, occurred_at=occurred_at))
 
+    def identify(
+        self,
+        customer_id: Id,
+        traits: Mapping[str, object],
+        *,
+        id: Id | None = None,
+        occurred_at: datetime | None = None,
+    ) -> EventResult:
+        """Sets traits, and returns when they are durable. `None` removes a trait, and a newer value stays."""
+        return self.track(customer_id, "identify", traits, id=id, occurred_at=occurred_at)
+
     def ingest(self, events: Iterable[Event], *, history: bool = False) -> list[EventResult]:
         """Sends any number of events, in order per customer. Not atomic: check the result of each event."""
         # Read in the caller's thread: what yields them may block, or belong to it.

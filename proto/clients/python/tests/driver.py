@@ -18,7 +18,7 @@ from journeyd import api
 
 IS_ASYNC = sys.argv[1] == "async"
 PLAIN_CALLS = (
-    "track", "enroll", "message_status", "decide", "traits",
+    "track", "identify", "enroll", "message_status", "decide", "traits",
     "check_contact", "reserve_contact", "confirm_contact", "release_contact",
 )
 EFFECT_FIELDS = (

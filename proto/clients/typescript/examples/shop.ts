@@ -60,7 +60,7 @@ function field(body: Record<string, unknown>, name: string, form = /./): string 
 
 async function track(customerId: string, what: string, body: Record<string, unknown>) {
   if (what === 'profile')
-    return client.track(customerId, 'identify', { name: field(body, 'name'), email: field(body, 'email') });
+    return client.identify(customerId, { name: field(body, 'name'), email: field(body, 'email') });
   if (what === 'cart') return client.track(customerId, 'shop_cart_added', { sku: field(body, 'sku') });
   const order = {
     order_id: BigInt(field(body, 'order_id', /^\d{1,19}$/)),

@@ -92,6 +92,15 @@ export class Client {
     return result;
   }
 
+  /** Sets traits, and returns when they are durable. `null` removes a trait, and a newer value stays. */
+  async identify(
+    customerId: Id,
+    traits: object,
+    more: Omit<Event, 'customerId' | 'name' | 'properties'> = {},
+  ): Promise<EventResult> {
+    return this.track(customerId, 'identify', traits, more);
+  }
+
   /**
    * Sends any number of events, in order per customer. Not atomic: check the result of each event. With `history` the
    * events update profiles and aggregates but trigger no journey.

@@ -86,6 +86,7 @@ const steps: Record<string, (it: any) => unknown> = {
   },
   track: (it) =>
     client.track(it.customer_id, it.name, it.properties, { id: it.id, occurredAt: it.occurred_at }).then(told),
+  identify: (it) => client.identify(it.customer_id, it.traits, { id: it.id, occurredAt: it.occurred_at }).then(told),
   async ingest({ events, history }) {
     const renamed = events.map(({ customer_id, ...event }: any) => ({ customerId: customer_id, ...event }));
     return (await client.ingest(renamed, { history })).map(told);
