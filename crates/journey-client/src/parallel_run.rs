@@ -20,7 +20,8 @@ pub const BROKEN_RULES: [(&str, &str); 3] = [
 const NOT_COMPARED: [(&str, &str); 3] = [
     (
         "outside_log",
-        "Messages of journeyd that are not compared, because the send log does not cover their time",
+        "Messages of journeyd that are not compared, because they are outside the send log, or \
+         within the tolerance of its first or last row",
     ),
     (
         "outside_run",
@@ -29,7 +30,7 @@ const NOT_COMPARED: [(&str, &str); 3] = [
     ),
     (
         "truncated",
-        "Customers who are not compared, because they have too many messages",
+        "Customers whose oldest messages are not compared, because they have too many",
     ),
 ];
 

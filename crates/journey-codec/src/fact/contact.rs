@@ -93,6 +93,9 @@ kinds! {
                 1 => instance,
                 2 => record,
             },
+            237 => RunRecordsExpired as "RunRecordsExpired" {
+                1 => journey,
+            },
             138 => OptOutWidened as "OptOutWidened" {
                 1 => warning,
             },

@@ -1,4 +1,4 @@
-//! The records of parallel runs, which stored format 5 adds.
+//! The records of parallel runs, which stored format 5 adds, and their expiry in format 6.
 
 use journey_customer::kernel::FactBody;
 use journey_customer::messaging::ContactFact;
@@ -30,7 +30,8 @@ pub(super) fn facts() -> Vec<FactBody> {
             triggered_at: at(2),
         }),
     });
-    facts.map(Into::into).into()
+    let expired = ContactFact::RunRecordsExpired { journey: id("a") };
+    facts.into_iter().chain([expired]).map(Into::into).collect()
 }
 
 #[test]
@@ -41,6 +42,7 @@ fn run_records_keep_their_bytes_and_are_read_through_the_generated_code() {
     let fact = |kind| format!("e20e16080312120a0161100{kind}18052201622a01633201643802");
     let positions: Option<Vec<usize>> = (1..=5).map(|it| text.find(&fact(it))).collect();
     assert!(positions.is_some_and(|it| it.is_sorted()), "{text}");
+    assert!(text.contains("ea0e030a0161"), "{text}");
     let entry = through::<durable::JournalEntry>(&bytes);
     assert_eq!(decode_entry(&entry).unwrap(), turn);
 }

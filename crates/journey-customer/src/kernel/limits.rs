@@ -348,6 +348,10 @@ const _: () = assert!(
     "a loop ends with a whole share of steps"
 );
 
+/// How long the records of a finished parallel run are kept after the newest one. The report stays
+/// available for a quarter after the switch.
+pub const RUN_RECORDS_KEPT_FOR: TimeSpan = TimeSpan::from_days(90);
+
 /// Maximum size of a message name or a reason in a record of a parallel run. It equals the longest
 /// name in `parallel_run.messages`. A longer text is truncated.
 pub const RUN_TEXT_SIZE_BYTES_MAX: usize = 256;

@@ -11,6 +11,7 @@ use super::decision::Decision;
 use super::rejection::Rejection;
 use super::relay::message::RelayBody;
 use super::turn::Turn;
+use crate::messaging::parallel_run::expire_run_records;
 
 /// One phase of a turn, by the condition under which it runs.
 enum Phase {
@@ -66,6 +67,8 @@ const PHASES: [Phase; 26] = [
     Closing(|turn| turn.record_applied()),
     // After operations, so that a revert that arrives late still finds its savepoint.
     Closing(|turn| turn.drop_expired_savepoints()),
+    // After the last step, because a running instance keeps its records.
+    Closing(expire_run_records),
     // After the last change of a trait or a device.
     Closing(|turn| turn.sync_changed_addresses()),
     // After the address book, which shows a proved or a changed address.

@@ -108,7 +108,7 @@ const _: () = assert!(
 pub const COHORTS_MAX: usize = 7 * 24 + 1;
 
 /// Maximum number of a customer's records of parallel runs: about 100 messages with their rows in
-/// the send log, in about 12 KiB. The oldest is evicted, and reports then leave the customer out.
+/// the send log, in about 12 KiB. The oldest is evicted, and reports then skip that period.
 pub const RUN_RECORDS_MAX: usize = 200;
 
 #[cfg(test)]

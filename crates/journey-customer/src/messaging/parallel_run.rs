@@ -9,6 +9,7 @@
 //! A message of a parallel run never enters the outbox, so no worker, report or safety brake sees it.
 
 mod compare;
+mod expiry;
 mod pairing;
 pub(crate) mod record;
 
@@ -16,6 +17,7 @@ use journey_model::{DocumentKind, ParallelRun, Plan};
 use journey_types::{Channel, CustomerEvent, TimeSpan, Timestamp, Value};
 
 pub use self::compare::{Comparison, Finding, FindingKind};
+pub(crate) use self::expiry::expire_run_records;
 pub use self::pairing::TOLERANCE_DEFAULT;
 pub use self::record::{RunRecord, RunRecordKind};
 use super::arbiter::impersonal_reason;

@@ -284,3 +284,36 @@ fn a_customer_who_has_lost_records_is_not_compared() {
     assert_eq!(world.state.contact.run_records.len(), 200);
     assert_eq!(findings(&world), ["truncated hello - 09:06"]);
 }
+
+#[test]
+fn a_customer_with_many_earlier_records_is_still_compared() {
+    let mut world = after("", &format!("{HELLO}\nadvance 2s\n").repeat(200));
+    world.script(&format!("12:00 event signed_up\n12:01 {HELLO}"));
+    let expected = ["same hello 12:00 12:01", "truncated hello - 12:01"];
+    assert_eq!(findings(&world), expected);
+}
+
+#[test]
+fn records_expire_after_the_run_unless_a_cap_counts_them() {
+    let yearly = "caps: { yearly: { max: 9, per: 365d } }";
+    for (policy, is_live, n_kept) in [("", true, 0), ("", false, 3), (yearly, true, 3)] {
+        let mut world = after(policy, &format!("event signed_up\n{HELLO}\nadvance 3h"));
+        if is_live {
+            go_live(&mut world);
+        }
+        world.script("advance 89d\nevent seen");
+        assert_eq!(world.state.contact.run_records.len(), 3);
+        world.script("advance 2d\nevent seen");
+        assert_eq!(world.state.contact.run_records.len(), n_kept);
+    }
+}
+
+#[test]
+fn a_running_instance_keeps_its_records() {
+    let slow = WELCOME.replace("delay: 2h", "delay: 100d");
+    let mut world = World::new(&format!("{slow}{REST}"));
+    world.script(&format!("event signed_up\n{HELLO}\n10:00 {TIPS}"));
+    world.publish(&slow.replace("live: false", "live: true"));
+    world.script("advance 95d\nevent seen\nadvance 6d");
+    assert!(world.state.instances.is_empty() && world.state.outbox.is_empty());
+}

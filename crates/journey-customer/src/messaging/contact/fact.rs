@@ -165,6 +165,11 @@ pub enum ContactFact {
         /// The record.
         record: Box<RunRecord>,
     },
+    /// The records of a finished parallel run were removed.
+    RunRecordsExpired {
+        /// The journey.
+        journey: JourneyId,
+    },
     /// The timeline entry for an opt-out that was applied in its widest sense.
     OptOutWidened {
         /// The part of the event that was not understood.
@@ -217,7 +222,7 @@ impl ContactFact {
             },
             Self::DeviceReached { tag, .. } => FactMeta::new().payload(tag),
             Self::InboxChanged { message, .. } => FactMeta::new().payload(message),
-            Self::SendAccepted { .. } => FactMeta::new(),
+            Self::SendAccepted { .. } | Self::RunRecordsExpired { .. } => FactMeta::new(),
             Self::ReservationSet { reservation, .. } => {
                 FactMeta::new().shown().payload(reservation)
             }
@@ -300,6 +305,9 @@ impl ContactFact {
                 keep_since,
             } => reservation::store(&mut contact.reservations, reservation, *keep_since),
             Self::RunRecorded { record, .. } => record::store(&mut contact.run_records, record),
+            Self::RunRecordsExpired { journey } => {
+                record::remove(&mut contact.run_records, journey)
+            }
             Self::OptOutWidened { .. }
             | Self::AnswerKeptForSplit { .. }
             | Self::ReservationDenied { .. } => {}

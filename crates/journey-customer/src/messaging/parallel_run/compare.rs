@@ -41,7 +41,7 @@ pub enum FindingKind {
     OutsideLog,
     /// The other tool sent at a time, or for an entry, that the run does not cover.
     OutsideRun,
-    /// The customer has lost records, and is not compared.
+    /// The customer's oldest records were evicted, so only the later ones are compared.
     Truncated,
     /// The other tool sent after an opt-out.
     AfterOptOut,
@@ -111,9 +111,6 @@ impl CustomerState {
         let Some(last) = own.last() else {
             return Vec::new();
         };
-        if all.len() >= RUN_RECORDS_MAX {
-            return vec![comparison.of_row(FindingKind::Truncated, last, String::new())];
-        }
         let (pairs, rows) = pair(comparison.run, own.iter().copied(), comparison.tolerance);
         let paired = pairs.into_iter();
         let paired = paired.filter_map(|(decision, row)| comparison.of_pair(&own, decision, row));
@@ -134,6 +131,12 @@ impl CustomerState {
                 }
             }
         });
+        // Near the oldest record of a full list, the counterpart of a record may have been evicted.
+        let complete_since = all[0].at.plus(comparison.tolerance);
+        if all.len() >= RUN_RECORDS_MAX && complete_since >= *comparison.running.start() {
+            findings.retain(|finding| finding.here_at.max(finding.there_at) > Some(complete_since));
+            findings.push(comparison.of_row(FindingKind::Truncated, last, String::new()));
+        }
         findings
     }
 

@@ -76,6 +76,11 @@ pub(crate) fn store(all: &mut Vec<RunRecord>, record: &RunRecord) {
     all.drain(..all.len().saturating_sub(RUN_RECORDS_MAX));
 }
 
+/// Removes the records of a journey. Part of `apply`.
+pub(crate) fn remove(all: &mut Vec<RunRecord>, journey: &JourneyId) {
+    all.retain(|record| record.journey != *journey);
+}
+
 /// Adds the records of a merged identifier. After a split, both sides can have the same record.
 pub(crate) fn merge_from(own: &mut Vec<RunRecord>, mut others: Vec<RunRecord>) {
     let is_same = |one: &RunRecord, other: &RunRecord| {
