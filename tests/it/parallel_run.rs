@@ -182,6 +182,12 @@ quiet_hours: {{ from: '{from}', to: '{to}' }}"
         "run",
     ];
     world.ctl.json(&pause)?;
+    let final_log = format!(
+        "campaign_id,action_id,customer_id,sent\n7,3,fay,{}\n",
+        Timestamp::now()
+    );
+    let final_log = world.file("final.csv", &final_log)?;
+    world.ctl.json(&["migrate", "send-log", &final_log])?;
     if let Some(browser) = Browser::start() {
         go_live_in_the_console(&browser, &world).await?;
     } else {
@@ -207,6 +213,50 @@ quiet_hours: {{ from: '{from}', to: '{to}' }}"
     let timeline = world.ctl.run(&["customer", "timeline", "eve"])?.stdout;
     for text in ["nothing was sent", "already_sent"] {
         assert!(timeline.contains(text), "{timeline}");
+    }
+    Ok(())
+}
+
+const TRIAL: &str = r#"
+journey: trial
+entry: [ { event: signed_up } ]
+policy: { purpose: service }
+parallel_run: { campaigns: ["7"], live: false }
+steps: { hello: { message: { content: hello, channels: [email] } } }
+---
+content: hello
+variants: [ { channel: email, subject: Hello, body: Welcome } ]
+"#;
+
+#[tokio::test]
+async fn going_live_needs_a_send_log_that_covers_the_pause() -> anyhow::Result<()> {
+    let world = World::with_journeys(TRIAL).await?;
+    let pause = [
+        "journey",
+        "pause",
+        "trial",
+        "--queue-events",
+        "--timers",
+        "run",
+    ];
+    world.ctl.json(&pause)?;
+    accept(&world.client, event("ann", "1", "signed_up")).await?;
+    let live = world.file("live.yaml", &TRIAL.replace("live: false", "live: true"))?;
+    let now = Timestamp::now();
+    let earlier = now - SignedDuration::from_hours(1);
+    for (rows, load_code, publish_code, problem) in [
+        (String::new(), 1, 1, "its send log has no rows"),
+        (format!("ann,8,{now}"), 1, 1, "its send log has no rows"),
+        (format!("ann,7,{earlier}"), 0, 1, "before the pause"),
+        (format!("ann,7,{now}"), 0, 0, ""),
+    ] {
+        let log = world.file("log.csv", &format!("customer_id,campaign_id,sent\n{rows}"))?;
+        let loaded = world.ctl.run(&["migrate", "send-log", &log])?;
+        assert_eq!(loaded.code, load_code, "{loaded:?}");
+        let published = world.ctl.run(&["journey", "publish", &live])?;
+        assert_eq!(published.code, publish_code, "{published:?}");
+        assert!(published.stderr.contains(problem), "{published:?}");
+        assert_eq!(published.stderr.contains("send log"), publish_code == 1);
     }
     Ok(())
 }

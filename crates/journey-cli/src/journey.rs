@@ -277,10 +277,16 @@ async fn publish(
         return Ok(ExitCode::FAILURE);
     };
     risks::show(&found);
-    // A script goes on, unless it would silence a live journey without having seen a plan.
-    let is_accepted = arguments.yes || risks::ask(&found, "publish anyway?")?;
+    // A script goes on, unless it would stop or repeat messages without having seen a plan.
+    let is_accepted =
+        arguments.yes || risks::ask(&found, "publish anyway?")? || arguments.plan.is_some();
     anyhow::ensure!(
-        is_accepted || arguments.plan.is_some() || !found.iter().any(|it| it.stops_messages),
+        is_accepted || !found.iter().any(|risk| risk.repeats_messages),
+        "the send log does not cover the pause, so nothing was published; load the final log, or \
+         add --yes if the old tool has sent nothing since"
+    );
+    anyhow::ensure!(
+        is_accepted || !found.iter().any(|it| it.stops_messages),
         "live journeys would stop sending messages, so nothing was published; keep the removed \
          rules, give the policy another id, or add --yes to confirm"
     );

@@ -70,6 +70,8 @@ pub struct CheckReport {
     pub history_calls: Vec<(usize, HistoryCall)>,
     /// The safeguards that a publish of the documents removes or loosens.
     pub risks: Vec<PublishRisk>,
+    /// The journeys whose parallel run a publish of the documents ends.
+    pub going_live: Vec<JourneyId>,
 }
 
 /// Whether an edit changes when the customers who still qualify enter again.
@@ -500,6 +502,9 @@ fn report(files: Vec<File<'_>>, published: &Catalog) -> CheckReport {
                 report
                     .schedules
                     .extend(schedules::of_journey(plan, &part.root, file.source));
+                if published.is_parallel_run(&plan.journey) && !plan.is_parallel_run() {
+                    report.going_live.push(plan.journey.clone());
+                }
                 if let Some(key) = plan.customer_schedule_key()
                     && published.customer_schedules.get(&plan.journey) != Some(&key)
                 {

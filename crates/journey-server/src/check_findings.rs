@@ -16,6 +16,7 @@ pub(crate) fn risks_to_wire(risks: &[PublishRisk]) -> Vec<wire::PublishRisk> {
             journeys: named.map(ToString::to_string).collect(),
             journey_count: u32::try_from(risk.journeys.len()).unwrap_or(u32::MAX),
             stops_messages: risk.stops_messages,
+            repeats_messages: false,
         }
     });
     risks.collect()

@@ -6,7 +6,7 @@ mod inside;
 mod list;
 mod message_log;
 mod one;
-mod parallel_run;
+pub(crate) mod parallel_run;
 mod predictions;
 mod recipients;
 mod search;

@@ -1,5 +1,6 @@
 //! Checks, publishes and lists documents, adds up what the partitions count, and enrolls customers.
 
+pub(crate) mod going_live;
 pub(crate) mod inside;
 pub(crate) mod publish;
 mod published;
@@ -70,6 +71,8 @@ impl JourneyService for JourneyApi {
         );
         message_links::review(&self.node, &sources, &mut report);
         report.warn_of_schedules(self.node.now());
+        let mut risks = risks_to_wire(&report.risks);
+        risks.extend(going_live::risks(&self.node, &report).await);
         let now = self.node.now();
         let schedules = report.schedules.iter().map(|it| wire::SchedulePreview {
             journey: it.journey.to_string(),
@@ -80,7 +83,7 @@ impl JourneyService for JourneyApi {
             schedules: schedules.collect(),
             diagnostics: diagnostics_to_wire(&report.diagnostics),
             documents: checked(&report.documents),
-            risks: risks_to_wire(&report.risks),
+            risks,
         }))
     }
 

@@ -77,6 +77,9 @@ pub(crate) const RETRY_PAGE_MAX: Duration = Duration::from_secs(2);
 pub(crate) const PROOFREAD_PAGE_MAX: Duration = Duration::from_secs(1);
 /// Time budget for one page of the report of a parallel run: short enough for a progress bar.
 pub(crate) const COMPARISON_PAGE_MAX: Duration = Duration::from_secs(1);
+/// Time limit of the search for the end of a send log before a journey goes live. An author waits
+/// for it, and the search of a complete log ends at the first recent row.
+pub(crate) const SEND_LOG_SEARCH_MAX: Duration = Duration::from_secs(10);
 /// Maximum length of the example of a proofreading problem. A render error can quote a long value.
 pub(crate) const PROOFREAD_EXAMPLE_CHARS_MAX: usize = 256;
 /// Interval at which a worker's credit is rebalanced across nodes. A broken stream to another node

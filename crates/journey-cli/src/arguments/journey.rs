@@ -57,7 +57,7 @@ pub enum JourneyCommand {
     ///
     /// First lists the safeguards that the files remove or loosen, and the tests that fail. On a
     /// terminal, it then asks for confirmation. A script needs --yes only if live journeys would
-    /// stop sending messages.
+    /// stop sending messages, or if a parallel run ends with a send log that does not cover its pause.
     #[command(after_help = "Examples:
   journeyctl journey publish journeys/
   # Roll out a new version gradually
@@ -300,7 +300,7 @@ pub struct ApproveArguments {
     /// entering customers.
     #[arg(long, value_name = "SIZE", conflicts_with = "prune")]
     pub canary: Option<journey_model::CanarySize>,
-    /// Do not ask for confirmation of lost safeguards or failed tests.
+    /// Do not ask for confirmation of lost safeguards, failed tests or an incomplete send log.
     #[arg(long)]
     pub yes: bool,
 }

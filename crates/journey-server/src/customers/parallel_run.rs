@@ -105,6 +105,23 @@ struct Call<'c> {
     selected: [Option<Timestamp>; 2],
 }
 
+/// The time of the send log's last row, or of any row from `wanted_since` on.
+pub(crate) async fn log_end(
+    node: &Node,
+    mut request: CompareParallelRunRequest,
+    wanted_since: Timestamp,
+) -> Result<Option<Timestamp>, Status> {
+    loop {
+        let page = page(node, &RequestScope::default(), &request).await?;
+        let last_at = page.log_last_at.as_ref().map(timestamp_from_wire);
+        // The first pass is half of the work.
+        if last_at >= Some(wanted_since) || page.progress >= 0.5 {
+            return Ok(last_at);
+        }
+        request.page_token = page.next_page_token;
+    }
+}
+
 pub(super) async fn page(
     node: &Node,
     scope: &RequestScope,

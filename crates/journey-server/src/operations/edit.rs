@@ -27,6 +27,7 @@ use super::preview;
 use super::retention::make_room;
 use crate::approval;
 use crate::check_findings::{refuse_errors, risks_to_wire};
+use crate::journeys::going_live;
 use crate::journeys::publish::{publish, refuse_canaries, sources_of};
 use crate::limits::{CANARY_BAKE_DEFAULT, COMPILE_MEMORY_BYTES};
 use crate::removal::prune::Prune;
@@ -295,6 +296,10 @@ pub(super) async fn plan(
         Ok(answer.map(|it| it.effect.unwrap_or_default()))
     };
     let effect = preview::page(node, scope, &draft, &request.page_token, call).await?;
+    let mut risks = risks_to_wire(&edit.report.risks);
+    if request.page_token.is_empty() && !scope.is_forwarded {
+        risks.extend(going_live::risks(node, &edit.report).await);
+    }
     Ok(wire::PlanEditResponse {
         plan_id: edit.id(),
         documents: edit.changed.iter().map(|it| edit.described(it)).collect(),
@@ -303,7 +308,7 @@ pub(super) async fn plan(
         requires_approval: node.access().wants_approval(),
         approved: approval::is_unused(node, caller, &edit.report),
         notes,
-        risks: risks_to_wire(&edit.report.risks),
+        risks,
     })
 }
 
