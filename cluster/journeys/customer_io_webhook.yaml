@@ -7,15 +7,16 @@
 inbound_webhook: customer_io
 events:
   # An opt-out for the id `email:ADDRESS` covers every customer who has that address. A report has the address in one
-  # of three fields. A condition that fails counts as false, so a report without an address matches no such rule.
+  # of three fields, each of which can be missing or null.
   - where: >-
       (body.metric in ['unsubscribed', 'spammed']
         || (body.metric == 'cio_subscription_preferences_changed' && body.data.content.contains('false')))
-      && [body.data.?email_address.orValue(null), body.data.?identifiers.?email.orValue(null),
-        body.data.?recipient.orValue(null)].exists(text, text != null && text.contains('@'))
+      && (body.data.email_address.contains('@') || body.data.identifiers.email.contains('@')
+        || body.data.recipient.contains('@'))
     name: "'unsubscribed'"
     customer_id: &address >-
-      'email:' + [body.data.?email_address.orValue(null), body.data.?identifiers.?email.orValue(null),
+      'email:' + [body.data.?email_address.orValue(null),
+        (body.data.?identifiers.orValue(null) == null ? {} : body.data.identifiers).?email.orValue(null),
         body.data.?recipient.orValue(null)].filter(text, text != null && text.contains('@'))[0].lowerAscii()
     id: body.event_id + '/address'
     occurred_at: timestamp(body.timestamp)
@@ -23,12 +24,10 @@ events:
   - where: >-
       (body.metric == 'unsubscribed'
         || (body.metric == 'cio_subscription_preferences_changed' && body.data.content.contains('false')))
-      && [body.data.?identifiers.?id.orValue(null), body.data.?customer_id.orValue(null)]
-        .exists(id, !(id in [null, '']))
+      && (!(body.data.customer_id in [null, '']) || !(body.data.identifiers.id in [null, '']))
     name: "'unsubscribed'"
-    customer_id: >-
-      [body.data.?identifiers.?id.orValue(null), body.data.?customer_id.orValue(null)]
-        .filter(id, !(id in [null, '']))[0]
+    customer_id: &id >-
+      body.data.?customer_id.orValue(null) in [null, ''] ? body.data.identifiers.id : body.data.customer_id
     id: body.event_id
     occurred_at: timestamp(body.timestamp)
   # A complaint also suppresses the address.
@@ -38,23 +37,28 @@ events:
     id: body.event_id + '/complaint'
     occurred_at: timestamp(body.timestamp)
     properties: { channel: "'email'", address: body.data.recipient }
-  # The send log of a parallel run. Broadcasts and transactional messages have no campaign. A send to a person with
-  # neither an id nor an email address is left out.
+  # The send log of a parallel run. Broadcasts and transactional messages have no campaign.
   - where: >-
       body.metric == 'sent' && body.data.campaign_id != null
       && !(body.?object_type.orValue('') in ['webhook', 'slack'])
-      && ([body.data.?identifiers.?id.orValue(null), body.data.?customer_id.orValue(null)]
-        .exists(id, !(id in [null, '']))
-        || [body.data.?identifiers.?email.orValue(null), body.data.?recipient.orValue(null)]
-          .exists(text, text != null && text.contains('@')))
+      && (!(body.data.customer_id in [null, '']) || !(body.data.identifiers.id in [null, '']))
     name: "'external_message_sent'"
-    customer_id: >-
-      ([body.data.?identifiers.?id.orValue(null), body.data.?customer_id.orValue(null)].filter(id, !(id in [null, '']))
-        + [body.data.?identifiers.?email.orValue(null), body.data.?recipient.orValue(null)]
-          .filter(text, text != null && text.contains('@')).map(text, 'email:' + text.lowerAscii()))[0]
+    customer_id: *id
     id: body.event_id
     occurred_at: timestamp(body.timestamp)
-    properties: { campaign: body.data.campaign_id, message: "body.data.?action_id.orValue('')" }
+    properties: &send { campaign: body.data.campaign_id, message: "body.data.?action_id.orValue('')" }
+  # The same for a person without an id. A push or an SMS to a person without an email address is left out.
+  - where: >-
+      body.metric == 'sent' && body.data.campaign_id != null
+      && !(body.?object_type.orValue('') in ['webhook', 'slack'])
+      && body.data.?customer_id.orValue(null) in [null, '']
+      && (body.data.?identifiers.orValue(null) == null || body.data.identifiers.?id.orValue(null) in [null, ''])
+      && (body.data.identifiers.email.contains('@') || body.data.recipient.contains('@'))
+    name: "'external_message_sent'"
+    customer_id: *address
+    id: body.event_id
+    occurred_at: timestamp(body.timestamp)
+    properties: *send
 tests:
   - name: a sent message is a row of the send log
     body:

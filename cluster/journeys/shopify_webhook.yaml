@@ -63,7 +63,7 @@ events:
     occurred_at: *sms_time
     properties: { purpose: "'marketing'", channel: "'sms'", granted: true }
   # A webhook cannot erase. It stops marketing, and raises an event on which a journey can create a task for your staff.
-  - where: &redact headers['X-Shopify-Topic'] == 'customers/redact' && body.customer.id != null
+  - where: &redact "headers['X-Shopify-Topic'] == 'customers/redact' && body.customer.id != null"
     name: "'unsubscribed'"
     customer_id: body.customer.id
     id: "'redact/opt-out'"
