@@ -141,9 +141,10 @@ impl SendLogReader {
     /// event that triggered the campaign.
     fn read_outcome(&self, status: &str, event: &str) -> Result<SendOutcome, LineProblem> {
         let has_send_time = self.column(SEND_TIME).is_some();
-        let of_status = SendOutcome::of_status(status).map(|outcome| match outcome {
-            SendOutcome::Answered | SendOutcome::Reacted if has_send_time => SendOutcome::Sent,
-            _ => outcome,
+        // Whatever its status, such a row has the time of the send.
+        let of_status = SendOutcome::of_status(status).map(|outcome| {
+            let is_send = has_send_time && outcome != SendOutcome::NotSent;
+            if is_send { SendOutcome::Sent } else { outcome }
         });
         let text = if status.is_empty() { event } else { status };
         let of_event = SendOutcome::of_status(event)

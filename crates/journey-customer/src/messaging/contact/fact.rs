@@ -279,9 +279,7 @@ impl ContactFact {
                 message,
                 ..
             } => contact::add_to_digest(&mut contact.digests, cap, *due_at, message),
-            Self::DigestDue { cap } => {
-                contact.digests.remove(cap);
-            }
+            Self::DigestDue { cap } => drop(contact.digests.remove(cap)),
             Self::BatchedWithdrawn { instance } => {
                 contact::withdraw(&mut contact.digests, |it| it.instance.number == *instance);
             }
@@ -305,9 +303,7 @@ impl ContactFact {
                 keep_since,
             } => reservation::store(&mut contact.reservations, reservation, *keep_since),
             Self::RunRecorded { record, .. } => record::store(&mut contact.run_records, record),
-            Self::RunRecordsExpired { journey } => {
-                record::remove(&mut contact.run_records, journey)
-            }
+            Self::RunRecordsExpired { journey } => record::remove(contact, journey),
             Self::OptOutWidened { .. }
             | Self::AnswerKeptForSplit { .. }
             | Self::ReservationDenied { .. } => {}

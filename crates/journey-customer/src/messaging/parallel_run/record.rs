@@ -4,6 +4,7 @@ use journey_types::{Channel, JourneyId, TimeSpan, Timestamp};
 
 use crate::kernel::stored_constants::RUN_RECORDS_MAX;
 use crate::kernel::{Measure, RECORD_SIZE_BYTES};
+use crate::messaging::contact::Contact;
 
 /// Rows of one message that are closer than this are one send. A file has whole seconds, and a
 /// webhook can report the same send with milliseconds.
@@ -77,8 +78,10 @@ pub(crate) fn store(all: &mut Vec<RunRecord>, record: &RunRecord) {
 }
 
 /// Removes the records of a journey. Part of `apply`.
-pub(crate) fn remove(all: &mut Vec<RunRecord>, journey: &JourneyId) {
-    all.retain(|record| record.journey != *journey);
+pub(crate) fn remove(contact: &mut Contact, journey: &JourneyId) {
+    contact
+        .run_records
+        .retain(|record| record.journey != *journey);
 }
 
 /// Adds the records of a merged identifier. After a split, both sides can have the same record.

@@ -72,9 +72,7 @@ pub(super) fn contact(fact: &ContactFact, out: &mut Phrases) {
             out.push(Phrase::ReservationDenied, &parts.map(PhraseValue::Text));
         }
         ContactFact::RunRecorded { record, .. } => run_record(record, out),
-        ContactFact::RunRecordsExpired { .. } => {
-            out.push(Phrase::Text, &["parallel run records expired".into()]);
-        }
+        ContactFact::RunRecordsExpired { .. } => out.push(Phrase::Text, &["run expired".into()]),
         ContactFact::SendAccepted { .. } => {
             out.push(Phrase::Text, &["transactional message accepted".into()]);
         }
