@@ -25,7 +25,7 @@ enum Phase {
 }
 
 /// The phases of a turn, in order.
-const PHASES: [Phase; 26] = [
+const PHASES: [Phase; 27] = [
     // First, because it reads the stamp of the last turn, which the first fact overwrites.
     CatchUp(|turn, _| turn.sync_schedules()),
     // Before new conditions read these aggregates, and before a message evicts an older status.
