@@ -177,10 +177,12 @@ fn skip(reason: String) -> Result<Value, Error> {
     Err(Error::from(ErrorKind::InvalidOperation).with_source(Skipped(reason)))
 }
 
-/// Null renders as empty text.
+/// The value as it is rendered: null is empty text, and the decimal `25.0` is `25`.
 pub(crate) fn or_empty(value: &Value) -> Value {
     if value.is_none() {
         Value::from("")
+    } else if let Some(whole) = value.as_i64().filter(|_| value.is_number()) {
+        Value::from(whole)
     } else {
         value.clone()
     }
@@ -303,7 +305,7 @@ fn join(items: Value, separator: Option<Cow<'_, str>>) -> Result<String, Error> 
         }
         match item.as_str() {
             Some(text) => joined.push_str(text),
-            None => joined.push_str(&item.to_string()),
+            None => joined.push_str(&or_empty(&item).to_string()),
         }
         if joined.len() > VALUE_SIZE_BYTES_MAX {
             return Err(too_large());

@@ -55,15 +55,16 @@ pub(crate) fn map(items: &Value, path: Option<&str>, options: Kwargs) -> Result<
 
 /// The exact sum of the items, or of one field of each. Null counts as 0, and text as its number.
 pub(crate) fn sum(items: &Value, path: Option<&str>, options: Kwargs) -> Result<Value, Error> {
-    let mut nanos = 0_i128;
+    let (mut nanos, mut has_decimal) = (0_i128, false);
     let items = fields(items, field_path(path, &options)?)?;
     for item in items.iter().filter(|it| !it.is_none()) {
         let text = item.to_string();
+        has_decimal |= text.contains('.');
         let number = Decimal::parse(text.trim()).and_then(Decimal::nanos);
         let total = number.and_then(|it| nanos.checked_add(it));
         nanos = total.ok_or_else(|| fault(format!("`sum`: `{text}` is not a number")))?;
     }
-    if nanos % NANOS_PER_UNIT == 0 {
+    if !has_decimal && nanos % NANOS_PER_UNIT == 0 {
         return Ok(Value::from(nanos / NANOS_PER_UNIT));
     }
     // Parsing gives the double that is closest to the exact sum.

@@ -34,6 +34,7 @@ fn plain(value: &TemplateValue) -> Result<Value, Error> {
     } else if kind == ValueKind::Number {
         match value.as_i64().filter(|_| value.is_integer()) {
             Some(number) => Value::Int(number),
+            // An API that expects an integer rejects `25.0`, and every API accepts `25`.
             None => Value::number(f64::try_from(value.clone())?),
         }
     } else if kind == ValueKind::Map {

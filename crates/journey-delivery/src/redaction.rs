@@ -189,13 +189,13 @@ impl Redactor {
                     fields.insert(name, field);
                 }
             }
-            Value::Int(number) => {
-                let digits = number.to_string();
+            Value::Int(_) | Value::Double(_) => {
+                let digits = value.simplified_json();
                 if self.credentials.redact(&digits) != digits {
                     *value = Value::text(REDACTED);
                 }
             }
-            Value::Null | Value::Bool(_) | Value::Double(_) | Value::Time(_) => {}
+            Value::Null | Value::Bool(_) | Value::Time(_) => {}
         }
     }
 }

@@ -50,7 +50,7 @@ fn text(value: &Value) -> Cow<'_, str> {
     match value {
         Value::Text(text) => nfc(text),
         Value::Time(instant) => instant.to_string().into(),
-        Value::Bool(_) | Value::Int(_) | Value::Double(_) => value.to_string().into(),
+        Value::Bool(_) | Value::Int(_) | Value::Double(_) => value.simplified_json().into(),
         Value::Null | Value::List(_) | Value::Map(_) => Cow::Borrowed(""),
     }
 }

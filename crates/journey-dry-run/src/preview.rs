@@ -321,7 +321,7 @@ fn key_of(plan: &Plan, scope: &Scope<'_>) -> Option<String> {
         event: scope.entry,
         ..*scope
     };
-    let key = plan.key.as_ref()?.evaluate(&scope).ok()?;
+    let key = plan.key.as_ref()?.evaluate(&scope).ok()?.simplified();
     if let Value::Text(key) = key {
         return Some(key);
     }

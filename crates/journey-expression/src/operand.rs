@@ -204,7 +204,7 @@ impl<'a> Operand<'a> {
         }
     }
 
-    /// Converts to a stored value. By the number rule, a double without a fraction becomes an int.
+    /// Converts to a stored value.
     pub(crate) fn into_value(self) -> Result<Value, EvaluationError> {
         let mut bytes_left = RESULT_SIZE_BYTES_MAX;
         let value = self.to_value(&mut bytes_left)?;
@@ -281,7 +281,7 @@ impl<'a> Operand<'a> {
         } else if let Self::Int(number) = self {
             Ok(Value::Int(*number))
         } else if let Self::Double(number) = self {
-            Ok(Value::number(*number))
+            Ok(Value::double(*number))
         } else if let Self::Date(date, _) = self {
             Ok(TimeValue::Date(*date).into_value())
         } else if let Self::Time(unix_ms) | Self::Local(unix_ms) = self {

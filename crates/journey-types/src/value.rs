@@ -8,8 +8,7 @@ use serde::{Serialize, Serializer};
 use crate::limits::VALUE_DEPTH_MAX;
 use crate::time::Timestamp;
 
-/// A JSON-like value. A number without a fraction that fits in an i64 is `Int`, and every other
-/// number is `Double`.
+/// A JSON-like value. A number keeps the type of its notation: `2` is `Int`, and `2.0` is `Double`.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub enum Value {
     /// The null value.
@@ -19,7 +18,7 @@ pub enum Value {
     Bool(bool),
     /// A whole number.
     Int(i64),
-    /// Any other number; never NaN or infinite when made by [`Value::number`].
+    /// A decimal; never NaN or infinite when made by [`Value::double`].
     Double(f64),
     /// Text.
     Text(String),
@@ -33,54 +32,118 @@ pub enum Value {
 
 /// 2^63 as a double: the first whole double that does not fit an i64.
 const I64_END: f64 = 9_223_372_036_854_775_808.0;
+/// 2^53: a double represents every integer up to this one exactly.
+const DOUBLE_EXACT_MAX: u64 = 1 << 53;
 /// Decimal digits of the largest i64.
 const I64_DIGITS_MAX: usize = 19;
 
 impl Value {
-    /// Converts a double to `Int` if that is exact, and to `Double` otherwise. NaN and infinities
-    /// become `Null`, because JSON cannot represent them.
+    /// Creates a decimal. NaN and infinities become `Null`, because JSON cannot represent them.
+    #[must_use]
+    pub const fn double(number: f64) -> Self {
+        if number.is_finite() {
+            Self::Double(number)
+        } else {
+            Self::Null
+        }
+    }
+
+    /// Converts a number without a notation, such as one in a protobuf `Struct`: to `Int` if that
+    /// is exact, and like [`Self::double`] otherwise.
     #[must_use]
     #[expect(
         clippy::cast_possible_truncation,
         reason = "checked: no fraction and inside the i64 range"
     )]
     pub fn number(number: f64) -> Self {
-        if !number.is_finite() {
-            Self::Null
-        } else if number.fract() == 0.0 && (-I64_END..I64_END).contains(&number) {
+        if number.fract() == 0.0 && (-I64_END..I64_END).contains(&number) {
             Self::Int(number as i64)
         } else {
-            Self::Double(number)
+            Self::double(number)
         }
     }
 
     /// Parses a decimal number. Returns `None` if the text is not a number or overflows a double.
     ///
-    /// An integer that fits an `i64` becomes `Int` in any notation (`2`, `2.0`, `2e0`). Larger
-    /// integers in plain digits stay text, without loss. Other numbers become the nearest `Double`.
+    /// Plain digits become `Int`, or stay text if they overflow an `i64`. A number with a point or
+    /// an exponent becomes the nearest `Double`, unless that would round an integer such as an id.
     #[must_use]
     pub fn decimal(text: &str) -> Option<Self> {
         if is_whole(text) {
             let whole = text.parse();
             return Some(whole.map_or_else(|_| Self::text(text), Self::Int));
         }
-        if let Some(whole) = whole_of(text) {
-            return Some(Self::Int(whole));
-        }
         let is_decimal = |byte: u8| byte.is_ascii_digit() || b"+-.eE".contains(&byte);
         let number: f64 = text.bytes().all(is_decimal).then(|| text.parse().ok())??;
-        number.is_finite().then(|| Self::number(number))
+        let is_large = number.abs() >= DOUBLE_EXACT_MAX as f64;
+        let is_rounded = |whole: &i64| whole_of(&format!("{number:e}")) != Some(*whole);
+        match is_large
+            .then(|| whole_of(text))
+            .flatten()
+            .filter(is_rounded)
+        {
+            Some(whole) => Some(Self::Int(whole)),
+            None => number.is_finite().then_some(Self::Double(number)),
+        }
     }
 
-    /// Converts a value for a field declared as a double. Numbers are unchanged, and an integer
-    /// stored as text becomes the nearest number. Returns `None` for other values.
+    /// The value of an integer, or of a decimal without a fraction. Many producers write an id or a
+    /// count as `42.0`.
+    #[must_use]
+    pub fn as_integer(&self) -> Option<i64> {
+        if let Self::Int(number) = self {
+            Some(*number)
+        } else if let Self::Double(number) = self {
+            whole_of(&format!("{number:e}"))
+        } else {
+            None
+        }
+    }
+
+    /// Converts each decimal without a fraction to `Int`, also inside lists and maps.
+    #[must_use]
+    pub fn simplified(self) -> Self {
+        match self {
+            Self::Double(_) => self.as_integer().map_or(self, Self::Int),
+            Self::List(items) => Self::List(items.into_iter().map(Self::simplified).collect()),
+            Self::Map(fields) => {
+                let fields = fields
+                    .into_iter()
+                    .map(|(name, value)| (name, value.simplified()));
+                Self::Map(fields.collect())
+            }
+            Self::Null | Self::Bool(_) | Self::Int(_) | Self::Text(_) | Self::Time(_) => self,
+        }
+    }
+
+    /// The JSON text in which `2.0` is `2`, for comparing values as people do.
+    #[must_use]
+    pub fn simplified_json(&self) -> String {
+        self.clone().simplified().to_string()
+    }
+
+    /// Whether a number without a notation, as in a protobuf `Struct`, reads back as this value.
+    #[must_use]
+    pub fn is_exact_without_notation(&self) -> bool {
+        match self {
+            Self::Int(number) => number.unsigned_abs() <= DOUBLE_EXACT_MAX,
+            Self::Double(number) => !matches!(Self::number(*number), Self::Int(_)),
+            Self::List(items) => items.iter().all(Self::is_exact_without_notation),
+            Self::Map(fields) => fields.values().all(Self::is_exact_without_notation),
+            Self::Null | Self::Bool(_) | Self::Text(_) | Self::Time(_) => true,
+        }
+    }
+
+    /// Converts a value for a field declared as a double. An integer, also one that is stored as
+    /// text, becomes the nearest decimal. Returns `None` for other values.
     #[must_use]
     pub fn nearest_double(self) -> Option<Self> {
         match self {
-            Self::Int(_) | Self::Double(_) => Some(self),
+            Self::Int(number) => Some(Self::Double(number as f64)),
+            Self::Double(_) => Some(self),
             Self::Text(digits) => {
                 let number: f64 = is_whole(&digits).then(|| digits.parse().ok())??;
-                number.is_finite().then(|| Self::number(number))
+                number.is_finite().then_some(Self::Double(number))
             }
             Self::Null | Self::Bool(_) | Self::Time(_) | Self::List(_) | Self::Map(_) => None,
         }

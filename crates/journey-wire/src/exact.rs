@@ -11,9 +11,6 @@ use pbjson_types::Struct;
 
 use crate::value::{map_from_struct, value_from_wire};
 
-/// Whole numbers up to 2^53 are exact as doubles.
-const DOUBLE_EXACT_MAX: u64 = 1 << 53;
-
 /// Why an exact text cannot be taken.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ExactFault {
@@ -62,7 +59,7 @@ pub fn read_value(value: Option<pbjson_types::Value>, exact: &str) -> Result<Val
 /// The text that a request needs beside the `Struct` of this map: empty where that says the same.
 #[must_use]
 pub fn exact_map(fields: &BTreeMap<String, Value>) -> String {
-    if fields.values().all(is_exact_as_double) {
+    if fields.values().all(Value::is_exact_without_notation) {
         String::new()
     } else {
         json_of_map(fields)
@@ -73,19 +70,10 @@ pub fn exact_map(fields: &BTreeMap<String, Value>) -> String {
 /// says the same.
 #[must_use]
 pub fn exact_value(value: &Value) -> String {
-    if is_exact_as_double(value) {
+    if value.is_exact_without_notation() {
         String::new()
     } else {
         value.to_string()
-    }
-}
-
-fn is_exact_as_double(value: &Value) -> bool {
-    match value {
-        Value::Int(number) => number.unsigned_abs() <= DOUBLE_EXACT_MAX,
-        Value::List(items) => items.iter().all(is_exact_as_double),
-        Value::Map(fields) => fields.values().all(is_exact_as_double),
-        Value::Null | Value::Bool(_) | Value::Double(_) | Value::Text(_) | Value::Time(_) => true,
     }
 }
 

@@ -1,4 +1,4 @@
-//! Values, by the number rule: a number without fraction that fits 64 bits is whole.
+//! Values in a `Struct`. Its numbers have no notation, so one without a fraction is an integer.
 
 use std::collections::BTreeMap;
 

@@ -172,7 +172,11 @@ fn parse(name: &str, typed: &str, like: &Value) -> Result<Value, Fault> {
     match like {
         Value::Null | Value::Text(_) | Value::Time(_) => Ok(Value::text(typed)),
         Value::Int(_) | Value::Double(_) => {
-            Value::decimal(typed).ok_or_else(|| invalid("a number such as 12.5"))
+            let mut number = Value::decimal(typed);
+            if matches!(like, Value::Double(_)) {
+                number = number.and_then(Value::nearest_double);
+            }
+            number.ok_or_else(|| invalid("a number such as 12.5"))
         }
         Value::Bool(_) => match typed.to_lowercase().as_str() {
             "yes" | "true" => Ok(Value::Bool(true)),

@@ -183,7 +183,7 @@ impl Turn<'_> {
 /// A property that is a text or a number; otherwise empty.
 fn name_in(event: &CustomerEvent, property: &str) -> String {
     let value = event.properties.get(property);
-    if let Some(Value::Int(number)) = value {
+    if let Some(number) = value.and_then(Value::as_integer) {
         return number.to_string();
     }
     shortened(value.and_then(Value::as_text).unwrap_or_default().trim())

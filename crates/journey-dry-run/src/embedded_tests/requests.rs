@@ -5,7 +5,7 @@ use journey_customer::kernel::{Fact, FactBody};
 use journey_customer::messaging::EffectFact;
 use journey_model::ExpectedRequest;
 use journey_types::http_request::{BODY, HEADERS, METHOD, PATH, header_lines};
-use journey_types::{JourneyId, StepId, read_json};
+use journey_types::{JourneyId, StepId, Value, read_json};
 
 use crate::sent_message::SentMessage;
 
@@ -67,8 +67,9 @@ fn compare(expected: &ExpectedRequest, found: &Rendered) -> Vec<String> {
         compare(&format!("header {name}"), Some(value.as_str()), found);
     }
     compare("body", expected.body.as_deref(), field(BODY));
-    let json = read_json(field(BODY)).map_or_else(|_| field(BODY).to_owned(), |it| it.to_string());
-    let wanted = expected.json.as_ref().map(ToString::to_string);
+    let json = read_json(field(BODY))
+        .map_or_else(|_| field(BODY).to_owned(), |json| json.simplified_json());
+    let wanted = expected.json.as_ref().map(Value::simplified_json);
     compare("json", wanted.as_deref(), &json);
     differences
 }

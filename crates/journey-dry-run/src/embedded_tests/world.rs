@@ -356,8 +356,12 @@ impl TestRun {
         ];
         for (root, expected, found) in maps {
             for (name, value) in expected {
-                let found = found.get(name).unwrap_or(&Value::Null).to_string();
-                compare(&format!("{root}.{name}"), Some(value.to_string()), found);
+                let found = found.get(name).unwrap_or(&Value::Null).simplified_json();
+                compare(
+                    &format!("{root}.{name}"),
+                    Some(value.simplified_json()),
+                    found,
+                );
             }
         }
         if let Some(expected) = &expect.requests {

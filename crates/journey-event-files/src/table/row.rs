@@ -195,7 +195,7 @@ impl Row<'_> {
             // A column cannot be declared as a list or a map.
             PropertyType::Text | PropertyType::List | PropertyType::Map => Ok(Value::text(text)),
             // An integer that overflows `i64` stays text, as in JSON.
-            PropertyType::Int => match number()? {
+            PropertyType::Int => match number()?.map(Value::simplified) {
                 Some(number @ (Value::Int(_) | Value::Text(_))) => Ok(number),
                 _ => Err("it is not a whole number".to_owned()),
             },

@@ -76,8 +76,8 @@ fn whitespace_files_are_read_by_column_numbers() {
         read(CDNOW, lines),
         [
             r#"00001 cdnow-2 purchase 1997-01-01T00:00:00Z None {"quantity":1,"value":11.77}"#,
-            r#"00002 cdnow-4 purchase 1997-01-12T00:00:00Z None {"quantity":5,"value":77}"#,
-            r#"00002 cdnow-5 purchase 1997-01-12T00:00:00Z None {"quantity":5,"value":77}"#,
+            r#"00002 cdnow-4 purchase 1997-01-12T00:00:00Z None {"quantity":5,"value":77.0}"#,
+            r#"00002 cdnow-5 purchase 1997-01-12T00:00:00Z None {"quantity":5,"value":77.0}"#,
         ]
     );
 }
@@ -104,7 +104,7 @@ fn bad_lines_say_what_is_wrong_and_the_rest_is_read() {
         "line 4: bad_property: property `quantity` `1.5`: it is not a whole number",
         "line 5: bad_property: property `value` `inf`: it is not a number",
         "line 6: occurred_before_1970: ",
-        r#"00001 cdnow-7 purchase 1997-01-01T00:00:00Z None {"quantity":1,"value":10}"#,
+        r#"00001 cdnow-7 purchase 1997-01-01T00:00:00Z None {"quantity":1,"value":10.0}"#,
     ];
     assert_eq!(found.len(), expected.len(), "{found:#?}");
     for (found, expected) in found.iter().zip(expected) {

@@ -74,7 +74,7 @@ fn traces_become_customers_and_attributes_become_properties() {
     let expected = [
         ("address", Value::Map(address.into())),
         ("case:region", Value::text("west")),
-        ("cost", Value::number(15.0)),
+        ("cost", Value::Double(15.0)),
         ("due", Value::Time(due)),
         ("items", Value::Int(3)),
         ("paid", Value::Bool(true)),

@@ -86,7 +86,7 @@ fn scalar(tag: Tag, key: &str, text: String) -> Option<Value> {
         Tag::Int => trimmed.parse().ok().map(Value::Int),
         Tag::Float => match trimmed.parse::<f64>() {
             Ok(number) if number.is_nan() => return None,
-            Ok(number) if number.is_finite() => Some(Value::number(number)),
+            Ok(number) if number.is_finite() => Some(Value::Double(number)),
             Ok(_) | Err(_) => None,
         },
         Tag::Boolean => match trimmed.to_ascii_lowercase().as_str() {

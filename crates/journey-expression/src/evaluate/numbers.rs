@@ -170,10 +170,12 @@ fn fractional(operator: Operator, left: f64, right: f64) -> Result<f64, Evaluati
         Operator::Add => left + right,
         Operator::Subtract => left - right,
         Operator::Multiply => left * right,
-        Operator::Divide if right == 0.0 => {
-            return Err(fault(format!("`{left:?} / 0` divides by zero")));
+        Operator::Divide | Operator::Remainder if right == 0.0 => {
+            let sign = operator.sign();
+            return Err(fault(format!("`{left:?} {sign} 0` divides by zero")));
         }
         Operator::Divide => left / right,
+        Operator::Remainder if left.fract() == 0.0 && right.fract() == 0.0 => left % right,
         Operator::Remainder => return Err(fault("`%` needs whole numbers")),
     };
     if result.is_finite() {

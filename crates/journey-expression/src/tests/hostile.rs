@@ -310,7 +310,7 @@ fn as_value(value: &cel::Value) -> Value {
         cel::Value::Null => Value::Null,
         cel::Value::Bool(flag) => Value::Bool(*flag),
         cel::Value::Int(number) => Value::Int(*number),
-        cel::Value::Float(number) => Value::number(*number),
+        cel::Value::Float(number) => Value::double(*number),
         cel::Value::String(text) => Value::text(text.as_str()),
         cel::Value::List(items) => Value::List(items.iter().map(as_value).collect()),
         other => panic!("not in the table: {other:?}"),

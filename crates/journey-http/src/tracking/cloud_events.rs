@@ -191,7 +191,7 @@ fn readable_parts(event: &Value, defaults: &LineDefaults) -> wire::CustomerEvent
 
 /// A text that is not empty, or the digits of an integer.
 fn id_text(value: Option<&Value>) -> Option<String> {
-    if let Value::Int(number) = value? {
+    if let Some(number) = value?.as_integer() {
         return Some(number.to_string());
     }
     let text = value?.as_text().filter(|it| !it.is_empty());

@@ -13,7 +13,7 @@ pub(crate) fn verify(token: &str, secret: &str, now: Timestamp) -> Result<Custom
         |cause: &str| HttpError::forbidden("token_invalid", format!("the customer token {cause}"));
     let claims = signed_claims(token, secret)
         .ok_or_else(|| invalid("is not a JWT signed with HS256 and this key's signing secret"))?;
-    let Some(Value::Int(exp)) = claims.field("exp") else {
+    let Some(exp) = claims.field("exp").and_then(Value::as_integer) else {
         return Err(invalid(
             "lacks `exp`, its expiry in whole seconds since 1970",
         ));
@@ -28,7 +28,7 @@ pub(crate) fn verify(token: &str, secret: &str, now: Timestamp) -> Result<Custom
                      `exp` is in seconds";
         return Err(invalid(cause));
     }
-    let customer = match claims.field("sub") {
+    let customer = match claims.field("sub").cloned().map(Value::simplified) {
         Some(Value::Text(id)) => CustomerId::new(id).ok(),
         Some(Value::Int(id)) => CustomerId::new(id.to_string()).ok(),
         Some(_) | None => None,

@@ -30,8 +30,7 @@ pub(super) fn record_calls(
             .unwrap_or_default();
         let text = |name: &str| match call.field(name) {
             Some(Value::Text(text)) => Some(text.clone()),
-            Some(Value::Int(number)) => Some(number.to_string()),
-            Some(_) | None => None,
+            other => Some(other?.as_integer()?.to_string()),
         };
         let name = text("event").or_else(|| text("type"));
         // An erasure of the previous id must also find the call.

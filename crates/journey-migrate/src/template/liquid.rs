@@ -88,7 +88,10 @@ impl<'s> Translator<'s> {
             .iter_mut()
             .for_each(|it| it.has_markup |= value.has_markup);
         let value = self.with_markup(value)?;
-        let is_printable = matches!(value.kind, Type::Text | Type::Number)
+        // Only `text` keeps Liquid's `.0` of a decimal without a fraction.
+        let is_count = value.code.starts_with("loop.") || value.code.ends_with("length");
+        let is_printable = value.kind == Type::Text
+            || (value.kind == Type::Number && is_count)
             || ["unsubscribe_url", "preferences_url"].contains(&value.code.as_str());
         // `text` takes the fallback itself.
         let code = match value.code.split_once(" | or_else(") {

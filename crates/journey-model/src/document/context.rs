@@ -191,7 +191,7 @@ fn read_variable(reader: &mut Reader<'_, '_>, entry: &Entry) -> Option<(String, 
     let value = match &node.value {
         NodeValue::Bool(flag) => Value::Bool(*flag),
         NodeValue::Int(number) => Value::Int(*number),
-        NodeValue::Double(number) => Value::number(*number),
+        NodeValue::Double(number) => Value::double(*number),
         NodeValue::Text(text) => Value::text(text.as_str()),
         NodeValue::Null | NodeValue::List(_) | NodeValue::Map(_) | NodeValue::Refused => {
             let kinds = one_of(PropertyType::WORDS.map(|(word, _)| word));

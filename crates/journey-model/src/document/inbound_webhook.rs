@@ -175,8 +175,7 @@ impl Rule {
     fn customer(&self, scope: &Scope<'_>) -> Option<CustomerId> {
         let text_of = |name: &str| match self.fields.get(name)?.evaluate(scope).ok()? {
             Value::Text(text) => Some(text),
-            Value::Int(number) => Some(number.to_string()),
-            _ => None,
+            other => Some(other.as_integer()?.to_string()),
         };
         match text_of("customer_id") {
             Some(id) => CustomerId::new(id).ok(),

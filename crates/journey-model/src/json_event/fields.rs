@@ -150,7 +150,7 @@ impl LineFields {
 
 /// The text of an id.
 pub(super) fn id_text(name: &str, value: Value) -> Result<String, LineProblem> {
-    match value {
+    match value.simplified() {
         Value::Text(text) => Ok(text),
         Value::Int(number) => Ok(number.to_string()),
         other => Err(wrong_type(name, "text", &other)),

@@ -26,6 +26,10 @@ pub(crate) fn event_match(matching: &EventMatch) -> BTreeMap<String, Value> {
 /// An expression's text, or the literal itself.
 pub(crate) fn value_source(source: &ValueSource) -> Value {
     match source {
+        // Canonical JSON writes `2.0` as `2`, which would hide an edit from one to the other.
+        ValueSource::Literal(value @ Value::Double(_)) if value.as_integer().is_some() => {
+            Value::text(value.to_string())
+        }
         ValueSource::Literal(value) => value.clone(),
         ValueSource::Expression(expression) => Value::text(expression.source()),
     }

@@ -101,7 +101,7 @@ impl Reader<'_, '_> {
             NodeValue::Null => Some(ValueSource::Literal(Value::Null)),
             NodeValue::Bool(flag) => Some(ValueSource::Literal(Value::Bool(*flag))),
             NodeValue::Int(number) => Some(ValueSource::Literal(Value::Int(*number))),
-            NodeValue::Double(number) => Some(ValueSource::Literal(Value::number(*number))),
+            NodeValue::Double(number) => Some(ValueSource::Literal(Value::double(*number))),
             NodeValue::List(_) | NodeValue::Map(_) | NodeValue::Refused => {
                 self.expected_expression(node, "an expression, a number, `true`, `false` or null");
                 None

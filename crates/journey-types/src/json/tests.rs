@@ -24,7 +24,7 @@ fn whole_numbers_stay_exact() {
             "1.795292668348461057e18",
             Value::Int(1_795_292_668_348_461_057),
         ),
-        ("2.50e1", Value::Int(25)),
+        ("2.50e1", Value::Double(25.0)),
         ("-0", Value::Int(0)),
         ("9223372036854775808", Value::text("9223372036854775808")),
         (
@@ -81,7 +81,7 @@ fn value() -> impl Strategy<Value = Value> {
         Just(Value::Null),
         any::<bool>().prop_map(Value::Bool),
         any::<i64>().prop_map(Value::Int),
-        any::<f64>().prop_map(Value::number),
+        any::<f64>().prop_map(Value::double),
         any::<String>().prop_map(Value::Text),
     ];
     leaf.prop_recursive(4, 32, 5, |inner| {

@@ -42,3 +42,19 @@ fn too_deep_values_are_seen() {
     assert!(nested(32).depth_is_fine());
     assert!(!nested(33).depth_is_fine());
 }
+
+#[test]
+fn a_decimal_without_a_fraction_stays_a_decimal_and_can_serve_as_an_integer() {
+    for text in ["850.0", "850.00", "8.5e2", "85e1"] {
+        let value = Value::decimal(text).unwrap();
+        assert_eq!(value, Value::Double(850.0), "{text}");
+        assert_eq!(value.to_string(), "850.0");
+        assert_eq!(value.simplified(), Value::Int(850));
+    }
+    assert_eq!(Value::decimal("850"), Some(Value::Int(850)));
+    assert_eq!(Value::Double(-0.0).as_integer(), Some(0));
+    assert_eq!(Value::Double(-42.0).as_integer(), Some(-42));
+    for number in [0.5, 850.5, 1e-7, 1e19, f64::NAN] {
+        assert_eq!(Value::Double(number).as_integer(), None, "{number}");
+    }
+}

@@ -19,6 +19,7 @@ fn values_come_back_as_they_went() {
         Value::Int((1 << 53) + 1),
         Value::Int(1 << 53),
         Value::Double(0.1 + 0.2),
+        Value::Double(850.0),
         Value::text("18446744073709551616"),
         Value::List(vec![Value::Int(1_795_292_668_348_461_057), Value::Null]),
     ] {

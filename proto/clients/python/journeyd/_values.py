@@ -91,10 +91,11 @@ def _number(value: float | Decimal, field: str) -> object:
         raise invalid(field, f"is {value}, which JSON does not allow")
     if isinstance(value, float):
         return value
-    if value == value.to_integral_value():
+    is_exact = Decimal(repr(float(value))) == value
+    if value == value.to_integral_value() and not (is_exact and "." in f"{value:f}"):
         return int(value)
     # Text where a double would lose digits, as nodes keep such numbers.
-    return float(value) if Decimal(repr(float(value))) == value else str(value)
+    return float(value) if is_exact else str(value)
 
 
 def _object(value: Mapping[object, object], field: str, depth: int) -> dict[str, object]:

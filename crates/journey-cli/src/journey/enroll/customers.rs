@@ -131,7 +131,7 @@ fn parse(text: &str) -> Result<Line, LineProblem> {
 
 fn parse_json(text: &str) -> Result<Line, String> {
     let mut fields = read_map(None, text).map_err(|wrong| format!("the line {wrong}"))?;
-    let mut id = |name: &str| match fields.remove(name) {
+    let mut id = |name: &str| match fields.remove(name).map(Value::simplified) {
         None | Some(Value::Null) => Ok(None),
         Some(Value::Text(text)) => Ok(Some(text)),
         Some(Value::Int(number)) => Ok(Some(number.to_string())),

@@ -229,7 +229,8 @@ fn text(event: &CustomerEvent, name: &str) -> Option<String> {
 /// Senders report "no error" as null, false, 0 or an empty text.
 pub(super) fn has_error(event: &CustomerEvent) -> bool {
     let is_none = |value: &Value| {
-        matches!(value, Value::Null | Value::Bool(false) | Value::Int(0))
+        matches!(value, Value::Null | Value::Bool(false))
+            || value.as_integer() == Some(0)
             || value
                 .as_text()
                 .is_some_and(|it| ["", "0", "false"].contains(&it.trim()))

@@ -7,7 +7,7 @@ use crate::kernel::limits::KEY_SIZE_BYTES_MAX;
 /// Converts an integer, a boolean or a string of 1 to 256 bytes to a key. Keys are strings, so 42
 /// and "42" are equal. Returns `None` for any other value.
 pub(in crate::journeys) fn of_value(value: Value) -> Option<String> {
-    let key = match value {
+    let key = match value.simplified() {
         Value::Int(number) => number.to_string(),
         Value::Bool(flag) => flag.to_string(),
         Value::Text(text) => text,

@@ -23,7 +23,8 @@ pub(super) fn run<'a>(
         if emit.event.as_str() == IDENTIFY {
             value::conform_trait(turn, name, &mut value)?;
         }
-        properties.insert(name.clone(), value);
+        let schemas = &turn.context.catalog.schemas;
+        properties.insert(name.clone(), schemas.as_property(&emit.event, name, value));
     }
     let depth = turn.depth_of_raised();
     if usize::from(depth) > EMIT_DEPTH_MAX {

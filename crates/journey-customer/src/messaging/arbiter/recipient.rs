@@ -143,12 +143,7 @@ fn text_of(value: &Value) -> Option<String> {
     match value {
         Value::Text(text) => Some(text.trim().to_owned()).filter(|text| !text.is_empty()),
         // A phone number may have come as a number.
-        Value::Int(number) => Some(number.to_string()),
-        Value::Null
-        | Value::Bool(_)
-        | Value::Double(_)
-        | Value::Time(_)
-        | Value::List(_)
-        | Value::Map(_) => None,
+        Value::Int(_) | Value::Double(_) => value.as_integer().map(|number| number.to_string()),
+        Value::Null | Value::Bool(_) | Value::Time(_) | Value::List(_) | Value::Map(_) => None,
     }
 }

@@ -47,7 +47,7 @@ pub(in crate::messaging) fn boolean(value: &Value) -> Option<bool> {
 pub(super) fn text_of(value: &Value) -> String {
     value
         .as_text()
-        .map_or_else(|| value.to_string(), str::to_owned)
+        .map_or_else(|| value.simplified_json(), str::to_owned)
 }
 
 /// The channel with this name, ignoring letter case and punctuation.

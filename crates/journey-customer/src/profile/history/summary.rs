@@ -71,7 +71,7 @@ impl EventSummary {
     pub fn read(value: &Value, now: Timestamp) -> Option<Self> {
         let time = |name| Timestamp::parse(value.field(name)?.as_text()?);
         let (first, last) = (time("first")?, time("last")?);
-        let Value::Int(count @ 1..) = value.field("count")? else {
+        let count @ 1.. = value.field("count")?.as_integer()? else {
             return None;
         };
         let is_valid =

@@ -29,7 +29,7 @@ impl Interest {
         let half_lives = n_days as f64 / INTEREST_HALF_LIFE_DAYS as f64;
         let weight = (self.weight * 0.5_f64.powf(half_lives) * PRECISION).round() / PRECISION;
         let next = TimeSpan::from_ms((n_days + 1) * DAY.ms());
-        Some((Value::number(weight), self.told_at.plus(next)))
+        Some((Value::double(weight), self.told_at.plus(next)))
     }
 }
 

@@ -106,7 +106,7 @@ impl ResponseRule {
 fn scalar_text(value: &toml::Value) -> Option<String> {
     let value = (value.as_bool().map(Value::Bool))
         .or_else(|| value.as_integer().map(Value::Int))
-        .or_else(|| value.as_float().map(Value::number));
+        .or_else(|| value.as_float().map(Value::double));
     value.map(|it| it.to_string())
 }
 

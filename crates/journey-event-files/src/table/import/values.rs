@@ -207,7 +207,10 @@ fn is_quantity(text: &str) -> bool {
         || matches!(text.as_bytes(), [b'0', b'0'..=b'9' | b' ', ..])
         || pairs.any(|it| matches!(it, [b'e' | b'E', b'0'..=b'9']));
     !is_code
-        && match number_format(None, false).read(text) {
+        && match number_format(None, false)
+            .read(text)
+            .map(|number| number.map(Value::simplified))
+        {
             Ok(Some(Value::Int(number))) => number.unsigned_abs() <= INFERRED_WHOLE_MAX,
             Ok(Some(Value::Double(_))) => !text.contains("E+") || text.contains("E+0"),
             Err(_) => true,

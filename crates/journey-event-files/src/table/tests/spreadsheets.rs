@@ -96,7 +96,7 @@ fn what_may_be_two_numbers_or_days_is_refused_with_the_remedy() {
         one("02/02/2026", "12,5"),
         r#"ann o1 2026-02-02T00:00:00Z {"n":1,"total":12.5}"#
     );
-    for (decimal, expected) in [(",", "1.234"), (".", "1234")] {
+    for (decimal, expected) in [(",", "1.234"), (".", "1234.0")] {
         let declared = format!("header: true, decimal: \"{decimal}\"");
         let map = ORDERS.replace("header: true", &declared);
         let text = format!("{head}o1,ann,2026-01-05,\"1,234\",1\n");
@@ -122,7 +122,7 @@ fn a_point_that_may_separate_thousands_is_rejected_unless_the_map_decides() {
         assert!(problem.contains("`decimal: \",\"`"), "{row}: {problem}");
     }
     assert!(read(ORDERS, "1.234;1", ",").ends_with("\"total\":1.234}"));
-    for (decimal, total) in [(",", "1234"), (".", "1.234")] {
+    for (decimal, total) in [(",", "1234.0"), (".", "1.234")] {
         let declared = format!("header: true, decimal: \"{decimal}\"");
         let event = read(&ORDERS.replace("header: true", &declared), "1.234;1", ";");
         assert!(event.ends_with(&format!("\"total\":{total}}}")), "{event}");
@@ -132,16 +132,19 @@ fn a_point_that_may_separate_thousands_is_rejected_unless_the_map_decides() {
 #[test]
 fn numbers_are_read_as_their_column_writes_them() {
     for (column, expected) in [
-        (&["0,5", "1.234"][..], &["0.5", "1234"][..]),
-        (&["0.5", "1,234"], &["0.5", "1234"]),
+        (&["0,5", "1.234"][..], &["0.5", "1234.0"][..]),
+        (&["0.5", "1,234"], &["0.5", "1234.0"]),
         (&["0.5", "1.234"], &["0.5", "1.234"]),
         (&["0.123"], &["0.123"]),
         (&["1234.567"], &["1234.567"]),
-        (&["1.234.567", "1.234"], &["1234567", "1234"]),
+        (&["1.234.567", "1.234"], &["1234567.0", "1234.0"]),
         (&["12,34,567.8"], &["1234567.8"]),
-        (&["-5", "5-", "(5)", "\u{2212}5", "-€5", "€ -5"], &["-5"; 6]),
-        (&["1e3", "1,5E+03"], &["1000", "1500"]),
-        (&["12 EUR", "12.5 zł", "R$ 3"], &["12", "12.5", "3"]),
+        (
+            &["-5", "5-", "(5)", "\u{2212}5", "-€5", "€ -5"],
+            &["-5.0"; 6],
+        ),
+        (&["1e3", "1,5E+03"], &["1000.0", "1500.0"]),
+        (&["12 EUR", "12.5 zł", "R$ 3"], &["12.0", "12.5", "3.0"]),
     ] {
         let rows = (1..).zip(column);
         let rows = rows.map(|(n, text)| format!("o{n};ann;2026-01-05;{text};1\n"));
@@ -213,7 +216,7 @@ fn a_quote_that_never_closes_costs_one_row() {
         seen,
         [
             "2: bad_columns: a quoted column is never closed on its line",
-            r#"ben o2 2026-01-05T00:00:00Z {"n":1,"total":1}"#
+            r#"ben o2 2026-01-05T00:00:00Z {"n":1,"total":1.0}"#
         ]
     );
 }

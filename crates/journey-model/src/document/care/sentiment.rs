@@ -66,7 +66,7 @@ impl CareRules {
             return None;
         }
         valence(text, non_blank(event, "language"))
-            .map(|it| Value::number((it * 1e3).round() / 1e3))
+            .map(|it| Value::double((it * 1e3).round() / 1e3))
     }
 }
 

@@ -51,13 +51,14 @@ impl Normaliser {
     pub fn text_of(value: &Value) -> Option<String> {
         let text = match value {
             Value::Text(text) => text.clone(),
-            Value::Int(_) | Value::Time(_) => value.to_string(),
+            Value::Int(_) | Value::Double(_) => value.as_integer()?.to_string(),
+            Value::Time(_) => value.to_string(),
             Value::Map(parts) => parts
                 .values()
                 .filter_map(Self::text_of)
                 .collect::<Vec<_>>()
                 .join(" "),
-            Value::Null | Value::Bool(_) | Value::Double(_) | Value::List(_) => return None,
+            Value::Null | Value::Bool(_) | Value::List(_) => return None,
         };
         (!text.trim().is_empty()).then_some(text)
     }

@@ -42,8 +42,8 @@ impl WebhookTest {
             let found = values_of(event);
             for (path, expected) in self.expected.get(idx).into_iter().flatten() {
                 // Compared as JSON, in which a time equals its text.
-                let expected = expected.to_string();
-                let found = found.get(path).map(Value::to_string);
+                let expected = expected.simplified_json();
+                let found = found.get(path).map(Value::simplified_json);
                 let found = found.as_deref().unwrap_or("nothing");
                 if found != expected {
                     differences.push(format!(

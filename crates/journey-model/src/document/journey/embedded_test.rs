@@ -411,7 +411,7 @@ pub(crate) fn literal(reader: &mut Reader<'_, '_>, node: &Node) -> Option<Value>
         NodeValue::Null => Value::Null,
         NodeValue::Bool(flag) => Value::Bool(*flag),
         NodeValue::Int(number) => Value::Int(*number),
-        NodeValue::Double(number) => Value::number(*number),
+        NodeValue::Double(number) => Value::double(*number),
         NodeValue::Text(text) => Value::text(text.as_str()),
         NodeValue::List(items) => {
             let items = items.iter().map(|item| literal(reader, item));

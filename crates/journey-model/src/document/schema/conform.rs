@@ -104,6 +104,20 @@ impl Schemas {
         })
     }
 
+    /// Converts a property that a step emits to its declared numeric type, if it has one.
+    #[must_use]
+    pub fn as_property(&self, event: &EventName, property: &str, value: Value) -> Value {
+        match self
+            .event(event)
+            .and_then(|schema| schema.properties().get(property))
+        {
+            Some(&expected @ (PropertyType::Int | PropertyType::Double)) => {
+                as_declared(expected, value)
+            }
+            Some(_) | None => value,
+        }
+    }
+
     fn conform_properties(&self, event: &mut CustomerEvent) -> Result<(), SchemaViolation> {
         let Some(schema) = self.event(&event.name) else {
             return Ok(());
@@ -166,7 +180,7 @@ fn conform_value(
 
 /// Converts a property or a trait in place. Returns whether it has the declared type afterwards.
 fn convert(expected: PropertyType, value: &mut Value) -> bool {
-    if fits(expected, value) {
+    if has_type(expected, value) {
         return true;
     }
     let converted = match (expected, &*value) {
@@ -185,7 +199,7 @@ fn convert(expected: PropertyType, value: &mut Value) -> bool {
 /// Converts a value to the declared type if it has an equivalent there. Systems send `"60.00"` for
 /// a number, and `42` for an id.
 pub(crate) fn as_declared(expected: PropertyType, value: Value) -> Value {
-    if fits(expected, &value) {
+    if has_type(expected, &value) {
         value
     } else {
         converted(expected, &value).unwrap_or(value)
@@ -198,11 +212,13 @@ fn converted(expected: PropertyType, value: &Value) -> Option<Value> {
         Value::decimal(text)
     };
     let converted = match (expected, value) {
-        (PropertyType::Int, Value::Text(text)) => number(text)?,
+        (PropertyType::Int, Value::Text(text)) => number(text)?.simplified(),
+        (PropertyType::Int, Value::Double(_)) => Value::Int(value.as_integer()?),
+        (PropertyType::Double, Value::Int(_)) => value.clone().nearest_double()?,
         (PropertyType::Double, Value::Text(text)) => number(text)?.nearest_double()?,
         (PropertyType::Bool, Value::Text(text)) => Value::Bool(text.parse().ok()?),
         (PropertyType::Text, Value::Int(_) | Value::Double(_) | Value::Bool(_)) => {
-            Value::text(value.to_string())
+            Value::text(value.simplified_json())
         }
         (PropertyType::Time, Value::Text(text)) => {
             let unix_ms = Timestamp::parse_unix_ms(text).filter(|unix_ms| *unix_ms >= 0)?;
@@ -210,15 +226,21 @@ fn converted(expected: PropertyType, value: &Value) -> Option<Value> {
         }
         _ => return None,
     };
-    fits(expected, &converted).then_some(converted)
+    has_type(expected, &converted).then_some(converted)
+}
+
+/// Whether a literal in a document has the declared type, or is a number that converts to it.
+pub(crate) fn fits(expected: PropertyType, value: &Value) -> bool {
+    let is_numeric = matches!(expected, PropertyType::Int | PropertyType::Double);
+    has_type(expected, value) || (is_numeric && value.as_integer().is_some())
 }
 
 /// Whether a value already has the declared type. Null is accepted as absent.
-pub(crate) const fn fits(expected: PropertyType, value: &Value) -> bool {
+const fn has_type(expected: PropertyType, value: &Value) -> bool {
     matches!(
         (expected, value),
         (_, Value::Null)
-            | (PropertyType::Int | PropertyType::Double, Value::Int(_))
+            | (PropertyType::Int, Value::Int(_))
             | (PropertyType::Double, Value::Double(_))
             | (PropertyType::Text, Value::Text(_))
             | (PropertyType::Bool, Value::Bool(_))

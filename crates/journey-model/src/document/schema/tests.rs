@@ -90,9 +90,13 @@ fn schema_violations_are_rejected_with_a_reason() {
 }
 
 #[test]
-fn a_whole_double_and_null_fit() {
+fn a_number_gets_its_declared_type_and_null_fits() {
     assert_eq!(
         conform("purchase", "value", Value::Int(2)),
+        Ok(Value::Double(2.0))
+    );
+    assert_eq!(
+        conform("purchase", "quantity", Value::Double(2.0)),
         Ok(Value::Int(2))
     );
     assert_eq!(conform("purchase", "gift", Value::Null), Ok(Value::Null));
@@ -104,7 +108,9 @@ fn equivalent_values_of_another_type_are_converted() {
         ("quantity", Value::text("3"), Value::Int(3)),
         ("quantity", Value::text("3.0"), Value::Int(3)),
         ("value", Value::text("60.50"), Value::Double(60.5)),
-        ("value", Value::text("60.00"), Value::Int(60)),
+        ("value", Value::text("60.00"), Value::Double(60.0)),
+        ("value", Value::text("60"), Value::Double(60.0)),
+        ("sku", Value::Double(42.0), Value::text("42")),
         ("gift", Value::text("true"), Value::Bool(true)),
         ("sku", Value::Int(42), Value::text("42")),
         ("sku", Value::Double(4.5), Value::text("4.5")),

@@ -33,7 +33,7 @@ impl Anniversary {
 pub(super) fn date_of(value: &Value, zone: &str) -> Option<Date> {
     let date = written_date(value).or_else(|| match TimeValue::of(value)? {
         // Many systems store 0 for a missing date.
-        TimeValue::Instant(0) if matches!(value, Value::Int(_)) => None,
+        TimeValue::Instant(0) if value.as_integer().is_some() => None,
         // Midnight UTC is how most systems store a date without a time.
         time @ TimeValue::Instant(unix_ms) if unix_ms % TimeSpan::from_days(1).ms() == 0 => {
             Some(time.local("UTC")?.date())
@@ -49,7 +49,7 @@ pub(super) fn date_of(value: &Value, zone: &str) -> Option<Date> {
 /// The forms that name a calendar day, but that a time would lose or misread: `--05-01`, `05-01`,
 /// the number 19900501, and a time with a local offset.
 fn written_date(value: &Value) -> Option<Date> {
-    if let Value::Int(number @ 19_000_101..=21_001_231) = value {
+    if let Some(number @ 19_000_101..=21_001_231) = value.as_integer() {
         return number.to_string().parse().ok();
     }
     let text = value.as_text()?.trim();

@@ -39,7 +39,7 @@ fn read(text: &str, event: Option<&str>) -> (BTreeMap<String, Value>, bool) {
         return (BTreeMap::new(), false);
     };
     let (mut totals, mut is_valid) = (BTreeMap::new(), true);
-    let is_counted = |it: &&Value| it.field("count") != Some(&Value::Int(0));
+    let is_counted = |it: &&Value| it.field("count").and_then(Value::as_integer) != Some(0);
     for entry in entries.iter().filter(is_counted) {
         let Some((name, (first, last, count))) = read_entry(entry, event) else {
             is_valid = false;
@@ -66,8 +66,8 @@ fn read_entry(of: &Value, event: Option<&str>) -> Option<(EventName, (Timestamp,
     };
     let name = EventName::new(event.or_else(|| of.field("name")?.as_text())?).ok()?;
     let (first, last) = (time("first")?, time("last")?);
-    let Value::Int(count @ 1..) = of.field("count")? else {
+    let count @ 1.. = of.field("count")?.as_integer()? else {
         return None;
     };
-    (first <= last).then_some((name, (first, last, *count)))
+    (first <= last).then_some((name, (first, last, count)))
 }
