@@ -18,6 +18,7 @@ use crate::layout::{DEFAULT_LAYOUT, NO_LAYOUT};
 use crate::limits::FIELDS_PER_VARIANT_MAX;
 use crate::markdown::without_statement_lines;
 use crate::mjml::{self, MjmlCache};
+use crate::named_values::quoted_traits;
 use crate::partials::{Expanded, Partials};
 use crate::values::Reads;
 use crate::{Content, Templates, Variant, VariantField, is_request_field};
@@ -225,6 +226,7 @@ impl Templates {
         if !findings.is_empty() {
             return findings;
         }
+        reads.traits.extend(quoted_traits(source));
         for mut read in bare_reads(source) {
             if !read.path.starts_with("customer.") && read.purpose != Purpose::Ask {
                 reads.needs.names.push(read.clone());

@@ -51,6 +51,7 @@ mod marks;
 mod mjml;
 mod mjml_size;
 mod mjml_verbatim;
+mod named_values;
 mod own_unsubscribe;
 mod partials;
 mod plain_text;
@@ -261,6 +262,12 @@ impl Content {
             let bare = bare.filter(|(_, read)| read.path.starts_with("customer."));
             bare.map(move |(field, read)| ((channel, *position, field.as_str()), read))
         })
+    }
+
+    /// The traits that templates read by name. `*` stands for any other read of the traits.
+    pub fn trait_reads(&self) -> impl Iterator<Item = &str> {
+        let reads = self.templates.reads.values();
+        reads.flat_map(|reads| reads.traits.iter().map(String::as_str))
     }
 
     /// The paths below `vars` that templates read: `visit.properties.total`.

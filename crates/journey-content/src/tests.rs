@@ -440,3 +440,26 @@ fn a_branch_that_breaks_the_mjml_fails_in_the_turn() {
 fn minijinja_reports_an_undefined_value_in_the_stored_form() {
     assert!(body("{{ entry.device }}").ends_with("`entry.device` is undefined"));
 }
+
+#[test]
+fn traits_are_found_by_any_spelling_and_whole_decimals_calculate_as_decimals() {
+    let mut customer = Fixture::new();
+    let traits = [
+        ("Loyalty Tier", Value::text("gold")),
+        ("price", Value::Double(25.0)),
+    ];
+    customer
+        .traits
+        .extend(traits.map(|(name, value)| (name.to_owned(), value)));
+    for (source, expected) in [
+        ("{{ customer.traits.loyalty_tier }}", "gold"),
+        ("{{ customer.traits['First Name'] }}", "Ann"),
+        ("{{ customer.traits.price | divided_by(2) }}", "12.5"),
+        ("{{ customer.traits.price }}", "25"),
+        ("{{ [10.5, 14.5] | sum | divided_by(2) }}", "12.5"),
+    ] {
+        let content = compile("sms", &[("body", source)], &ContentSite::default()).unwrap();
+        let rendered = content.render(&channel("sms"), &customer.scope()).unwrap();
+        assert_eq!(rendered["body"], expected, "{source}");
+    }
+}

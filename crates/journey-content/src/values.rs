@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use journey_expression::{EvaluationError, InstanceScope, LearnedField, Scope, zoned};
-use journey_types::{CustomerEvent, TimeSpan, Value};
+use journey_types::{CustomerEvent, TimeSpan, Value, find_trait};
 use minijinja::value::Value as TemplateValue;
 
 use crate::bare_reads::BareRead;
@@ -13,6 +13,7 @@ use crate::links::LINK_VARIABLES;
 use crate::lists::List;
 use crate::locale_filters::{LOCALE, SHIFT, ZONE};
 use crate::marks::{LINKS, RECIPIENT_VARIABLES, without_marks};
+use crate::named_values::NamedValues;
 use crate::requirements::Needs;
 
 /// The data that the templates of one variant read.
@@ -159,15 +160,17 @@ fn digest_item(message: &Value, reads: &Reads, is_html: bool) -> TemplateValue {
 
 fn customer(reads: &Reads, scope: &Scope<'_>) -> TemplateValue {
     let (customer, derived) = (&scope.customer, scope.derived);
-    let reads_all = reads.traits.contains("*");
-    let traits = customer
-        .traits
-        .iter()
-        .filter(|(name, _)| reads_all || reads.traits.contains(*name));
+    let traits = if reads.traits.contains("*") {
+        named(customer.traits, true, reads)
+    } else {
+        let names = reads.traits.iter();
+        let found = names.filter_map(|name| Some((name, find_trait(customer.traits, name)?)));
+        map(found, reads)
+    };
     let mut fields = BTreeMap::from([
         ("id", data(customer.id.as_str())),
         ("zone", TemplateValue::from(customer.zone)),
-        ("traits", map(traits, reads)),
+        ("traits", traits),
     ]);
     if reads.derived {
         fields.insert("consent", map(derived.consent().iter(), reads));
@@ -216,7 +219,7 @@ fn event(event: &CustomerEvent, reads: &Reads) -> TemplateValue {
             "occurred_at",
             TemplateValue::from(event.occurred_at.to_string()),
         ),
-        ("properties", map(event.properties.iter(), reads)),
+        ("properties", named(&event.properties, false, reads)),
     ]);
     for (name, text) in [("channel", &event.channel), ("device", &event.device)] {
         if let Some(text) = text {
@@ -229,6 +232,14 @@ fn event(event: &CustomerEvent, reads: &Reads) -> TemplateValue {
 fn map<'v>(fields: impl Iterator<Item = (&'v String, &'v Value)>, reads: &Reads) -> TemplateValue {
     let converted = |(name, value): (&String, &'v Value)| (data(name), converted(value, reads));
     TemplateValue::from_pairs(fields.map(converted))
+}
+
+fn named(fields: &BTreeMap<String, Value>, are_traits: bool, reads: &Reads) -> TemplateValue {
+    let fields = fields
+        .iter()
+        .map(|(name, value)| (without_marks(name).into_owned(), converted(value, reads)));
+    let fields = fields.collect();
+    TemplateValue::from_object(NamedValues { fields, are_traits })
 }
 
 /// Text from outside the template, which must not contain marks.

@@ -14,7 +14,7 @@ use std::sync::Arc;
 use journey_model::{LineDefaults, LineProblem};
 use journey_types::{
     CustomerEvent, CustomerKey, EventName, EventRefused, InvalidId, Timestamp, Value, draw,
-    names_in_nfc,
+    normalize_names,
 };
 
 use self::attributes::{Attributes, NAME, TIMESTAMP, unix_ms_of};
@@ -160,7 +160,7 @@ impl Trace {
         let name = take_text(&mut properties, NAME, "name")?;
         let name: EventName = parse_id(&name, "name")?;
         let occurred_at = occurred_at(&take_text(&mut properties, TIMESTAMP, "occurred_at")?)?;
-        names_in_nfc(&mut properties);
+        normalize_names(&mut properties);
         // The hash keeps apart the events of two files that continue the same trace.
         let hash = draw([name.as_str(), &occurred_at.unix_ms().to_string()]);
         Ok(CustomerEvent {

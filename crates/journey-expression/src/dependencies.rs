@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use journey_types::{AggregateId, JourneyId, Value};
+use journey_types::{AggregateId, JourneyId, Value, trait_key};
 
 use crate::calendar::ZONE_TRAITS;
 use crate::node::{Node, Place, SelectMode};
@@ -28,7 +28,7 @@ pub struct Dependencies {
     /// The literals that it compares such a path with. An operand of `&&`, `||` or `!`, and the
     /// condition of `?:`, count as compared with `true`.
     pub variable_literals: Vec<(String, Value)>,
-    /// Top-level trait names it reads; `*` when it reads them all (`customer.traits` as a whole).
+    /// The [`trait_key`] of each trait that it reads; `*` for `customer.traits` as a whole.
     pub traits: BTreeSet<String>,
     /// Reads `customer.lifecycle`.
     pub lifecycle: bool,
@@ -187,7 +187,7 @@ impl Dependencies {
     fn name(&mut self, place: &Node, name: &str) -> bool {
         match place {
             Node::Place(Place::CustomerTraits) => {
-                self.traits.insert(name.to_owned());
+                self.traits.insert(trait_key(name).into_owned());
             }
             Node::Place(Place::Context) => self.context(name),
             _ => return false,

@@ -12,7 +12,7 @@ mod times;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use journey_types::{Value, nfc};
+use journey_types::{Value, find_trait, nfc};
 use regex_automata::meta::Regex;
 
 use crate::EvaluationError;
@@ -235,13 +235,28 @@ impl<'a> Evaluation<'a> {
                 value.kind()
             )));
         }
-        match (value.field(field), mode) {
+        match (self.field(&value, field)?, mode) {
             (found, SelectMode::Test) => Ok(Operand::Bool(found.is_some())),
             (Some(found), SelectMode::Optional) => Ok(Operand::some(found)),
             (None, SelectMode::Optional) => Ok(Operand::Optional(None)),
             (Some(found), SelectMode::Must) => Ok(found),
             (None, SelectMode::Must) => Err(fault(no_field(field, operand))),
         }
+    }
+
+    /// The field of a map. A trait is also found by another spelling of its name.
+    fn field(
+        &mut self,
+        map: &Operand<'a>,
+        name: &str,
+    ) -> Result<Option<Operand<'a>>, EvaluationError> {
+        let (found, traits) = (map.field(name), self.scope.customer.traits);
+        let is_traits = matches!(map, Operand::Map(fields) if std::ptr::eq(*fields, traits));
+        if found.is_some() || !is_traits {
+            return Ok(found);
+        }
+        self.spend_text(traits.keys().map(String::len).sum())?;
+        Ok(find_trait(traits, name).map(Operand::of))
     }
 
     fn index(&mut self, operands: &'a [Node; 2], is_optional: bool) -> Outcome<'a> {
@@ -269,7 +284,7 @@ impl<'a> Evaluation<'a> {
             }
         } else if value.is_map() {
             if let Some(key) = index.as_text() {
-                value.field(key)
+                self.field(&value, key)?
             } else {
                 return Err(fault(format!(
                     "fields are named by text, not by {}",
@@ -313,8 +328,8 @@ impl<'a> Evaluation<'a> {
             return Ok(Operand::Bool(false));
         }
         if haystack.is_map() {
-            let found = needle.as_text().and_then(|key| haystack.field(key));
-            return Ok(Operand::Bool(found.is_some()));
+            let found = needle.as_text().map(|key| self.field(&haystack, key));
+            return Ok(Operand::Bool(found.transpose()?.flatten().is_some()));
         }
         Err(fault(format!(
             "`in` needs a list or a map, and {} is {}",

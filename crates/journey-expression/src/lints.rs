@@ -66,6 +66,8 @@ pub struct Names<'d> {
     pub variables: &'d BTreeSet<String>,
     /// Returns the declared type of a trait.
     pub trait_type: &'d dyn Fn(&str) -> Option<PropertyType>,
+    /// Returns whether a schema declares this property of an event in scope as `double`.
+    pub is_double_property: &'d dyn Fn(&str) -> bool,
 }
 
 struct Linter<'d> {
@@ -136,6 +138,7 @@ impl Linter<'_> {
             // With a missing operand, `!=` does not hold although the sides differ.
             let reports = usage.reports || name == operators::NOT_EQUALS;
             for (side, other) in [(left, right), (right, left)] {
+                self.warn_integer_division(side, other);
                 // Times have no neutral default.
                 let instead = (!is_time(other)).then(|| like(other).unwrap_or(instead));
                 self.visit(side, Use { reports, instead });
@@ -268,6 +271,51 @@ impl Linter<'_> {
         let advice =
             "declare them in a schema, or convert them: `double(…)`, `timestamp(…)`, `string(…)`";
         self.warn(left, message, advice.to_owned(), None);
+    }
+
+    /// Warns about `used / quota >= 0.8`, where the quotient of two integers has no fraction.
+    fn warn_integer_division(&mut self, quotient: &IdedExpr, other: &IdedExpr) {
+        let (Expr::Call(call), Expr::Literal(LiteralValue::Double(limit))) =
+            (&quotient.expr, &other.expr)
+        else {
+            return;
+        };
+        let is_suspect = call.func_name == operators::DIVIDE
+            && limit.inner().fract() != 0.0
+            && call.args.iter().all(|operand| self.may_be_integer(operand));
+        if is_suspect {
+            let message = "a quotient of two integers has no fraction: `850 / 1000` is 0";
+            let advice =
+                "convert one operand with `double(…)`, or declare it as `double` in a schema";
+            self.warn(quotient, message.to_owned(), advice.to_owned(), None);
+        }
+    }
+
+    /// Whether an operand is an integer, or data that a producer can send as one.
+    fn may_be_integer(&self, expr: &IdedExpr) -> bool {
+        if let Some(path) = Path::of(without_default(expr)) {
+            return match path.place {
+                DynamicMap::Traits => {
+                    (self.known.trait_type)(path.name) != Some(PropertyType::Double)
+                }
+                DynamicMap::Event | DynamicMap::Entry => {
+                    !(self.known.is_double_property)(path.name)
+                }
+                DynamicMap::Input => true,
+                DynamicMap::Vars => false,
+            };
+        }
+        match &expr.expr {
+            Expr::Literal(literal) => matches!(literal, LiteralValue::Int(_)),
+            Expr::Call(call) => match call.func_name.as_str() {
+                "count" | "size" | "int" => true,
+                operators::ADD | operators::SUBSTRACT | operators::MULTIPLY => {
+                    call.args.iter().all(|operand| self.may_be_integer(operand))
+                }
+                _ => false,
+            },
+            _ => false,
+        }
     }
 
     /// Emotions and scores range from −1 to 1, so comparing them with integers is rarely useful.

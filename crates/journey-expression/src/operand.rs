@@ -11,13 +11,14 @@ use crate::EvaluationError;
 use crate::limits::RESULT_SIZE_BYTES_MAX;
 use crate::time_value::TimeValue;
 
-/// Looks up a field, comparing names in Unicode NFC.
+/// Looks up a field, comparing names in Unicode NFC and without spaces around them.
 fn named<'m, V>(fields: &'m BTreeMap<String, V>, name: &str) -> Option<&'m V> {
     fields.get(name).or_else(|| {
-        if name.is_ascii() {
-            return None;
+        let trimmed = name.trim();
+        if trimmed.is_ascii() {
+            return (trimmed.len() < name.len()).then(|| fields.get(trimmed))?;
         }
-        let name = nfc(name);
+        let name = nfc(trimmed);
         let mut others = fields.iter().filter(|(other, _)| !other.is_ascii());
         others
             .find(|(other, _)| nfc(other) == name)

@@ -1,5 +1,7 @@
 //! Suggestions in diagnostics: the closest known name, and lists of the valid names.
 
+use journey_types::trait_key;
+
 /// Longer names get no suggestion, because a comparison takes memory for each pair of letters.
 const COMPARED_SIZE_BYTES_MAX: usize = 256;
 
@@ -7,11 +9,12 @@ const COMPARED_SIZE_BYTES_MAX: usize = 256;
 pub fn nearest<'c>(name: &str, candidates: impl IntoIterator<Item = &'c str>) -> Option<&'c str> {
     // Allow one edit in a short name and two in a longer one. More would suggest unrelated words.
     let slips_max = if name.chars().count() <= 4 { 1 } else { 2 };
+    let key = trait_key(name);
     candidates
         .into_iter()
         .filter(|candidate| name.len().max(candidate.len()) <= COMPARED_SIZE_BYTES_MAX)
         .map(|candidate| {
-            let same_letters = candidate.eq_ignore_ascii_case(name);
+            let same_letters = candidate.eq_ignore_ascii_case(name) || trait_key(candidate) == key;
             let slips = strsim::damerau_levenshtein(name, candidate);
             (if same_letters { 0 } else { slips }, candidate)
         })

@@ -13,7 +13,7 @@ mod segment;
 use std::collections::BTreeMap;
 
 use journey_types::{
-    CustomerEvent, JsonFault, SourceName, Timestamp, Value, WorkspaceId, names_in_nfc, read_json,
+    CustomerEvent, JsonFault, SourceName, Timestamp, Value, WorkspaceId, normalize_names, read_json,
 };
 
 use self::problem::LineProblem;
@@ -114,7 +114,7 @@ impl JsonEventReader {
         call: BTreeMap<String, Value>,
     ) -> Result<CustomerEvent, LineProblem> {
         let mut event = segment::read(LineFields::new(call), &self.defaults, &mut self.ignored)?;
-        names_in_nfc(&mut event.properties);
+        normalize_names(&mut event.properties);
         Ok(event)
     }
 
@@ -127,7 +127,7 @@ impl JsonEventReader {
         attributes: BTreeMap<String, Value>,
     ) -> Result<CustomerEvent, LineProblem> {
         let mut event = cloud_event::read(LineFields::new(attributes), &self.defaults)?;
-        names_in_nfc(&mut event.properties);
+        normalize_names(&mut event.properties);
         Ok(event)
     }
 
@@ -150,7 +150,7 @@ impl JsonEventReader {
         } else {
             native::read(fields, &self.defaults)?
         };
-        names_in_nfc(&mut event.properties);
+        normalize_names(&mut event.properties);
         Ok(event)
     }
 }

@@ -7,7 +7,7 @@ use journey_proto::v1 as wire;
 use journey_types::{
     ANONYMOUS_ID, CustomerEvent, CustomerId, CustomerKey, DEFAULT_SOURCE, EffectId, EffectKey,
     EffectOrigin, EventId, EventName, EventRefused, Generation, JOINING_EVENTS, SourceName,
-    Timestamp, Value, WorkspaceId, json_of_map, names_in_nfc,
+    Timestamp, Value, WorkspaceId, json_of_map, normalize_names,
 };
 use journey_wire::{read_map, timestamp_from_wire};
 
@@ -60,7 +60,7 @@ pub fn event_from_wire(
         code: "properties_json_invalid",
         message: format!("properties_json {wrong}"),
     })?;
-    names_in_nfc(&mut properties);
+    normalize_names(&mut properties);
     properties.extend(anonymous_id.map(|id| (ANONYMOUS_ID.to_owned(), Value::Text(id))));
     let optional = |text: String| (!text.is_empty()).then_some(text);
     let event = CustomerEvent {

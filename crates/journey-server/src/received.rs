@@ -15,7 +15,7 @@ use journey_node::node::Node;
 use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
 use journey_proto::v1::received_event_service_server::ReceivedEventService;
-use journey_types::nfc;
+use journey_types::normalized_name;
 use tonic::{Request, Response, Status};
 
 use crate::access::caller_of;
@@ -110,7 +110,7 @@ fn admit(
 ) -> Result<wire::ReceivedEventFilter, ServerError> {
     let workspace = admitted_workspace(scope, &filter.workspace)?;
     filter.workspace = workspace.to_string();
-    filter.name = nfc(&filter.name).into_owned();
+    filter.name = normalized_name(&filter.name).into_owned();
     // A whole write key selects the same events as its id.
     let is_key_id = |id: &&str| id.len() > 8 && id.bytes().all(|it| it.is_ascii_hexdigit());
     if let Some(id) = id_in(&filter.sender).filter(is_key_id) {

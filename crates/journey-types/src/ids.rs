@@ -7,7 +7,7 @@ use smol_str::SmolStr;
 
 use crate::error::InvalidId;
 use crate::limits::{AUTHORED_ID_SIZE_BYTES_MAX, EVENT_NAME_SIZE_BYTES_MAX, ID_SIZE_BYTES_MAX};
-use crate::nfc::nfc;
+use crate::nfc::normalized_name;
 
 fn check_free(kind: &'static str, text: &str, size_bytes_max: usize) -> Result<(), InvalidId> {
     if text.is_empty() {
@@ -174,11 +174,11 @@ text_id!(
     |text| check_free("source", text, ID_SIZE_BYTES_MAX)
 );
 text_id!(
-    /// An event name of 1 to 128 bytes. It is normalized to NFC, so that equivalent Unicode strings
-    /// match. Matching is otherwise exact.
+    /// An event name of 1 to 128 bytes. It is trimmed and normalized to NFC, so that names that
+    /// look the same match. Matching is otherwise exact.
     EventName,
     |text| check_free("event name", text, EVENT_NAME_SIZE_BYTES_MAX),
-    nfc
+    normalized_name
 );
 text_id!(
     /// An authored journey, over all its versions, or the built-in journey of transactional messages.

@@ -50,6 +50,7 @@ pub mod stored;
 mod stored_format;
 mod time;
 mod tracking;
+mod trait_name;
 mod value;
 mod varint;
 mod verb;
@@ -86,7 +87,7 @@ pub use json::{JsonFault, read_json};
 pub use link::{Link, LinkKind};
 pub use message_status::MessageStatus;
 pub use message_token::{MessageToken, TokenLookup};
-pub use nfc::{names_in_nfc, nfc};
+pub use nfc::{nfc, normalize_names, normalized_name};
 pub use numbers::{
     AggregateId, BackupMark, BatchNumber, CatalogRevision, ConditionId, ContentVersion,
     DefinitionVersion, Generation, Incarnation, InstanceNumber, Lsn, NodeId, PartitionId, Sequence,
@@ -104,6 +105,7 @@ pub use slot_map::{SlotMap, SlotMove, SlotRange};
 pub use stored_format::StoredFormat;
 pub use time::{InvalidSpan, TimeSpan, Timestamp};
 pub use tracking::{BROWSER_SOURCE_PREFIX, DEFAULT_TRAITS};
+pub use trait_name::{find_trait, imported_trait_name, name_words, trait_key};
 pub use value::{Value, json_of_map};
 pub use varint::{
     VarintError, fill_length_prefix, push_varint, take_canonical_varint, take_varint, unzigzag,

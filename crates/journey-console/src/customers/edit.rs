@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 
 use journey_client::wire::{Customer, CustomerEvent, GetCustomerRequest};
 use journey_model::Normaliser;
-use journey_types::{ID_PROPERTIES, IDENTIFY, Value, json_of_map, read_json};
+use journey_types::{
+    ID_PROPERTIES, IDENTIFY, Value, email, imported_trait_name, json_of_map, read_json, trait_key,
+};
 use maud::{Html, html};
 
 use super::list::{plain, traits};
@@ -142,10 +144,22 @@ pub(super) fn changed_traits(sent: &Sent) -> Result<BTreeMap<String, Value>, Fau
                 "flag" => Value::Bool(false),
                 _ => Value::text(""),
             };
-            changed.insert(name.to_owned(), parse(name, typed, &like)?);
+            let name = existing_or_standard(name, &shown);
+            changed.insert(name.clone(), parse(&name, typed, &like)?);
         }
     }
     Ok(changed)
+}
+
+/// The trait that a typed name such as “First name” means.
+fn existing_or_standard(name: &str, shown: &BTreeMap<String, Value>) -> String {
+    let standard = imported_trait_name(name);
+    let is_meant = |other: &&String| trait_key(other) == trait_key(name);
+    match shown.keys().find(is_meant) {
+        Some(existing) => existing.clone(),
+        None if standard.is_empty() => name.to_owned(),
+        None => standard,
+    }
 }
 
 /// The typed text as a value of the same type as `like`. Null removes the trait.
@@ -164,7 +178,10 @@ fn parse(name: &str, typed: &str, like: &Value) -> Result<Value, Fault> {
     }
     if let Some((_, check, example)) = ADDRESSES.iter().find(|it| it.0 == name) {
         // A phone number needs its country code.
-        let is_complete = |it: &String| !it.contains(' ') && it.contains(['@', '+']);
+        let is_complete = |address: &String| {
+            let is_single = name != "email" || email::domain_of(address).is_some();
+            is_single && !address.contains(' ') && address.contains(['@', '+'])
+        };
         let valid = check.normalise(typed).filter(is_complete);
         let valid = valid.map(|_| Value::text(typed));
         return valid.ok_or_else(|| invalid(&format!("an address such as {example}")));

@@ -412,8 +412,12 @@ fn an_edit_sends_only_changed_traits_and_keeps_their_types() {
         ("new.value", "Yes"),
     ];
     assert_eq!(changed(&added).unwrap(), r#"{"trial":true}"#);
+    let titled = [("new.name", "First name"), ("new.value", "Ann")];
+    assert_eq!(changed(&titled).unwrap(), r#"{"first_name":"Ann"}"#);
     for invalid in [
         &[("value.0", "not an address")][..],
+        &[("value.0", "a@b.example,c@d.example")],
+        &[("new.name", "Email"), ("new.value", "nobody")],
         &[("value.2", "0171 5550100")],
         &[("value.3", "many")],
         &[("new.value", "nameless")],

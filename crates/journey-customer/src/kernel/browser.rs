@@ -5,7 +5,7 @@
 
 use journey_model::Catalog;
 use journey_types::{
-    CustomerEvent, DEVICE_REGISTERED, DEVICE_REMOVED, IDENTIFY, JOINING_EVENTS, Value,
+    CustomerEvent, DEVICE_REGISTERED, DEVICE_REMOVED, IDENTIFY, JOINING_EVENTS, Value, trait_key,
 };
 
 use super::event_names;
@@ -56,7 +56,7 @@ pub fn protected_trait<'e>(event: &'e CustomerEvent, catalog: &Catalog) -> Optio
         let rules = catalog.policies.channels.values();
         rules.filter_map(|it| it.address.as_ref()).any(|address| {
             let traits = &address.dependencies().traits;
-            traits.contains(name) || traits.contains("*")
+            traits.contains(&*trait_key(name)) || traits.contains("*")
         })
     };
     let mut names = event.properties.keys().map(String::as_str);

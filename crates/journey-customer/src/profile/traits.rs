@@ -7,7 +7,7 @@ pub(super) mod update;
 use std::collections::BTreeMap;
 
 use journey_model::IdentityRules;
-use journey_types::{CustomerEvent, SourceName, Timestamp, Value};
+use journey_types::{CustomerEvent, SourceName, Timestamp, Value, trait_key};
 
 pub use self::interest::Interest;
 use crate::kernel::limits::IDENTIFIERS_MAX;
@@ -86,6 +86,55 @@ impl Profile {
         let deletion = || self.deleted.get(name).filter(|it| it.until > now);
         let deleted_at = || deletion().map(|deletion| deletion.deleted_at);
         self.set_at.get(name).copied().or_else(deleted_at)
+    }
+
+    /// The stored and removed traits that may be other spellings of the written ones, by their key.
+    fn other_spellings(
+        &self,
+        written: &BTreeMap<&String, &Value>,
+    ) -> BTreeMap<String, Vec<String>> {
+        // Two standard names are never the same trait, so the result is usually empty.
+        let are_standard = written.keys().all(|name| trait_key(name) == name.as_str());
+        let mut by_key: BTreeMap<String, Vec<String>> = BTreeMap::new();
+        for name in self.traits.keys().chain(self.deleted.keys()) {
+            let key = trait_key(name);
+            if (!are_standard || key != name.as_str()) && !written.contains_key(name) {
+                by_key
+                    .entry(key.into_owned())
+                    .or_default()
+                    .push(name.clone());
+            }
+        }
+        by_key
+    }
+
+    /// Prepares a merge: if the two profiles spell a trait differently, removes the older value.
+    pub(crate) fn remove_older_spellings(&mut self, other: &mut Self) {
+        let unshared = other
+            .traits
+            .keys()
+            .filter(|name| !self.traits.contains_key(*name));
+        let unshared: BTreeMap<_, _> = unshared
+            .map(|name| (trait_key(name).into_owned(), name.clone()))
+            .collect();
+        let own = self
+            .traits
+            .keys()
+            .filter(|name| !other.traits.contains_key(*name));
+        let pairs = own.filter_map(|name| Some((name.clone(), unshared.get(&*trait_key(name))?)));
+        for (own_name, other_name) in pairs.collect::<Vec<_>>() {
+            // The name breaks timestamp ties, so that the merge order does not matter.
+            let is_older = (self.set_at.get(&own_name), &own_name)
+                < (other.set_at.get(other_name), other_name);
+            let (profile, name) = if is_older {
+                (&mut *self, &own_name)
+            } else {
+                (&mut *other, other_name)
+            };
+            profile.traits.remove(name);
+            profile.set_at.remove(name);
+            profile.sources.remove(name);
+        }
     }
 
     /// Whether some traits have no time.

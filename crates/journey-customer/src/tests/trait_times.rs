@@ -141,3 +141,63 @@ proptest! {
         prop_assert_eq!(told(shuffled), told((0..values.len()).collect()));
     }
 }
+
+#[test]
+fn the_spellings_of_a_name_are_one_trait() {
+    for (script, expected) in [
+        ("event identify Plan-Name=free", r#"{"Plan-Name":"free"}"#),
+        (
+            "event identify plan_name=free \n event identify Plan-Name=pro",
+            r#"{"plan_name":"pro"}"#,
+        ),
+        (
+            "event identify Plan-Name=free \n event identify plan_name=pro",
+            r#"{"plan_name":"pro"}"#,
+        ),
+        (
+            "event identify Plan=free \n event identify PLAN=pro",
+            r#"{"plan":"pro"}"#,
+        ),
+        ("event identify Plan=free \n event identify plan=null", "{}"),
+        (
+            "10:00 event identify Plan=pro
+             11:00 event identify plan=free @occurred=2026-01-05T09:30:00Z",
+            r#"{"Plan":"pro"}"#,
+        ),
+        (
+            "event identify Plan=free plan=pro",
+            r#"{"Plan":"free","plan":"pro"}"#,
+        ),
+        (
+            "event identify email=a \n event identify Email=b",
+            r#"{"Email":"b","email":"a"}"#,
+        ),
+    ] {
+        assert_eq!(traits_after(NOTHING, script), expected, "{script}");
+    }
+}
+
+#[test]
+fn a_condition_notices_a_trait_in_another_spelling() {
+    let yaml = WRITER.replace("event: start", "qualify: customer.traits.loyalty_tier == 1");
+    let traits = traits_after(
+        &yaml,
+        "event identify Loyalty-Tier=0 \n event identify Loyalty-Tier=1",
+    );
+    assert_eq!(traits, r#"{"Loyalty-Tier":1,"plan":"gold"}"#);
+}
+
+#[test]
+fn a_merge_keeps_the_newer_spelling_of_a_trait() {
+    let profile = |script: &str| {
+        let mut world = World::new(NOTHING);
+        world.script(script);
+        world.state.profile.clone()
+    };
+    let mut imported = profile("10:00 event identify tier=gold plan=pro");
+    let mut identified =
+        profile("09:30 event identify Plan=free \n 11:00 event identify Tier=silver");
+    imported.remove_older_spellings(&mut identified);
+    assert_eq!(json_of_map(&imported.traits), r#"{"plan":"pro"}"#);
+    assert_eq!(json_of_map(&identified.traits), r#"{"Tier":"silver"}"#);
+}

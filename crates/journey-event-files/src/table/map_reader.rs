@@ -8,7 +8,7 @@ use journey_model::map::{
     ColumnRef, Delimiter, MapDocument, NameSource, ROW, RowEnd, TemplatePart,
 };
 use journey_model::{LineDefaults, LineProblem};
-use journey_types::{CustomerEvent, CustomerKey, names_in_nfc};
+use journey_types::{CustomerEvent, CustomerKey, normalize_names};
 
 use super::layout::{Layout, Wanted};
 use super::row::{Row, RowPlace};
@@ -201,7 +201,7 @@ impl MapReader {
             device: None,
             properties: row.properties(map)?,
         };
-        names_in_nfc(&mut event.properties);
+        normalize_names(&mut event.properties);
         Ok(event)
     }
 }

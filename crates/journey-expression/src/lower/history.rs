@@ -216,7 +216,7 @@ impl Lowering<'_> {
 
     fn property(&mut self, argument: &IdedExpr) -> Option<String> {
         let text = self.literal_argument(argument, "the property")?;
-        let path = text.trim_prefix("event.properties.");
+        let path = text.trim().trim_prefix("event.properties.");
         if path.is_empty() || path.split('.').any(str::is_empty) {
             let range = self.parsed.range(argument.id);
             self.report(

@@ -192,7 +192,7 @@ impl Lowering<'_> {
             _ => (None, ""),
         };
         let Some(declared) = declared else { return };
-        if declared.contains(field) {
+        if declared.contains(field) || declared.contains(field.trim()) {
             return;
         }
         let suggestion = nearest(field, declared.iter().map(String::as_str)).map(str::to_owned);

@@ -7,7 +7,7 @@ use crate::fixture::Fixture;
 fn numbers_mix_whatever_arrives() {
     gives(&[
         ("event.properties.quantity * 2", "4"),
-        ("event.properties.value * 2", "25"),
+        ("event.properties.value * 2", "25.0"),
         ("event.properties.value + event.properties.quantity", "14.5"),
         ("event.properties.quantity / 2.0", "1.0"),
         ("double(850)", "850.0"),
@@ -518,5 +518,16 @@ fn segments_interests_and_global_variables_are_read() {
         ("customer.interests.?golf.orValue(0) > 0", "false"),
         ("has(customer.interests.camping)", "true"),
         ("context.storm", "true"),
+    ]);
+}
+
+#[test]
+fn a_trait_is_found_by_any_spelling_and_a_property_without_spaces() {
+    gives(&[
+        ("customer.traits['First Name']", "\"Ann\""),
+        ("'first_name ' in customer.traits", "true"),
+        ("has(customer.traits.firstName)", "false"),
+        ("event.properties[' quantity ']", "2"),
+        ("has(event.properties.Quantity)", "false"),
     ]);
 }

@@ -358,3 +358,31 @@ steps: { s: { delay: 1h } }
     assert_eq!(report.render(), "");
     assert_eq!(report.new_aggregates, ["count(seen)"]);
 }
+
+#[test]
+fn a_quotient_of_integers_is_reported_where_it_meets_a_fraction() {
+    for (quotient, is_reported) in [
+        ("customer.traits.used / customer.traits.seats", true),
+        (
+            "history.count('opened') / (history.count('sent') + 1)",
+            true,
+        ),
+        ("event.properties.items / 2", true),
+        ("event.properties.total / 2", false),
+        ("customer.traits.used / customer.traits.quota", false),
+        (
+            "double(customer.traits.used) / customer.traits.seats",
+            false,
+        ),
+    ] {
+        let report = check_text(&format!(
+            "schema: usage\ntraits: {{ used: int, seats: int, quota: double }}\n\
+             events: {{ paid: {{ items: int, total: double }} }}\n---\n\
+             journey: a\nentry: [ {{ event: paid, where: \"{quotient} >= 0.8\" }} ]\n\
+             steps: {{ s: {{ delay: 1d }} }}\n"
+        ));
+        let text = report.render();
+        assert!(report.is_publishable(), "{text}");
+        assert_eq!(text.contains("has no fraction"), is_reported, "{quotient}");
+    }
+}

@@ -9,7 +9,7 @@ pub(crate) mod read;
 use std::collections::{BTreeMap, BTreeSet};
 
 use journey_expression::{PropertyType, ZONE_TRAITS};
-use journey_types::{EventName, SchemaId, Value};
+use journey_types::{EventName, SchemaId, Value, find_trait};
 
 use crate::document::canonical::map;
 
@@ -46,6 +46,10 @@ pub struct Schemas {
 
 /// Text traits that need no declaration, beside the [`ZONE_TRAITS`].
 const BUILT_IN_TRAITS: [&str; 4] = ["locale", "email", "phone", "preferred_channel"];
+
+pub(crate) fn is_built_in_trait(name: &str) -> bool {
+    BUILT_IN_TRAITS.contains(&name) || ZONE_TRAITS.contains(&name)
+}
 
 impl EventSchema {
     /// An event with these properties and no others.
@@ -106,7 +110,7 @@ impl Schemas {
                 .contains(name)
                 .then_some(PropertyType::Text)
         };
-        self.traits.get(name).copied().or_else(built_in)
+        find_trait(&self.traits, name).copied().or_else(built_in)
     }
 
     /// The declared traits, `None` where any trait passes.

@@ -3,7 +3,9 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use journey_expression::{Absence, Expression, Lint, Lints, Names, Position, Site, lint};
+use journey_expression::{
+    Absence, Expression, Lint, Lints, Names, Position, PropertyType, Site, lint,
+};
 use journey_types::{EventName, Value};
 
 use super::Reader;
@@ -171,7 +173,15 @@ impl Reader<'_, '_> {
                         (true, false) => Absence::Fails,
                         (false, _) => Absence::CountsAsFalse,
                     };
+                    let is_double_property = |name: &str| {
+                        let events = self.entry_events.iter().chain(place.event);
+                        let mut schemas = events.filter_map(|event| known.schemas.event(event));
+                        schemas.any(|schema| {
+                            schema.properties().get(name) == Some(&PropertyType::Double)
+                        })
+                    };
                     let names = Names {
+                        is_double_property: &is_double_property,
                         variables: &self.variables,
                         trait_type: &|name| known.schemas.trait_type(name),
                     };

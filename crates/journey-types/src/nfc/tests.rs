@@ -1,6 +1,6 @@
 //! Tests the normalization of equivalent Unicode strings.
 
-use super::{names_in_nfc, nfc};
+use super::{nfc, normalize_names};
 use crate::{CustomerId, EventName, Value, read_json};
 
 /// `Caf\u{e9}` in the decomposed form that macOS uses.
@@ -32,7 +32,7 @@ fn names_of_fields_are_brought_into_one_form_and_none_is_lost() {
     let Ok(Value::Map(mut fields)) = read_json(&text) else {
         panic!("{text}");
     };
-    names_in_nfc(&mut fields);
+    normalize_names(&mut fields);
     let expected =
         format!(r#"{{"{COMPOSED}":{{"{COMPOSED}":"{APART}"}},"list":[{{"{COMPOSED}":1}}]}}"#);
     assert_eq!(Value::Map(fields).to_string(), expected);
@@ -41,6 +41,23 @@ fn names_of_fields_are_brought_into_one_form_and_none_is_lost() {
     let Ok(Value::Map(mut fields)) = read_json(&both) else {
         panic!("{both}");
     };
-    names_in_nfc(&mut fields);
+    normalize_names(&mut fields);
     assert_eq!((fields.len(), &fields[COMPOSED]), (2, &Value::Int(2)));
+}
+
+#[test]
+fn spaces_around_the_name_of_an_event_or_a_property_are_removed() {
+    assert_eq!(
+        EventName::new(" purchase\u{a0}"),
+        EventName::new("purchase")
+    );
+    assert_eq!(
+        EventName::stored("purchase ").unwrap().as_str(),
+        "purchase "
+    );
+    let Ok(Value::Map(mut fields)) = read_json(r#"{"total ":1," email":"b","email":"a"}"#) else {
+        panic!("the text is an object");
+    };
+    normalize_names(&mut fields);
+    assert_eq!(Value::Map(fields).to_string(), r#"{"email":"a","total":1}"#);
 }

@@ -19,7 +19,9 @@ use crate::profile::{ALSO_KNOWN_AS, History, Profile};
 const ZONE_DIFFERENCE_MAX: TimeSpan = TimeSpan::from_hours(26);
 
 impl Holdings {
-    pub(super) fn merge_from(&mut self, other: Self) {
+    pub(super) fn merge_from(&mut self, mut other: Self) {
+        // Not in `merge_profiles`, which `apply` also runs for shares.
+        self.profile.remove_older_spellings(&mut other.profile);
         let Self {
             profile,
             history,

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use journey_expression::local_hour_and_weekday;
 use journey_model::Ask;
-use journey_types::{CustomerEvent, Value};
+use journey_types::{CustomerEvent, Value, find_trait};
 
 use super::Habit;
 use super::fact::LearningFact;
@@ -110,9 +110,7 @@ impl CustomerState {
     /// The trait that an `ask` would ask for now.
     pub(crate) fn next_question<'a>(&self, ask: &'a Ask) -> Option<&'a str> {
         let is_missing = |name: &String| {
-            self.profile
-                .traits
-                .get(name)
+            find_trait(&self.profile.traits, name)
                 .is_none_or(|it| *it == Value::Null || it.as_text() == Some(""))
         };
         ask.traits

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use journey_expression::Dependencies;
 use journey_model::{ConditionInput, StandingConditions};
-use journey_types::{AggregateId, ConditionId, InstanceNumber, JourneyId};
+use journey_types::{AggregateId, ConditionId, InstanceNumber, JourneyId, trait_key};
 
 use crate::kernel::packed_map::PackedMap;
 use crate::kernel::traces::Change;
@@ -62,7 +62,7 @@ impl Changes {
                     .extend(feeds.iter().map(|feed| feed.aggregate));
             }
             Change::Trait(name) => {
-                self.traits.insert(name.to_owned());
+                self.traits.insert(trait_key(name).into_owned());
             }
             Change::Lifecycle => self.lifecycle = true,
             Change::Consent => self.consent = true,

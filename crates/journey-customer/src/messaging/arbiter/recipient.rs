@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use journey_types::{Channel, ChannelKind, Value};
+use journey_types::{Channel, ChannelKind, Value, find_trait};
 
 use crate::kernel::{EvaluationSubject, Turn};
 use crate::messaging::address::{Address, AddressLookup};
@@ -69,7 +69,7 @@ pub(in crate::messaging) fn address_named_by(
         return text_of(traits.get(default_trait(turn, channel)?)?);
     };
     let mut read = expression.dependencies().traits.iter();
-    let is_named = read.any(|name| name == "*" || traits.contains_key(name));
+    let is_named = read.any(|name| name == "*" || find_trait(traits, name).is_some());
     address_on(turn, channel).filter(|_| is_named)
 }
 

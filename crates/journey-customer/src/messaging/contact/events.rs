@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use journey_model::SERVICE_PURPOSE;
 use journey_model::limits::PURPOSE_SIZE_BYTES_MAX;
 use journey_types::report::Metric;
-use journey_types::{CustomerEvent, Timestamp, Value};
+use journey_types::{CustomerEvent, Timestamp, Value, find_trait};
 
 use super::fact::ContactFact;
 use super::{ConsentAnswer, ConsentScope, ConsentStatement, Contact, spelling, trait_opt_outs};
@@ -50,7 +50,7 @@ impl<'a> Turn<'a> {
         let is_new = |name: &str, scope: &ConsentScope| {
             let has_it = |it: &Contact| it.consents.get(scope).is_some_and(|it| !it.is_granted);
             if has_it(&self.state.contact) && self.source_contact().is_none_or(has_it) {
-                self.state.profile.traits.get(name) != event.properties.get(name)
+                find_trait(&self.state.profile.traits, name) != event.properties.get(name)
             } else {
                 !event.source.is_browser()
             }

@@ -7,7 +7,7 @@ use journey_content::{Content, CopyProblem, LocaleFit, PUBLIC_REASON, Rendered, 
 use journey_model::MessageAwait;
 use journey_types::limits::EMIT_DEPTH_MAX;
 use journey_types::{
-    Channel, ContentId, ContentVersion, InstanceNumber, MessageStatus, Timestamp, Value,
+    Channel, ContentId, ContentVersion, InstanceNumber, MessageStatus, Timestamp, Value, find_trait,
 };
 
 use crate::insight::{Habit, LearningFact};
@@ -528,7 +528,8 @@ impl<'a> Turn<'a> {
     fn attached_traits(&self, content: &Content) -> BTreeMap<String, Value> {
         let traits = &self.state.profile.traits;
         let listed = content.traits.iter();
-        let listed = listed.filter_map(|name| Some((name.clone(), traits.get(name)?.clone())));
+        let listed =
+            listed.filter_map(|name| Some((name.clone(), find_trait(traits, name)?.clone())));
         listed.chain(address_traits(self)).collect()
     }
 

@@ -1,11 +1,13 @@
 //! Applies events and `update` steps to the traits.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use journey_expression::ZONE_TRAITS;
 use journey_model::IdentityRules;
 use journey_types::{
     ANONYMOUS_ID, CustomerEvent, DEFAULT_TRAITS, IDENTIFY, PLACEHOLDER_ID, Timestamp, Value,
+    trait_key,
 };
 
 use super::fact::ProfileFact;
@@ -127,18 +129,41 @@ impl TraitHandler<'_> {
     }
 
     /// Writes traits as of `set_at`, except those that were set later. Null removes a trait.
+    ///
+    /// A trait keeps the spelling in which it arrives. When another spelling arrives, it moves to
+    /// its standard name. Spellings that arrive together are separate traits.
     fn write_traits<'v>(
         &mut self,
         traits: impl IntoIterator<Item = (&'v String, &'v Value)>,
         set_at: Timestamp,
     ) {
-        let mut unchanged = Vec::new();
-        for (name, value) in traits {
-            let profile = self.profile();
-            let last_set = profile.last_set(name, self.stamp);
-            if last_set.is_some_and(|last_set| last_set > set_at) {
+        let traits: BTreeMap<&String, &Value> = traits.into_iter().collect();
+        let others = self.profile().other_spellings(&traits);
+        let mut writes = Vec::with_capacity(traits.len());
+        for (&name, &value) in &traits {
+            let (key, profile) = (trait_key(name), self.profile());
+            let spellings = || others.get(&*key).into_iter().flatten();
+            let is_newer = |name: &String| profile.last_set(name, self.stamp) > Some(set_at);
+            if is_newer(name) || spellings().any(is_newer) {
                 continue;
             }
+            let is_stored = |name: &&String| profile.traits.contains_key(*name);
+            let moves = spellings().any(|other| is_stored(&other));
+            let target = if moves { key.to_string() } else { name.clone() };
+            let replaced = spellings()
+                .chain([name])
+                .filter(|other| is_stored(other) && **other != target);
+            writes.extend(replaced.map(|other| (other.clone(), &Value::Null)));
+            writes.push((target, value));
+        }
+        self.record_writes(&writes, set_at);
+    }
+
+    fn record_writes(&mut self, writes: &[(String, &Value)], set_at: Timestamp) {
+        let mut unchanged = Vec::new();
+        for &(ref name, value) in writes {
+            let profile = self.profile();
+            let last_set = profile.last_set(name, self.stamp);
             let value = Some(value).filter(|value| **value != Value::Null);
             if profile.traits.get(name) != value {
                 self.recorder.record(ProfileFact::TraitChanged {

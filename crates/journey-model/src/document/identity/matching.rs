@@ -7,7 +7,7 @@
 
 use std::collections::BTreeMap;
 
-use journey_types::Value;
+use journey_types::{Value, find_trait};
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::{IdentityRules, Normaliser};
@@ -77,7 +77,7 @@ impl Matcher {
     /// Adds the next customer.
     pub fn add(&mut self, traits: &BTreeMap<String, Value>) {
         let values = self.traits.iter().map(|(name, form)| {
-            let normal = form.normalise(&Normaliser::text_of(traits.get(name)?)?)?;
+            let normal = form.normalise(&Normaliser::text_of(find_trait(traits, name)?)?)?;
             Some(normal.chars().take(COMPARED_CHARS_MAX).collect())
         });
         self.records.push(values.collect());

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use journey_types::{IdentifierKind, Value, phone};
+use journey_types::{IdentifierKind, Value, find_trait, phone};
 use unicode_normalization::UnicodeNormalization;
 use unicode_normalization::char::is_combining_mark;
 
@@ -66,7 +66,11 @@ impl Normaliser {
     /// A customer's name for lists, from the usual traits.
     #[must_use]
     pub fn display_name(traits: &BTreeMap<String, Value>) -> Option<String> {
-        let any_of = |names: [&str; 2]| names.iter().find_map(|it| Self::text_of(traits.get(*it)?));
+        let any_of = |names: [&str; 2]| {
+            names
+                .iter()
+                .find_map(|it| Self::text_of(find_trait(traits, it)?))
+        };
         let parts = [["first_name", "firstName"], ["last_name", "lastName"]].map(any_of);
         let joined = parts
             .into_iter()

@@ -3,7 +3,7 @@
 use journey_expression::{PropertyType, TIME_FORMS, TimeValue, nearest, one_of};
 use journey_types::{
     ANONYMOUS_ID, CustomerEvent, DEFAULT_TRAITS, Decimal, EventName, ID_PROPERTIES, IDENTIFY,
-    JOINING_EVENTS, Timestamp, Value,
+    JOINING_EVENTS, Timestamp, Value, find_trait,
 };
 
 use super::{EventSchema, Schemas};
@@ -88,7 +88,7 @@ impl Schemas {
     /// # Errors
     /// When the value cannot be converted.
     pub fn conform_trait(&self, name: &str, value: &mut Value) -> Result<(), SchemaViolation> {
-        let Some(&expected) = self.traits.get(name) else {
+        let Some(&expected) = find_trait(&self.traits, name) else {
             return Ok(());
         };
         if convert(expected, value) {

@@ -76,7 +76,7 @@ fn read_types(
         }
 
         if let Some(kind) = reader.word(value, &PropertyType::SCHEMA_WORDS) {
-            types.insert(key.text.clone(), kind);
+            types.insert(key.text.trim().to_owned(), kind);
         }
     }
     types

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use jiff::civil::{self, Date};
 use jiff::tz::TimeZone;
 use journey_expression::{find_zone, instant_of};
-use journey_types::{TimeSpan, Timestamp, Value, stored};
+use journey_types::{TimeSpan, Timestamp, Value, find_trait, stored};
 use serde::{Deserialize, Serialize};
 
 use super::{Schedule, Times, anniversary, local_time};
@@ -52,7 +52,7 @@ impl Schedule {
         zone: &str,
     ) -> Option<CustomerRuns> {
         let date = match self.anniversary() {
-            Some(_) => anniversary::date_of(traits.get(&self.text)?, zone),
+            Some(_) => anniversary::date_of(find_trait(traits, &self.text)?, zone),
             None => None,
         };
         Some(CustomerRuns {
