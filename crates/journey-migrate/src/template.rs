@@ -15,6 +15,7 @@ mod tokens;
 mod writer;
 
 pub use self::dialect::Dialect;
+pub(crate) use self::klaviyo::column_of as klaviyo_column;
 pub(crate) use self::operand::{field, is_identifier, quoted};
 use self::writer::Writer;
 pub(crate) use self::writer::excerpt;

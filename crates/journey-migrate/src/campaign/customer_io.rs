@@ -3,6 +3,7 @@
 mod filters;
 
 use journey_edit::Value;
+use journey_types::imported_trait_name;
 use serde_json::Value as Json;
 
 use self::filters::{Site, decoded, encoded, tree};
@@ -247,7 +248,8 @@ fn update(template: &Json) -> Option<Value> {
     let changes = parse_embedded(template["body"].as_str()?.as_bytes())?;
     let mut update = Value::Map(Vec::new());
     for change in items(&changes) {
-        let (name, value) = (text(&change["name"]), change["value"].to_string());
+        let name = imported_trait_name(&text(&change["name"]));
+        let value = change["value"].to_string();
         let is_trait = is_identifier(&name) && name != "unsubscribed" && !name.starts_with("cio_");
         if change["type"] != "static" || value == "\"\"" || value.contains('{') || !is_trait {
             return None;

@@ -20,10 +20,17 @@ pub(super) fn variable(name: &str) -> Outcome<Option<&'static str>> {
         "$last_name" => "customer.traits.last_name",
         "$email_address" => "customer.traits.email",
         "$phone_number" => "customer.traits.phone",
-        "$date_of_birth" => "customer.traits.dob",
+        // Braze's JSON export and its CSV export name these fields differently.
+        "$city" => "(customer.traits.home_city | default(customer.traits.city | default(none)))",
+        "$date_of_birth" => {
+            "(customer.traits.dob | default(customer.traits.date_of_birth | default(none)))"
+        }
+        "$time_zone" => {
+            "(customer.traits.time_zone | default(customer.traits.timezone | default(none)))"
+        }
         "$set_user_to_unsubscribed_url" => "unsubscribe_url",
         "$preference_center_url" => "preferences_url",
-        "$city" | "$country" | "$gender" | "$language" | "$time_zone" => return Ok(None),
+        "$country" | "$gender" | "$language" => return Ok(None),
         "content_blocks" => {
             return Err("publish the block as a partial, and `include` it".to_owned());
         }

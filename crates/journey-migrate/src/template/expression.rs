@@ -266,6 +266,11 @@ pub(super) fn compared(left: &Operand, test: &str, right: &Operand) -> String {
         (Some(Literal::Test(_)), Some(Literal::Test(_))) => return (test == "ne").to_string(),
         (_, Some(Literal::Test(name))) => (left, name),
         (Some(Literal::Test(name)), _) => (right, name),
+        (None, Some(Literal::Text(text)))
+            if ["eq", "ne"].contains(&test) && left.is_retyped(text) =>
+        {
+            return format!("{} | text is {test}({})", left.code, right.code);
+        }
         _ => return format!("{} is {test}({})", left.code, right.code),
     };
     match test {

@@ -33,6 +33,15 @@ pub(super) fn variable(name: &str) -> Outcome<Option<&'static str>> {
     }))
 }
 
+/// The column in which Klaviyo exports a profile property.
+pub(crate) fn column_of(property: &str) -> &str {
+    match property {
+        "$region" => "State / Region",
+        "$zip" => "Zip Code",
+        _ => property,
+    }
+}
+
 pub(super) fn tag(name: &str, markup: &str) -> Option<String> {
     let (variable, label) = match name.trim_end_matches("_link") {
         "unsubscribe" => ("unsubscribe_url", "Unsubscribe"),
@@ -66,6 +75,7 @@ pub(super) fn filter(value: Operand, name: &str, arguments: &[Operand]) -> Outco
             .as_text()
             .filter(|_| value.code == TRAITS || value.code == "entry.properties")
         {
+            Some(name) if value.code == TRAITS => Operand::data(field(TRAITS, column_of(name))),
             Some(name) => Operand::data(field(&value.code, name)),
             None => value.pipe(&format!("get({})", key.code), Type::Unknown),
         },

@@ -93,7 +93,8 @@ fn value(path: &str, writer: &mut Writer) -> Outcome {
             ));
             return Ok(format!("{TRAITS}.name | text | split | {end}"));
         }
-        ["", "Subscriber", "Attribs", name, ref keys @ ..] => (TRAITS, name, keys),
+        // An import stores the export's column `attributes` as one trait.
+        ["", "Subscriber", "Attribs", _, ..] => (TRAITS, "attributes", &parts[3..]),
         ["", "Tx", "Data", name, ref keys @ ..] => ("input", name, keys),
         _ => return Err("the field has no equivalent".to_owned()),
     };

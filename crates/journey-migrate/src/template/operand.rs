@@ -1,5 +1,7 @@
 //! A translated expression, with the facts that are known about its value.
 
+use journey_types::imported_trait_name;
+
 pub(super) const TRAITS: &str = "customer.traits";
 
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -130,6 +132,12 @@ impl Operand {
         }
     }
 
+    /// Whether this is a trait, and an import would store this text in it as a boolean or a number.
+    pub(super) fn is_retyped(&self, text: &str) -> bool {
+        let is_typed = text.parse::<bool>().is_ok() || text.parse::<i64>().is_ok();
+        is_typed && self.code.starts_with(TRAITS) && !self.code.contains('|')
+    }
+
     /// The value of an integer literal, also in quotes.
     pub(super) fn as_integer(&self) -> Option<i32> {
         match self.literal.as_ref()? {
@@ -152,8 +160,13 @@ pub(crate) fn is_identifier(name: &str) -> bool {
             .all(|it| it.is_ascii_alphanumeric() || it == '_')
 }
 
-/// The field `name` of a map that always exists.
+/// The field `name` of a map that always exists. A trait gets the name that an import gives it.
 pub(crate) fn field(map: &str, name: &str) -> String {
+    let imported = (map == TRAITS).then(|| imported_trait_name(name));
+    let name = imported
+        .as_deref()
+        .filter(|name| !name.is_empty())
+        .unwrap_or(name);
     if is_identifier(name) {
         format!("{map}.{name}")
     } else {
@@ -163,5 +176,6 @@ pub(crate) fn field(map: &str, name: &str) -> String {
 
 /// Reports the assumption that a foreign variable is a trait.
 pub(super) fn trait_note(foreign: &str, name: &str) -> String {
+    let name = imported_trait_name(name);
     format!("`{foreign}` is read from the trait `{name}`; check that customers have it")
 }

@@ -65,3 +65,36 @@ fn other_files_are_rejected() {
         );
     }
 }
+
+#[test]
+fn a_flow_reads_the_names_and_types_that_an_import_stores() {
+    for (property, operator, value, expected) in [
+        (
+            "properties['Customer Type']",
+            "equals",
+            "a",
+            r#"traits.customer_type == "a""#,
+        ),
+        (
+            "location['zip']",
+            "starts-with",
+            "9",
+            r#"string(customer.traits.zip_code).startsWith("9")"#,
+        ),
+        (
+            "properties['VIP?']",
+            "equals",
+            "True",
+            r#"traits.vip in ["True", true]"#,
+        ),
+    ] {
+        let filter = json!({ "type": "string", "operator": operator, "value": value });
+        let condition =
+            json!({ "type": "profile-property", "property": property, "filter": filter });
+        let mut export: Json = KLAVIYO.parse().unwrap();
+        export["data"]["attributes"]["definition"]["profile_filter"] =
+            json!({ "condition_groups": [{ "conditions": [condition] }] });
+        let text = translated(&export.to_string()).unwrap().text;
+        assert!(text.contains(expected), "{text}");
+    }
+}

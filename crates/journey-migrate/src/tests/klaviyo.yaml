@@ -25,7 +25,7 @@ steps:
   time_delay: { delay: 1d, next: time_of_day }
   trigger_split:
     split:
-      - when: isTrue(entry.properties["$value"] > 50) || !(isTrue(customer.traits.Tier == "basic"))
+      - when: isTrue(entry.properties["$value"] > 50) || !(isTrue(customer.traits.tier == "basic"))
         next: reminder
     next: update_profile
   reminder:

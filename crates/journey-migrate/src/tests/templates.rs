@@ -24,6 +24,10 @@ fn rendered(source: &str, field: &str) -> String {
     let traits = [
         ("name", Value::text("Ada <b>King")),
         ("zero", Value::Int(0)),
+        ("loyalty_tier", Value::text("gold")),
+        ("home_city", Value::text("Oslo")),
+        ("zip_code", Value::text("0150")),
+        ("attributes", item("pro", 25.0)),
         ("nothing", Value::text("")),
         ("vip", Value::Bool(false)),
         (

@@ -1,7 +1,7 @@
 //! The role of each column of a customer list, from its name.
 
 use journey_expression::{one_of, shortened};
-use journey_types::{Channel, nfc};
+use journey_types::{Channel, imported_trait_name};
 
 use super::ImportOptions;
 use super::answers::{self, Statuses, channel_of, lists};
@@ -12,13 +12,6 @@ use super::vendors::Vendor;
 use crate::table::Refusal;
 use crate::table::layout::loose;
 
-/// Other names of the traits that channels use.
-const TRAIT_SYNONYMS: [(&str, &str); 4] = [
-    ("e_mail", "email"),
-    ("email_address", "email"),
-    ("e_mail_address", "email"),
-    ("phone_number", "phone"),
-];
 /// The trait whose values are lists by default.
 const TAGS: &str = "tags";
 /// A trait whose name ends in one of these words identifies something, and is never a number.
@@ -297,10 +290,8 @@ impl ImportColumn {
             return Some(ImportDoubt::Unknown(standard.noun(), shortened(text)));
         }
         let words = words(name);
-        let is_date = words
-            .last()
-            .is_some_and(|it| DATE_WORDS.contains(&it.as_str()));
-        if self.kind() == ImportKind::Number && is_date {
+        if self.kind() == ImportKind::Number && is_date_name(name) && !self.observed.is_unix_times()
+        {
             return Some(ImportDoubt::DayNumbers);
         }
         let is_flag = values::read_bool(self.example()).is_ok() || self.kind() == ImportKind::Date;
@@ -317,7 +308,7 @@ impl ImportColumn {
     /// The name that the column gets as a trait, such as `first_name` for `First Name`.
     #[must_use]
     pub fn trait_name(&self) -> String {
-        trait_name(&self.header)
+        imported_trait_name(&self.header)
     }
 
     /// Whether the items of the column's arrays are numbers. Tags are always text.
@@ -335,6 +326,10 @@ impl ImportColumn {
                 Some(self.observed.kind())
                     .filter(|kind| *kind != ImportKind::Bool)
                     .unwrap_or(ImportKind::Text)
+            }
+            // The APIs store a Unix time as a number too, and templates calculate with it.
+            Some((name, None)) if is_date_name(name) && self.observed.is_unix_times() => {
+                ImportKind::Number
             }
             Some((name, None)) if !is_identifier(name) => self.observed.kind(),
             Some(_) | None => ImportKind::Text,
@@ -466,7 +461,7 @@ pub(super) fn role_of(name: &str) -> Result<ImportRole, String> {
     let typed = name.rsplit_once(':');
     let typed = typed.and_then(|(name, word)| Some((name, ImportKind::named(word.trim())?)));
     let (name, kind) = typed.map_or((name, None), |(name, kind)| (name, Some(kind)));
-    let name = trait_name(name);
+    let name = imported_trait_name(name);
     Ok(match name.as_str() {
         "" => ImportRole::Ignored,
         "opted_in_at" => ImportRole::OptedInAt,
@@ -475,18 +470,10 @@ pub(super) fn role_of(name: &str) -> Result<ImportRole, String> {
     })
 }
 
-/// A name such as `firstName` stays as it is. A title such as `First Name` becomes `first_name`.
-pub(super) fn trait_name(header: &str) -> String {
-    let header = nfc(header.trim());
-    let is_code = !header.starts_with(char::is_uppercase)
-        && header.chars().all(|it| it.is_alphanumeric() || it == '_');
-    let name = if is_code {
-        header.into_owned()
-    } else {
-        words(&header).join("_")
-    };
-    let synonym = TRAIT_SYNONYMS.iter().find(|(it, _)| *it == name);
-    synonym.map_or(name, |(_, it)| (*it).to_owned())
+fn is_date_name(name: &str) -> bool {
+    words(name)
+        .last()
+        .is_some_and(|word| DATE_WORDS.contains(&word.as_str()))
 }
 
 /// Whether the name is that of a code, such as `zip`, `loyaltyId` or `phone_2`.

@@ -3,10 +3,11 @@
 //! Unlike names, positions also work for headers that are empty, repeated or missing.
 
 use journey_model::map::{ColumnRef, Delimiter};
+use journey_types::imported_trait_name;
 
 use super::ID_COLUMNS;
 use super::answers::lists;
-use super::column::{is_repeat, is_same_target, role_of, trait_name};
+use super::column::{is_repeat, is_same_target, role_of};
 use super::role::{ImportRole, words};
 use super::values::is_email;
 use crate::table::find_address_column;
@@ -85,7 +86,7 @@ pub(super) fn guess(
     let mut roles: Vec<ImportRole> = Vec::new();
     for (name, known) in header.iter().zip(recognized) {
         let role = known.clone().map_or_else(|| role_of(name.trim()), Ok);
-        let role = role.unwrap_or_else(|_| ImportRole::Trait(trait_name(name), None));
+        let role = role.unwrap_or_else(|_| ImportRole::Trait(imported_trait_name(name), None));
         let is_repeated = roles.iter().any(|it| is_repeat(it, &role));
         roles.push(if is_repeated {
             ImportRole::Ignored

@@ -1,5 +1,7 @@
 //! What the values of a column of a customer list mean.
 
+pub(in crate::table) use journey_types::name_words as words;
+
 use super::values::ImportKind;
 
 /// What the values of a column mean.
@@ -77,22 +79,4 @@ impl ImportScope {
         let channel = self.channel.as_ref();
         channel.map_or_else(|| purpose.to_owned(), |it| format!("{purpose} on {it}"))
     }
-}
-
-/// The words of a name in lower case. Punctuation and the capitals of camel case separate them.
-pub(in crate::table) fn words(name: &str) -> Vec<String> {
-    let (mut spaced, mut previous) = (String::new(), ' ');
-    for letter in name.chars() {
-        if letter.is_uppercase() && previous.is_lowercase() {
-            spaced.push(' ');
-        }
-        spaced.push(letter);
-        previous = letter;
-    }
-    // Scripts such as Devanagari have marks that are not alphanumeric.
-    let words = spaced.split(|it: char| it.is_whitespace() || it.is_ascii_punctuation());
-    words
-        .filter(|it| !it.is_empty())
-        .map(str::to_lowercase)
-        .collect()
 }

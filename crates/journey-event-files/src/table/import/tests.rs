@@ -312,3 +312,12 @@ fn a_chosen_mapping_reads_columns_by_position_and_adds_constants() {
         assert!(error.contains("same meaning"), "{error}");
     }
 }
+
+#[test]
+fn unix_times_and_decimals_get_the_types_that_the_apis_store() {
+    let events =
+        read("id,cio_id,created_at,Trial Ends At,used\nann,a1,1767225600,1768435200,850.0");
+    let traits =
+        r#"{"cio_id":"a1","created_at":1767225600,"trial_ends_at":1768435200,"used":850.0}"#;
+    assert_eq!(events, [format!("ann identify 2026-03-01 {traits}")]);
+}

@@ -118,6 +118,9 @@ pub(super) struct Observed {
     others: Option<(String, usize)>,
     /// Whether an item of one of PostgreSQL's arrays is not a number.
     pub(super) has_text_items: bool,
+    /// Whether a value is not a whole number, and whether one is as long as a Unix time.
+    has_non_integer: bool,
+    has_long_integer: bool,
     pub(super) mark: Option<DecimalMark>,
     pub(super) order: Option<DateOrder>,
 }
@@ -129,6 +132,10 @@ impl Observed {
         }
         if self.example.is_empty() {
             text.clone_into(&mut self.example);
+        }
+        match text.parse::<i64>() {
+            Ok(number) => self.has_long_integer |= number.unsigned_abs() > INFERRED_WHOLE_MAX,
+            Err(_) => self.has_non_integer = true,
         }
         // `{}` is both an empty array and an empty JSON object, so the other values decide.
         if text == "{}" {
@@ -168,6 +175,11 @@ impl Observed {
         let is_letter = kind == ImportKind::Bool && text.len() == 1;
         let is_code = is_letter || text.bytes().all(|it| it.is_ascii_digit());
         (n_typed > *n_others && !is_code).then_some((kind, text.as_str()))
+    }
+
+    /// Whether the values can be seconds or milliseconds since 1970.
+    pub(super) const fn is_unix_times(&self) -> bool {
+        self.has_long_integer && !self.has_non_integer
     }
 
     fn counts(&self) -> (usize, usize) {

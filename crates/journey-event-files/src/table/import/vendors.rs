@@ -60,10 +60,7 @@ static VENDORS: [Vendor; 7] = [
     Vendor {
         name: "Customer.io",
         markers: &["cio_id", "cio_subscription_preferences"],
-        columns: &[
-            ("cio_subscription_preferences", Meaning::Allowed(None)),
-            ("created_at", Meaning::Trait(ImportKind::Date)),
-        ],
+        columns: &[("cio_subscription_preferences", Meaning::Allowed(None))],
         defaults: &[],
         gap: Some("Customer.io exports bounces and complaints in a separate suppression list"),
     },

@@ -1,12 +1,13 @@
 //! Klaviyo's condition groups. All groups must match, each with any of its conditions.
 
+use journey_types::imported_trait_name;
 use serde_json::Value as Json;
 
 use crate::campaign::conditions::{
     ENTRY, EVENT, TRAITS, all, any, count, exists, is_set, items, negated_if, number, test, text,
     unknown,
 };
-use crate::template::{field, quoted};
+use crate::template::{field, klaviyo_column, quoted};
 
 /// Where a condition is evaluated.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -99,16 +100,16 @@ impl Resources<'_> {
     }
 }
 
-/// The trait of `first_name` or `properties['Favorite Color']`.
+/// The trait of `first_name`, `location['city']` or `properties['Favorite Color']`.
 pub(super) fn property_name(property: &Json) -> Option<String> {
     let name = property.as_str()?;
     let custom = name.strip_circumfix("properties['", "']");
-    let name = custom.unwrap_or(if name == "phone_number" {
-        "phone"
-    } else {
-        name
-    });
-    (!name.contains(['[', '.'])).then(|| name.to_owned())
+    let location = name.strip_circumfix("location['", "']");
+    let location = location.map(|field| format!("${field}"));
+    let name = custom.or(location.as_deref()).unwrap_or(name);
+    let is_nested = name.contains('[') || (custom.is_none() && name.contains('.'));
+    let name = imported_trait_name(klaviyo_column(name));
+    (!is_nested && !name.is_empty()).then_some(name)
 }
 
 fn sign(operator: &str) -> Option<&'static str> {
@@ -127,15 +128,25 @@ fn comparison(map: &str, name: &str, filter: &Json) -> Option<String> {
     let (path, value) = (field(map, name), &filter["value"]);
     let operator = filter["operator"].as_str()?;
     let positive = operator.trim_start_matches("not-");
+    // An import stores a column of digits as numbers, which have no methods of text.
+    let as_text = if number(value).is_some() {
+        format!("string({path})")
+    } else {
+        path.clone()
+    };
     let condition = match (text(&filter["type"]).as_str(), positive) {
         ("existence", "is-set" | "set") => exists(map, name),
         _ if value.is_null() => return None,
         ("numeric", _) => test(&format!("{path} {} {}", sign(positive)?, number(value)?)),
+        // An import stores `True` and `FALSE` as booleans.
+        ("string", "equals") if let Ok(flag) = text(value).to_lowercase().parse::<bool>() => {
+            test(&format!("{path} in [{value}, {flag}]"))
+        }
         ("string" | "boolean", "equals") => test(&format!("{path} == {value}")),
         ("string", "in") => test(&format!("{path} in {value}")),
-        ("string", "contains") => test(&format!("{path}.contains({value})")),
-        ("string", "starts-with") => test(&format!("{path}.startsWith({value})")),
-        ("string", "ends-with") => test(&format!("{path}.endsWith({value})")),
+        ("string", "contains") => test(&format!("{as_text}.contains({value})")),
+        ("string", "starts-with") => test(&format!("{as_text}.startsWith({value})")),
+        ("string", "ends-with") => test(&format!("{as_text}.endsWith({value})")),
         ("list", "contains") => test(&format!("{value} in {path}")),
         _ => return None,
     };
