@@ -20,6 +20,7 @@ mod schedules;
 mod templates;
 mod together;
 mod touchpoint_maps;
+mod trait_reads;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -68,6 +69,10 @@ pub struct CheckReport {
     pub extended_windows: BTreeMap<AggregateId, String>,
     /// The `history` calls of journeys and segments, each with its position in `documents`.
     pub history_calls: Vec<(usize, HistoryCall)>,
+    /// The custom traits that each of `documents` reads by name.
+    pub read_traits: Vec<BTreeSet<String>>,
+    /// The traits that the documents set.
+    pub written_traits: BTreeSet<String>,
     /// The safeguards that a publish of the documents removes or loosens.
     pub risks: Vec<PublishRisk>,
     /// The journeys whose parallel run a publish of the documents ends.
@@ -121,6 +126,21 @@ impl CheckedDocument {
 }
 
 impl CheckReport {
+    /// Records the customer data that the next of `documents` uses.
+    fn add_reads(&mut self, document: &Document) {
+        let (expressions, position) = (expressions_of(document), self.documents.len());
+        let calls = expressions
+            .iter()
+            .copied()
+            .flat_map(Expression::history_calls);
+        self.history_calls
+            .extend(calls.map(|call| (position, call.clone())));
+        self.read_traits
+            .push(trait_reads::read_by(document, &expressions));
+        self.written_traits
+            .extend(trait_reads::written_by(document));
+    }
+
     /// Whether the report has no errors.
     #[must_use]
     pub fn is_publishable(&self) -> bool {
@@ -439,13 +459,12 @@ fn reject_duplicate_events(files: &mut [File<'_>]) {
     }
 }
 
-fn history_calls(document: &Document) -> impl Iterator<Item = &HistoryCall> {
-    let expressions = if let Document::Journey(plan) = document {
+fn expressions_of(document: &Document) -> Vec<&Expression> {
+    if let Document::Journey(plan) = document {
         plan.expressions()
     } else {
         Vec::from_iter(conditions::condition_of(document).map(|(_, it)| it))
-    };
-    expressions.into_iter().flat_map(Expression::history_calls)
+    }
 }
 
 /// The aggregates that a document reads.
@@ -524,8 +543,7 @@ fn report(files: Vec<File<'_>>, published: &Catalog) -> CheckReport {
                     (Some(_), _) => {}
                 }
             }
-            let calls = history_calls(&document).map(|it| (report.documents.len(), it.clone()));
-            report.history_calls.extend(calls);
+            report.add_reads(&document);
             let (canonical_json, hash) =
                 purposes::canonical(&document, part.workspace.as_ref(), published);
             report.documents.push(CheckedDocument {

@@ -65,6 +65,39 @@ impl Diagnostic {
         }
     }
 
+    /// A warning about a trait, shown where the document names it, or else at the document's start.
+    #[must_use]
+    pub fn of_trait(
+        source: &Source,
+        document: &str,
+        name: &str,
+        message: String,
+        suggestion: &str,
+    ) -> Self {
+        let is_in_name = |letter: char| letter.is_alphanumeric() || letter == '_';
+        let is_read = |start: &usize| {
+            let before = document[..*start].trim_end_matches(['.', '?', '[', '"', '\'', '\\']);
+            before.ends_with("traits") && !document[start + name.len()..].starts_with(is_in_name)
+        };
+        let read = document
+            .match_indices(name)
+            .map(|(start, _)| start)
+            .find(is_read);
+        let Some((offset, read)) = source.text.find(document).zip(read) else {
+            return Self::of_document(source, document, message, suggestion);
+        };
+        let start = offset + read;
+        Self {
+            suggestion: Some(suggestion.to_owned()),
+            ..Self::at(
+                Severity::Warning,
+                source,
+                start..start + name.len(),
+                message,
+            )
+        }
+    }
+
     /// A problem with the bytes `range` of a source.
     pub(crate) fn at(
         severity: Severity,

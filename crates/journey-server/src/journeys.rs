@@ -61,7 +61,7 @@ impl JourneyService for JourneyApi {
         let catalog = self.node.catalog().without_archived();
         let mut report = check_within(&sources, &catalog, &self.node.surroundings());
         workspaces.admit_documents(&report)?;
-        absent_traits::count(&self.node, &workspaces, &mut report.diagnostics).await;
+        absent_traits::warn(&self.node, &workspaces, &sources, &mut report).await;
         shared_audiences::warn(&self.node, &workspaces, &sources, &mut report).await;
         history_gaps::warn(&self.node, &sources, &mut report).await;
         awaited_delivery::warn(
@@ -103,7 +103,7 @@ impl JourneyService for JourneyApi {
         refuse_errors(&report)?;
         refuse_canaries(&catalog, &report)?;
         approval::require(&self.node, &caller, &report, None)?;
-        absent_traits::count(&self.node, &workspaces, &mut report.diagnostics).await;
+        absent_traits::warn(&self.node, &workspaces, &sources, &mut report).await;
         shared_audiences::warn(&self.node, &workspaces, &sources, &mut report).await;
         history_gaps::warn(&self.node, &sources, &mut report).await;
         awaited_delivery::warn(

@@ -99,6 +99,7 @@ impl Edit {
         workspaces.admit_documents(&report)?;
         refuse_errors(&report)?;
         refuse_canaries(&live, &report)?;
+        journey_analysis::absent_traits::warn(node, workspaces, &sources, &mut report).await;
         crate::message_links::warn(node, &sources, &mut report);
         crate::archive::history_gaps::warn(node, &sources, &mut report).await;
         let changed = report.documents.iter().filter_map(|document| {
