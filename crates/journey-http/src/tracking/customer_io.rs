@@ -99,7 +99,8 @@ fn identify(customer: &mut Identifier, mut traits: Fields) -> (&'static str, Fie
         let email = traits.entry("email".to_owned());
         email.or_insert_with(|| Value::text(address.as_str()));
         if customer.id.starts_with(IdentifierKind::Email.prefix())
-            && let Some(id @ (Value::Text(_) | Value::Int(_))) = traits.remove("id")
+            && let Some(id @ (Value::Text(_) | Value::Int(_))) =
+                traits.remove("id").map(Value::simplified)
         {
             customer.id = id.as_text().map_or_else(|| id.to_string(), str::to_owned);
         }
