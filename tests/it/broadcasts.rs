@@ -134,6 +134,9 @@ async fn a_broadcast_reaches_each_counted_customer_once() -> anyhow::Result<()> 
     let past = ["--all", "--content", "news", "--at", "2020-01-01 09:00"];
     assert_rejected(&world, &send("past", &past), "is in the past");
     let no_consent = ["--all", "--content", "news", "--purpose", "other"];
+    assert_rejected(&world, &send("other", &no_consent), "no policy declares");
+    let topic = "policy: topics\npurposes: { other: { default: denied } }";
+    publish(&world.client, topic).await?;
     assert_rejected(&world, &send("other", &no_consent), "nobody would get");
 
     let (ctl, words) = (

@@ -33,7 +33,7 @@ use crate::value::Value;
 /// The start of the id of every broadcast.
 pub const PREFIX: &str = JourneyId::BROADCAST_PREFIX;
 /// The purpose of a new broadcast. Unless a policy says otherwise, it needs an opt-in.
-pub const DEFAULT_PURPOSE: &str = "marketing";
+pub const DEFAULT_PURPOSE: &str = journey_model::MARKETING_PURPOSE;
 
 /// Leaves room in an id for the prefix, and for a suffix such as `_12`.
 const STEM_SIZE_BYTES_MAX: usize = AUTHORED_ID_SIZE_BYTES_MAX - PREFIX.len() - 8;

@@ -16,6 +16,7 @@ mod schedule_edits;
 mod sending;
 mod standing;
 mod test_draws;
+pub(crate) mod topics;
 mod transactional;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -53,6 +54,7 @@ use earlier_contents::EarlierContent;
 pub(crate) use index::aggregates_of;
 pub use references::Referrer;
 pub use standing::{ConditionInput, ConditionOwner, StandingCondition, StandingConditions};
+use topics::Topics;
 use transactional::TransactionalPlans;
 
 /// The definitions that a partition runs: a pure function of the documents up to `revision`.
@@ -115,6 +117,8 @@ pub struct Catalog {
     pub policy_documents: Arc<BTreeMap<PolicyId, PolicyDocument>>,
     /// The merged rules of all policies.
     pub policies: Policies,
+    /// The topics of the workspace.
+    pub topics: Topics,
     /// The rules of each identity document.
     pub identity_documents: Arc<BTreeMap<IdentityId, IdentityRules>>,
     /// The merged identity rules.

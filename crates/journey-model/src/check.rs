@@ -19,6 +19,7 @@ mod risks;
 mod schedules;
 mod templates;
 mod together;
+mod topics;
 mod touchpoint_maps;
 mod trait_reads;
 
@@ -205,6 +206,7 @@ fn check_sources(
             .iter()
             .flat_map(|file| file.ids(DocumentKind::Segment, workspace));
         known.segments.get_or_insert_default().extend(ids);
+        known.purposes = Some(topics::known(&files, workspace, published, surroundings));
     }
     templates::register_partials(&files, &mut known);
     // Read dependencies first: all documents may refer to schemas and global variables, and
@@ -247,6 +249,7 @@ fn check_references(mut files: Vec<File<'_>>, published: &Catalog) -> CheckRepor
     touchpoint_maps::check_links(&mut files, published);
     templates::reject_second_brands(&mut files, published);
     policies::reject_duplicate_names(&mut files, published);
+    topics::reject_changed_ids(&mut files, published);
     policies::reject_removed_caps(&mut files, published);
     policies::reject_workspace_rates(&mut files);
     policies::check_contagion(&mut files, published);
@@ -357,8 +360,6 @@ fn learn_from<'f>(parts: impl Iterator<Item = &'f Part>, known: &mut Known) {
                 contents.insert(content.id.clone(), content.needs());
             }
             Some(Document::Policy(policy)) => {
-                let purposes = policy.rules.purposes.keys().cloned();
-                known.purposes.get_or_insert_default().extend(purposes);
                 let caps = policy.rules.caps.keys().cloned();
                 known.caps.get_or_insert_default().extend(caps);
                 let intents = policy.rules.care.intents.keys().cloned();

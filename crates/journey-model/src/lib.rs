@@ -30,6 +30,7 @@ pub use catalog::deletion::{TOMBSTONE_HASH, WorkspaceDeletion};
 pub use catalog::operation::draft::OperationDraft;
 pub use catalog::operation::{ChangeSet, Directive, Operation, Operations, read_change_set};
 pub use catalog::purpose_choice::PurposeChoice;
+pub use catalog::topics::{Topic, Topics};
 pub use catalog::{
     AggregateSpec, Catalog, CatalogError, ConditionInput, ConditionOwner, JourneyVersions,
     PublishedDocument, Referrer, StandingCondition, StandingConditions,
@@ -56,6 +57,7 @@ pub use document::learning::{
     DECISION_CLOSED, DECISION_OUTCOME, DecideStep, DecisionPoint, Features, InboundPoint, Learn,
     LearningRules, OUTCOME_IGNORED, PredictionRule, PurchasePolicy, shape_of,
 };
+pub use document::localized_text::LocalizedText;
 pub use document::map;
 pub use document::map::{MapDocument, RowEnd, line_size_bytes, n_line_ends};
 pub use document::owners::Owners;
@@ -66,7 +68,8 @@ pub use document::policy::{
     PurposeRule, QuietHours, RetentionRule, SERVICE_PURPOSE, SafetyBrake, SuppressionCause,
     TrackingPolicy, WarmUp,
 };
-pub use document::public_reason::{DefaultReasons, PUBLIC_REASON_SIZE_BYTES_MAX, PublicReason};
+pub use document::public_reason::{DefaultReasons, PUBLIC_REASON_SIZE_BYTES_MAX};
+pub use document::purpose::{MARKETING_PURPOSE, TRACKING_PURPOSE};
 pub use document::schema::{EventSchema, Schema, SchemaViolation, Schemas};
 pub use document::segment::Segment;
 pub use document::touchpoint_map::{

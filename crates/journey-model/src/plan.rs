@@ -333,7 +333,7 @@ pub struct Step {
     /// The title on the customer's privacy page. Without one, the page omits the step.
     pub public_title: Option<String>,
     /// Explains to the customer why the step's message was sent.
-    pub public_reason: Option<crate::document::public_reason::PublicReason>,
+    pub public_reason: Option<crate::document::localized_text::LocalizedText>,
     /// The step's action.
     pub kind: StepKind,
     /// The target after the step completes.

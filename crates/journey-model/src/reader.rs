@@ -16,7 +16,7 @@ use crate::diagnostic::problems::Problems;
 use crate::limits::{LINE_SIZE_BYTES_MAX, RULES_PER_LIST_MAX};
 use crate::yaml::{Node, NodeValue};
 
-pub(crate) use self::declarations::Known;
+pub(crate) use self::declarations::{Known, KnownPurposes};
 pub(crate) use self::fields::Fields;
 pub(crate) use self::notes::{FieldRules, Form, Notes};
 pub(crate) use expressions::ExpressionSite;

@@ -50,6 +50,8 @@ impl StoredFormat {
     /// From this format on, a journey without a purpose skips the customers who have opted out of
     /// everything, and a journey's control can store a choice about that.
     pub const PURPOSE_CHOICES: Self = Self(6);
+    /// From this format on, a purpose can have `label` and `hidden`, and a form's topic needs no label.
+    pub const TOPIC_LABELS: Self = Self(6);
     /// From this format on, a merge and a paused turn store the age of an old event that caused
     /// them.
     pub const OLD_EVENT_AGE: Self = Self(6);

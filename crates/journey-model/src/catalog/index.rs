@@ -60,6 +60,7 @@ impl Catalog {
         }
         catalog.policies.apply_safe_defaults();
         catalog.apply_default_purpose(workspace);
+        catalog.topics = catalog.collect_topics(workspace);
         let journeys = self.journeys.iter();
         let journeys = journeys.filter(|(id, _)| serves(DocumentKind::Journey, id.as_str()));
         let plans = journeys.flat_map(|(_, it)| it.versions.values());

@@ -11,7 +11,7 @@ use journey_content::Content;
 use journey_types::{Channel, ContentId, DefinitionVersion, JourneyId, StepId};
 
 use super::Catalog;
-use crate::document::policy::SERVICE_PURPOSE;
+use crate::document::purpose::{MARKETING_PURPOSE, SERVICE_PURPOSE};
 use crate::plan::{
     JourneyPolicy, Listeners, MessageAwait, MessageStep, Plan, Reentry, Step, StepIdx, StepKind,
     Target,
@@ -21,11 +21,11 @@ use crate::plan::{
 pub(super) type TransactionalPlans = BTreeMap<String, OnceLock<BTreeMap<ContentId, Arc<Plan>>>>;
 
 impl Catalog {
-    /// Lists `service` and every purpose that a policy declares.
+    /// Lists `service`, `marketing` and every purpose that a policy declares.
     pub(super) fn index_transactional(&mut self) {
         let policies = self.policy_documents.values();
         let declared = policies.flat_map(|it| it.rules.purposes.keys().cloned());
-        let purposes = declared.chain([SERVICE_PURPOSE.to_owned()]);
+        let purposes = declared.chain([SERVICE_PURPOSE, MARKETING_PURPOSE].map(str::to_owned));
         self.transactional = Arc::new(purposes.map(|it| (it, OnceLock::new())).collect());
     }
 

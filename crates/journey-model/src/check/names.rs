@@ -79,7 +79,7 @@ fn published_names(
         bad_outcomes: Some(around.policies.care.bad_outcomes.keys().cloned().collect()),
         contents: Some(contents.collect()),
         schemas: around.schemas.clone(),
-        purposes: Some(around.policies.purposes.keys().cloned().collect()),
+        purposes: None,
         caps: Some(around.policies.caps.keys().cloned().collect()),
         connectors: surroundings.connectors.clone(),
         http_connectors: surroundings.http_connectors.clone(),

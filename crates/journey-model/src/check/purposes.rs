@@ -11,7 +11,6 @@ use crate::document::policy::{PolicyDocument, SERVICE_PURPOSE};
 pub(super) fn warnings(outlook: &MergedView<'_>, published: &Catalog) -> Vec<Warning> {
     let mut warnings = missing_purposes(outlook, published);
     for policy in outlook.policies.values() {
-        warnings.extend(undeclared_default(outlook, policy));
         warnings.extend(changed_default(outlook, policy, published));
     }
     warnings
@@ -76,23 +75,6 @@ fn missing_purposes(outlook: &MergedView<'_>, published: &Catalog) -> Vec<Warnin
         })
     });
     warnings.collect()
-}
-
-fn undeclared_default(
-    outlook: &MergedView<'_>,
-    policy: &Located<'_, PolicyDocument>,
-) -> Option<Warning> {
-    let location = policy.location.clone()?;
-    let purpose = policy.document.rules.default_purpose.as_ref()?;
-    let mut policies = outlook.policies_for(policy.workspace).into_iter();
-    let is_declared = policies.any(|it| it.document.rules.purposes.contains_key(purpose));
-    (!is_declared && purpose != SERVICE_PURPOSE).then(|| Warning {
-        location,
-        message: format!(
-            "no policy declares the default purpose `{purpose}`, so its messages are skipped until a customer consents"
-        ),
-        advice: format!("add `purposes: {{ {purpose}: {{ default: denied }} }}`, or `granted`"),
-    })
 }
 
 /// Lists the published journeys whose purpose changes with the policy's `default_purpose`.

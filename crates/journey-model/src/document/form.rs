@@ -3,9 +3,9 @@
 use journey_types::{ContentId, TemplateId, Value, WorkspaceId};
 
 use crate::document::canonical::{map, text, texts};
-use crate::document::journey::policy::warn_of_unknown;
 use crate::document::owners;
 use crate::document::policy::SERVICE_PURPOSE;
+use crate::document::policy::purposes::{check_reference, require_label_format};
 use crate::document::step::message::read_content;
 use crate::limits::{FORM_ROWS_MAX, FORM_TEXT_SIZE_BYTES_MAX};
 use crate::reader::{Fields, Reader};
@@ -45,7 +45,7 @@ pub struct SignupForm {
 pub struct FormRow {
     /// The trait or the purpose.
     pub name: String,
-    /// The label on the page.
+    /// The label on the page. It is empty for a topic that shows the purpose's own label.
     pub label: String,
     /// Whether a field must be filled in.
     pub is_required: bool,
@@ -125,11 +125,20 @@ fn read_rows(
         let Some(mut keys) = Fields::of(item, format!("an item of `{of}`"), reader.problems) else {
             continue;
         };
-        let lines = [key, "label"].map(|name| keys.require(name, reader.problems));
+        let name = keys.require(key, reader.problems);
+        let label = if is_field {
+            keys.require("label", reader.problems)
+        } else {
+            keys.take("label")
+        };
         let required = is_field.then(|| keys.take("required")).flatten();
         keys.finish(reader.problems);
         let is_required = required.and_then(|it| reader.flag(it)).unwrap_or(false);
-        let [Some(name), Some(label)] = lines.map(|node| reader.line(node?)) else {
+        if label.is_none() && !is_field {
+            require_label_format(reader, item, "a form's topic without `label`");
+        }
+        let label = label.and_then(|node| reader.line(node)).unwrap_or_default();
+        let Some(name) = name.and_then(|node| reader.line(node)) else {
             continue;
         };
         let problem = if rows.len() == FORM_ROWS_MAX {
@@ -147,7 +156,7 @@ fn read_rows(
         };
         match problem {
             Some(message) => reader.problems.error_only(item.span.clone(), message),
-            None if !is_field => warn_of_unknown(reader, item, &name),
+            None if !is_field => check_reference(reader, item, &name),
             None => {}
         }
         rows.push(FormRow {
@@ -188,8 +197,8 @@ fn warn_of_required_traits(reader: &mut Reader<'_, '_>, id: &Node, form: &Signup
         return;
     };
     let message = format!(
-        "form `{}` may send no confirmation to new subscribers, because content `{}` needs `{}`",
-        form.id, form.confirmation, read.path
+        "form `{}` leaves `{}` empty in content `{}` for new subscribers",
+        form.id, read.path, form.confirmation
     );
     let advice = format!(
         "the form's fields are stored only after the confirmation, so provide a default: `{}`",

@@ -82,7 +82,7 @@ pub struct InboundPoint {
     /// For consent and caps.
     pub channel: Channel,
     /// The author's reason for each arm that has one.
-    pub public_reasons: BTreeMap<String, crate::document::public_reason::PublicReason>,
+    pub public_reasons: BTreeMap<String, crate::document::localized_text::LocalizedText>,
 }
 
 /// `predict` of a journey.

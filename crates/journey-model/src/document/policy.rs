@@ -13,6 +13,7 @@ mod inbox;
 mod kinds;
 mod message_log;
 pub(crate) mod names;
+pub(crate) mod purposes;
 pub(crate) mod read;
 mod retention;
 pub(crate) mod risks;
@@ -30,7 +31,9 @@ use journey_types::{
 
 use crate::document::care::CareRules;
 use crate::document::learning::LearningRules;
+use crate::document::localized_text::LocalizedText;
 pub use crate::document::purpose::SERVICE_PURPOSE;
+use crate::document::purpose::{MARKETING_PURPOSE, TRACKING_PURPOSE, has_marketing};
 use crate::plan::MessageStep;
 
 pub(crate) use canonical::{canonical, of_hours};
@@ -103,6 +106,10 @@ pub struct PurposeRule {
     /// The channels with a separate consent choice. This is informational: a choice for any other
     /// channel also applies.
     pub channels: Vec<Channel>,
+    /// The name that customers see.
+    pub label: Option<LocalizedText>,
+    /// Whether customers see the purpose only after they have made a choice for it.
+    pub is_hidden: bool,
 }
 
 /// The settings of a channel.
@@ -342,6 +349,16 @@ impl Policies {
         self.care.add(other.care);
         self.learning.placements.extend(other.learning.placements);
         self.learning.purchases = other.learning.purchases.or(self.learning.purchases.take());
+    }
+
+    /// The purposes that a call can send a message for: the declared topics, `marketing` and
+    /// `service`.
+    #[must_use]
+    pub fn message_purposes(&self) -> BTreeSet<&str> {
+        let declared = self.purposes.keys().map(String::as_str);
+        let topics = declared.filter(|id| *id != TRACKING_PURPOSE);
+        let marketing = has_marketing(self.purposes.keys()).then_some(MARKETING_PURPOSE);
+        topics.chain(marketing).chain([SERVICE_PURPOSE]).collect()
     }
 
     /// Whether a purpose is granted for customers who have made no choice.

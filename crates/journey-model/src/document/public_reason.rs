@@ -3,50 +3,31 @@
 //! A reason is the author's fixed text or a built-in sentence. It is never a template, so it cannot
 //! contain an id, an expression, a score or an inference that the author did not write.
 
-mod read;
-
-use std::collections::BTreeMap;
-
 use journey_content::PUBLIC_REASON;
 use journey_types::Value;
 
+use crate::document::localized_text::{LocalizedField, LocalizedText};
 use crate::document::purpose::SERVICE_PURPOSE;
+use crate::reader::Reader;
+use crate::yaml::Node;
 
 /// A reason must fit in one timeline entry of 240 bytes, together with the entry's own fields.
 pub const PUBLIC_REASON_SIZE_BYTES_MAX: usize = 220;
 
-/// An author's reason, in one or several languages.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct PublicReason {
-    /// The text for customers whose locale is not listed: the first one in the document.
-    fallback: String,
-    /// By locale in lowercase.
-    by_locale: BTreeMap<String, String>,
-}
-
-impl PublicReason {
-    /// The text for a locale: that of `de-AT`, else of `de`, else the first one.
-    #[must_use]
-    pub fn text(&self, locale: Option<&str>) -> &str {
-        let locale = locale.unwrap_or_default().replace('_', "-").to_lowercase();
-        let parents = std::iter::successors(Some(locale.as_str()), |tag| {
-            tag.rsplit_once('-').map(|(parent, _)| parent)
-        });
-        let mut texts = parents.filter_map(|tag| self.by_locale.get(tag));
-        texts.next().unwrap_or(&self.fallback)
-    }
-
-    pub(crate) fn canonical(&self) -> Value {
-        let texts = self.by_locale.iter();
-        let texts = texts.map(|(locale, text)| (locale.as_str(), text));
-        let texts = texts.chain([("default", &self.fallback)]);
-        let texts = texts.map(|(locale, text)| (locale.to_owned(), Value::text(text.as_str())));
-        Value::Map(texts.collect())
-    }
+/// Reads a `public_reason`.
+pub(crate) fn read_public_reason(
+    reader: &mut Reader<'_, '_>,
+    node: &Node,
+) -> Option<LocalizedText> {
+    let field = LocalizedField {
+        name: PUBLIC_REASON,
+        size_bytes_max: PUBLIC_REASON_SIZE_BYTES_MAX,
+    };
+    field.read(reader, node)
 }
 
 /// The canonical field of an optional reason.
-pub(crate) fn canonical_field(reason: Option<&PublicReason>) -> Option<(String, Value)> {
+pub(crate) fn canonical_field(reason: Option<&LocalizedText>) -> Option<(String, Value)> {
     reason.map(|it| (PUBLIC_REASON.to_owned(), it.canonical()))
 }
 

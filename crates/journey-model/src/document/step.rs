@@ -28,7 +28,7 @@ use journey_types::Value;
 
 pub(crate) use self::call::read_connector;
 use crate::document::canonical::optional_text;
-use crate::document::public_reason::{PublicReason, canonical_field};
+use crate::document::public_reason::{canonical_field, read_public_reason};
 use crate::plan::{Step, StepKind, StepTimeout, Target};
 use crate::reader::{ExpressionSite, Fields, Reader};
 use crate::yaml::{Entry, Node};
@@ -106,7 +106,7 @@ pub(crate) fn read_step(
         }
         _ => (None, None),
     };
-    let public_reason = reason.and_then(|node| PublicReason::read(reader, node));
+    let public_reason = reason.and_then(|node| read_public_reason(reader, node));
     fields.finish(reader.problems);
     let kind_entry = kind_entry?;
     reader.is_caught = on_error.is_some();

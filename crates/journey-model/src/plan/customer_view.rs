@@ -4,7 +4,8 @@ use journey_expression::Expression;
 use journey_types::{EventName, StepId, TimeSpan};
 
 use super::{EventMatch, Plan};
-use crate::document::public_reason::{DefaultReasons, PublicReason};
+use crate::document::localized_text::LocalizedText;
+use crate::document::public_reason::DefaultReasons;
 
 /// The document key, and the variable in which an instance keeps its reached milestones.
 pub const MILESTONES: &str = "milestones";
@@ -13,7 +14,7 @@ pub const MILESTONES: &str = "milestones";
 #[derive(Debug, Clone, Default)]
 pub struct CustomerView {
     /// The reason for the messages of steps that have none of their own.
-    pub reason: Option<PublicReason>,
+    pub reason: Option<LocalizedText>,
     /// The milestones in their expected order.
     pub milestones: Vec<Milestone>,
     /// Whether the customer sees the key of each instance.

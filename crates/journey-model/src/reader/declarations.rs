@@ -23,8 +23,7 @@ pub(crate) struct Known {
     /// The channels of each content, with the data that each needs for rendering.
     pub(crate) contents: Option<BTreeMap<ContentId, BTreeMap<Channel, Needs>>>,
     pub(crate) schemas: Schemas,
-    /// The purposes that policies declare.
-    pub(crate) purposes: Option<BTreeSet<String>>,
+    pub(crate) purposes: Option<KnownPurposes>,
     pub(crate) caps: Option<BTreeSet<CapId>>,
     /// Connectors of the node, which only the node knows.
     pub(crate) connectors: Option<BTreeSet<ConnectorId>>,
@@ -35,4 +34,17 @@ pub(crate) struct Known {
     pub(crate) partials: Partials,
     /// The layouts, each with whether it is MJML.
     pub(crate) layouts: BTreeMap<TemplateId, bool>,
+}
+
+/// The purposes that documents can refer to.
+#[derive(Debug, Clone)]
+pub(crate) struct KnownPurposes {
+    /// The built-in purposes, and those that policies declare after the publish.
+    pub(crate) declared: BTreeSet<String>,
+    /// The purposes of published journeys and forms. Earlier releases required no declaration.
+    pub(crate) in_use: BTreeSet<String>,
+    /// False if an offline check sees no declaration, because the policy may be in another file.
+    pub(crate) is_complete: bool,
+    /// Whether the cluster's stored format is older than the labels of purposes.
+    pub(crate) is_upgrading: bool,
 }

@@ -5,7 +5,7 @@ use journey_expression::Position;
 use journey_types::{EventName, StepId, Value};
 
 use crate::document::event_match::read_event_match;
-use crate::document::public_reason::{PublicReason, canonical_field};
+use crate::document::public_reason::{canonical_field, read_public_reason};
 use crate::plan::canonical::event_match;
 use crate::plan::{CustomerView, Eta, MILESTONES, Milestone};
 use crate::reader::{ExpressionSite, Fields, Reader};
@@ -41,7 +41,7 @@ impl<'n> ViewParts<'n> {
         }
         let milestones = self.milestones.map(|node| read_all(reader, node, is_keyed));
         CustomerView {
-            reason: (self.reason).and_then(|node| PublicReason::read(reader, node)),
+            reason: (self.reason).and_then(|node| read_public_reason(reader, node)),
             milestones: milestones.unwrap_or_default(),
             shows_key,
         }

@@ -10,7 +10,7 @@ use journey_types::{CapId, Value};
 use super::holdout;
 use crate::document::care::Restraint;
 use crate::document::policy::hours::read_quiet_hours;
-use crate::document::policy::names::read_purpose;
+use crate::document::policy::purposes::{read_message_purpose, read_purpose};
 use crate::document::policy::{SERVICE_PURPOSE, of_hours};
 use crate::plan::{JourneyPolicy, Plan, StepKind};
 use crate::reader::{Fields, Reader};
@@ -62,13 +62,8 @@ pub(super) fn read(reader: &mut Reader<'_, '_>, node: &Node) -> Option<JourneyPo
     let restraint = fields.take("when_struggling_elsewhere");
     fields.finish(reader.problems);
     let standard = JourneyPolicy::standard();
-    let [purpose, confirms] = [purpose, confirms].map(|node| {
-        node.map(|node| {
-            let purpose = read_purpose(reader, node)?;
-            warn_of_unknown(reader, node, &purpose);
-            Some(purpose)
-        })
-    });
+    let purpose = purpose.map(|node| read_message_purpose(reader, node));
+    let confirms = confirms.and_then(|node| read_purpose(reader, node));
     let priority = priority.map(|node| {
         let priority = reader.whole_number(node, 0, PRIORITY_MAX.into())?;
         u8::try_from(priority).ok()
@@ -79,7 +74,7 @@ pub(super) fn read(reader: &mut Reader<'_, '_>, node: &Node) -> Option<JourneyPo
             .and_then(|node| reader.word(node, &Restraint::WORDS))
             .unwrap_or(Restraint::Continue),
         purpose: purpose.unwrap_or(Some(standard.purpose))?,
-        confirms: confirms.flatten(),
+        confirms,
         priority: priority.unwrap_or(Some(standard.priority))?,
         caps: caps.map_or_else(Vec::new, |node| read_caps(reader, node)),
         quiet_hours: quiet_hours?,
@@ -90,27 +85,6 @@ pub(super) fn read(reader: &mut Reader<'_, '_>, node: &Node) -> Option<JourneyPo
 /// Whether the `policy` of a journey sets `purpose`.
 pub(super) fn names_purpose(node: &Node) -> bool {
     node.entries().iter().any(|it| it.key.text == "purpose")
-}
-
-/// A purpose that no policy declares is denied until a customer grants it.
-pub(crate) fn warn_of_unknown(reader: &mut Reader<'_, '_>, node: &Node, purpose: &str) {
-    let Some(purposes) = &reader.known.purposes else {
-        return;
-    };
-    if purpose == SERVICE_PURPOSE || purposes.contains(purpose) {
-        return;
-    }
-    let message = format!(
-        "no policy declares the purpose `{purpose}`: messages are skipped until a customer consents"
-    );
-    let near = nearest(purpose, purposes.iter().map(String::as_str));
-    let advice = match near {
-        Some(near) => format!("did you mean `{near}`?"),
-        None => format!(
-            "declare it by adding `purposes: {{ {purpose}: {{ default: denied }} }}` to a policy document"
-        ),
-    };
-    reader.problems.warning(node.span.clone(), message, advice);
 }
 
 fn read_caps(reader: &mut Reader<'_, '_>, node: &Node) -> Vec<CapId> {

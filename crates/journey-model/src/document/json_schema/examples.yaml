@@ -709,8 +709,14 @@ traits:
 policy: house
 # The purposes that customers opt in to or out of.
 purposes:
-  # A purpose, named as in your consent tools.
+  # The id of a purpose, as in your consent tools. Choices are stored by id, so it cannot change.
   marketing:
+    # The name that customers see: a text, or a text for each locale. The first one is the default.
+    label:
+      # The name in this locale.
+      en: News and offers
+    # Whether customers see the purpose only after they have made a choice for it. Defaults to false.
+    hidden: false
     # The consent that applies until the customer answers.
     default: denied
     # The channels for which customers give consent separately.
@@ -1348,7 +1354,7 @@ fields:
 topics:
   # The purpose that the subscriber opts in to.
   - purpose: marketing
-    # The name of the topic on the page.
+    # The name of the topic on this form. Defaults to the purpose's label.
     label: Newsletter
 # The content of the confirmation email, which must contain `confirm_url`.
 confirmation: confirm_newsletter

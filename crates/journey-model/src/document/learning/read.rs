@@ -7,8 +7,9 @@ use journey_expression::{Position, one_of};
 use journey_types::{Channel, JourneyId, TimeSpan};
 
 use super::{DecisionPoint, Features, InboundPoint, Learn, PredictionRule};
-use crate::document::policy::names::{read_key, read_purpose};
-use crate::document::public_reason::PublicReason;
+use crate::document::policy::names::read_key;
+use crate::document::policy::purposes::read_purpose;
+use crate::document::public_reason::read_public_reason;
 use crate::document::share::share_of;
 use crate::limits::{DECISION_ARMS_MAX, EXPLORE_MAX, FEATURES_MAX};
 use crate::plan::{HOLDOUT_WHOLE, JourneyPolicy, Step};
@@ -42,8 +43,8 @@ pub(crate) fn read_inbound(
         .map_or(Channel::new("web").ok(), |node| reader.id(node));
     let [reason, reasons] = [PUBLIC_REASON, "public_reasons"].map(|name| fields.take(name));
     let point = read_point(reader, fields, placement, arms, Position::EnrollWhere)?;
-    let mut public_reasons = by_arm(reader, reasons, &point.arms, PublicReason::read);
-    if let Some(reason) = reason.and_then(|node| PublicReason::read(reader, node)) {
+    let mut public_reasons = by_arm(reader, reasons, &point.arms, read_public_reason);
+    if let Some(reason) = reason.and_then(|node| read_public_reason(reader, node)) {
         for arm in &point.arms {
             let own = public_reasons.entry(arm.clone());
             own.or_insert_with(|| reason.clone());

@@ -10,6 +10,7 @@ use super::{
     PurposeRule, QuietHours, RetentionRule,
 };
 use crate::document::canonical::{map, optional_text, zone_choice};
+use crate::document::localized_text::LocalizedText;
 
 /// The policy with its defaults.
 pub(crate) fn canonical(policy: &PolicyDocument) -> Value {
@@ -117,10 +118,19 @@ fn list<T>(things: &[T], of: fn(&T) -> Value) -> Value {
 
 fn of_purpose(rule: &PurposeRule) -> Value {
     let default = if rule.is_granted { "granted" } else { "denied" };
-    map([
-        ("default", Value::text(default)),
-        ("channels", texts(&rule.channels)),
-    ])
+    // Unused fields are left out, so that published policies keep their hash.
+    let fields = [
+        ("default", Some(Value::text(default))),
+        ("channels", Some(texts(&rule.channels))),
+        ("label", rule.label.as_ref().map(LocalizedText::canonical)),
+        ("hidden", rule.is_hidden.then_some(Value::Bool(true))),
+    ];
+    let fields = fields.into_iter();
+    Value::Map(
+        fields
+            .filter_map(|(name, value)| Some((name.to_owned(), value?)))
+            .collect(),
+    )
 }
 
 fn of_channel(rule: &ChannelRule) -> Value {

@@ -4,7 +4,8 @@ use journey_expression::{CalendarPeriod, one_of, optional};
 use journey_types::{CapId, TimeSpan, Timestamp};
 
 use super::hours::read_cap_action;
-use super::names::{read_patterns, read_purposes};
+use super::names::read_patterns;
+use super::purposes::read_purposes;
 use super::{Cap, CapScope, Coverage, HoldAction};
 use crate::document::step::read_content;
 use crate::limits::{CAP_MAX, CAP_SPAN_MAX};

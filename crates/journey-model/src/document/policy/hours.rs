@@ -3,7 +3,7 @@
 use journey_expression::{WeekdaySet, Window, ZoneChoice};
 use journey_types::{TimeSpan, Timestamp};
 
-use super::names::read_purposes;
+use super::purposes::read_purposes;
 use super::{HoldAction, QuietHours};
 use crate::limits::DEFER_SPAN_DEFAULT;
 use crate::reader::{Fields, Reader};

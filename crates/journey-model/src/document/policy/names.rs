@@ -1,4 +1,4 @@
-//! Reads the names that policy rules use: map keys, purposes and journey patterns.
+//! Reads the names that policy rules use: map keys and journey patterns.
 
 use std::collections::BTreeMap;
 use std::str::FromStr;
@@ -7,6 +7,7 @@ use journey_types::InvalidId;
 
 use super::JourneyPattern;
 use super::emails::EmailScope;
+use super::purposes::read_purposes;
 use crate::limits::{PURPOSE_SIZE_BYTES_MAX, RULES_PER_LIST_MAX};
 use crate::reader::{Fields, Reader};
 use crate::yaml::{Entry, Node};
@@ -45,19 +46,6 @@ pub(crate) fn read_key<T: FromStr<Err = InvalidId>>(
             None
         }
     }
-}
-
-/// Reads a purpose name. Any short line is valid, because consent platforms define the names.
-pub(crate) fn read_purpose(reader: &mut Reader<'_, '_>, node: &Node) -> Option<String> {
-    let text = reader.text(node, "the name of a purpose, as text,")?;
-    check_purpose(reader, text, &node.span)
-}
-
-pub(super) fn read_purposes(reader: &mut Reader<'_, '_>, node: &Node) -> Vec<String> {
-    let items = reader.items(node, "purposes").iter();
-    items
-        .filter_map(|item| read_purpose(reader, item))
-        .collect()
 }
 
 pub(super) fn check_purpose(

@@ -5,12 +5,13 @@ use journey_types::{Channel, ChannelKind, Rate};
 
 use super::global_holdout::read::read as read_global_holdout;
 use super::hours::{read_action, read_quiet_hours};
-use super::names::{check_purpose, named, read_key, read_patterns, read_purpose};
+use super::names::{check_purpose, named, read_key, read_patterns};
+use super::purposes::{read_message_purpose, read_rule};
 use super::safety_brake::read::read_safety_brake;
 use super::tracking::read::read_tracking;
 use super::{
-    ChannelRule, ExclusiveGroup, Policies, PolicyDocument, PurposeRule, SuppressionCause, caps,
-    message_log, retention,
+    ChannelRule, ExclusiveGroup, Policies, PolicyDocument, SuppressionCause, caps, message_log,
+    retention,
 };
 use crate::document::care::read::read_care;
 use crate::document::care::read_scorer::read_scorer;
@@ -20,7 +21,6 @@ use crate::document::owners;
 use crate::reader::{ExpressionSite, Fields, Form, Reader};
 use crate::yaml::{Entry, Node, NodeValue};
 
-const DEFAULTS: [(&str, bool); 2] = [("granted", true), ("denied", false)];
 const CAUSES: [(&str, SuppressionCause); 2] = [
     ("bounced", SuppressionCause::Bounced),
     ("complained", SuppressionCause::Complained),
@@ -55,8 +55,8 @@ pub(crate) fn read_policy(reader: &mut Reader<'_, '_>, root: &Node) -> Option<Po
     fields.finish(reader.problems);
     let id = id.and_then(|node| reader.id(node));
     let mut rules = Policies {
-        purposes: named(reader, purposes, "purposes", read_purpose_rule),
-        default_purpose: default_purpose.and_then(|node| read_purpose(reader, node)),
+        purposes: named(reader, purposes, "purposes", read_rule),
+        default_purpose: default_purpose.and_then(|node| read_message_purpose(reader, node)),
         channels: named(reader, channels, "channels", read_channel),
         caps: named(reader, caps, "caps", caps::read),
         quiet_hours: quiet_hours
@@ -82,26 +82,6 @@ pub(crate) fn read_policy(reader: &mut Reader<'_, '_>, root: &Node) -> Option<Po
     };
     rules.care.is_used |= rules.caps.values().any(|cap| cap.shrinks_to.is_some());
     (reader.problems.n_errors() == n_errors).then_some(PolicyDocument { id: id?, rules })
-}
-
-fn read_purpose_rule(reader: &mut Reader<'_, '_>, entry: &Entry) -> Option<(String, PurposeRule)> {
-    let name = &entry.key.text;
-    let name = check_purpose(reader, name, &entry.key.span);
-    let what = format!("purpose `{}`", entry.key.text);
-    let mut fields = Fields::of(&entry.value, what, reader.problems)?;
-    let default = fields.require("default", reader.problems);
-    let channels = fields.take("channels");
-    fields.finish(reader.problems);
-    let is_granted = default.and_then(|node| reader.word(node, &DEFAULTS));
-    let channels = channels.map_or_else(Vec::new, |node| {
-        let items = reader.items(node, "channels").iter();
-        items.filter_map(|item| reader.id(item)).collect()
-    });
-    let rule = PurposeRule {
-        is_granted: is_granted?,
-        channels,
-    };
-    Some((name?, rule))
 }
 
 #[expect(clippy::cast_possible_truncation, reason = "the range is checked")]

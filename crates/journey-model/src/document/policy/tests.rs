@@ -242,7 +242,7 @@ fn a_journey_names_caps_and_purposes_that_are_there() {
     );
     assert_eq!(
         problem(&journey("{ purpose: marketting }")),
-        "no policy declares the purpose `marketting`: messages are skipped until a customer consents"
+        "no policy declares the purpose `marketting`"
     );
     let good = catalog(&journey(
         "{ purpose: marketing, priority: 70, caps: [service_daily] }",

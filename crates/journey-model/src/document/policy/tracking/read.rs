@@ -3,7 +3,8 @@
 use journey_types::TimeSpan;
 
 use super::{TrackingPolicy, host_of, is_host};
-use crate::document::policy::names::{read_email_scope, read_purpose};
+use crate::document::policy::names::read_email_scope;
+use crate::document::policy::purposes::read_purpose;
 use crate::reader::{Fields, Reader};
 use crate::yaml::Node;
 
