@@ -160,8 +160,10 @@ async fn warn_of_unknown_purposes(plan: &ImportPlan, nodes: &Nodes, workspace: &
     let Ok(published) = live(nodes).await else {
         return;
     };
-    let declared = &published.catalog.within(workspace).policies.purposes;
-    purposes.retain(|purpose| !declared.keys().any(|it| it.eq_ignore_ascii_case(purpose)));
+    let topics = &published.catalog.within(workspace).topics;
+    let mut known = BTreeSet::from_iter(topics.sendable().into_keys());
+    known.extend(topics.iter().map(|(id, _)| id));
+    purposes.retain(|purpose| !known.iter().any(|id| id.eq_ignore_ascii_case(purpose)));
     for purpose in purposes {
         remark(format_args!(
             "journeyctl: warning: no policy declares the purpose `{purpose}`; check the name of its column"

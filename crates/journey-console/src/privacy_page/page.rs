@@ -62,7 +62,7 @@ pub(super) fn view(view: &wire::OwnView, words: &Words, notice: Option<&str>) ->
             p { (offer.public_reason) @if let Some(at) = &offer.at { small { (page.time(at)) } } }
         }
         h2 { (words.purposes) }
-        @for (purpose, is_allowed) in &view.purposes { (page.purpose(purpose, *is_allowed)) }
+        @for (purpose, is_allowed) in &view.purposes { (page.purpose(purpose, view.purpose_labels.get(purpose), *is_allowed)) }
         h2 { (words.known) }
         dl {
             dt { (words.identifiers) }
@@ -175,8 +175,11 @@ impl Page<'_> {
         }
     }
 
-    fn purpose(&self, purpose: &str, is_allowed: bool) -> Html {
-        let (words, name) = (self.words, spoken(purpose));
+    fn purpose(&self, purpose: &str, label: Option<&String>, is_allowed: bool) -> Html {
+        let (words, name) = (
+            self.words,
+            label.cloned().unwrap_or_else(|| spoken(purpose)),
+        );
         let (wish, state, action) = if is_allowed {
             ("refuse", words.allowed, words.refuse)
         } else {

@@ -6,7 +6,7 @@ use std::ops::RangeInclusive;
 use journey_customer::messaging::{
     ContactAction, ContactCall, EXTERNAL_SENDER_PREFIX, PlannedContact, ReservationId,
 };
-use journey_model::{Catalog, DocumentKind, Policies, SERVICE_PURPOSE};
+use journey_model::{Catalog, DocumentKind, Policies};
 use journey_node::connectors::Connectors;
 use journey_node::convert::requested_customer;
 use journey_node::error::ServerError;
@@ -141,10 +141,9 @@ fn contact(
     policies: &Policies,
 ) -> Result<PlannedContact, ServerError> {
     // Consent ignores letter case and caps do not, so another spelling would bypass the caps.
-    if purpose != SERVICE_PURPOSE && !policies.purposes.contains_key(purpose) {
-        let declared = policies.purposes.keys().map(String::as_str);
-        let others = declared.filter(|it| *it != SERVICE_PURPOSE);
-        let known: Vec<&str> = others.chain([SERVICE_PURPOSE]).collect();
+    let purposes = policies.message_purposes();
+    if !purposes.contains(purpose) {
+        let known = Vec::from_iter(purposes);
         let text = format!(
             "must be a purpose that a policy declares; use one of: {}",
             known.join(", ")

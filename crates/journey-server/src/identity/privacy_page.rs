@@ -98,7 +98,13 @@ impl OwnViewService for PrivacyPageApi {
             &link.correctable,
             &request.language,
         );
+        let topics = &catalog.within(&state.key.workspace).topics;
+        let labels = purposes.keys().filter_map(|id| {
+            let label = topics.label(id, [view.locale.as_str(), &request.language])?;
+            Some((id.clone(), label.to_owned()))
+        });
         Ok(Response::new(wire::OwnView {
+            purpose_labels: labels.collect(),
             purposes,
             export,
             ..view

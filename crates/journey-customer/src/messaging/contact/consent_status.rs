@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::slice::from_ref;
 
-use journey_model::{Catalog, DocumentKind, SERVICE_PURPOSE, StepKind};
+use journey_model::{Catalog, TRACKING_PURPOSE};
 use journey_types::{Channel, ClusterKey, Timestamp, WorkspaceId};
 
-use super::ALL_JOURNEYS;
+use super::{ALL_JOURNEYS, ConsentAnswer, Contact};
 use crate::kernel::{CustomerState, Turn};
 use crate::messaging::arbiter::{Reach, address_opt_out, reach};
 
@@ -78,41 +78,45 @@ pub struct ConsentReader<'c> {
 }
 
 impl<'c> ConsentReader<'c> {
-    /// Collects the purposes of the workspace. This reads every journey, so a list reuses its reader.
+    /// Collects the purposes of the workspace.
     #[must_use]
     pub fn new(
         of_cluster: &'c Catalog,
         cluster_key: &'c ClusterKey,
         workspace: &WorkspaceId,
     ) -> Self {
-        let catalog = of_cluster.within(workspace);
-        let mut purposes: BTreeMap<&str, BTreeSet<&Channel>> = BTreeMap::new();
-        for (purpose, rule) in &catalog.policies.purposes {
-            purposes.entry(purpose).or_default().extend(&rule.channels);
-        }
-        let (owners, kind) = (&catalog.owners, DocumentKind::Journey);
-        let journeys = catalog.journeys.keys();
-        let journeys = journeys.filter(|id| owners.serves(kind, id.as_str(), Some(workspace)));
-        for plan in journeys.filter_map(|id| catalog.newest_plan(id)) {
-            for step in &plan.steps {
-                if let StepKind::Message(message) = &step.kind {
-                    let channels = purposes.entry(&plan.policy.purpose).or_default();
-                    channels.extend(&message.channels);
-                }
-            }
-        }
-        purposes.retain(|name, _| ![SERVICE_PURPOSE, ALL_JOURNEYS].contains(name));
+        let topics = of_cluster.within(workspace).topics.iter();
+        let topics = topics.filter(|(id, _)| *id != ALL_JOURNEYS);
+        let purposes = topics.map(|(id, topic)| (id, topic.channels.iter().collect()));
         Self {
             catalog: of_cluster,
             cluster_key,
-            purposes,
+            purposes: purposes.collect(),
         }
     }
 
-    /// The purposes that the workspace's policies declare or its journeys use, with their channels.
+    /// The purposes that the workspace's policies declare or its documents use, with their channels.
     #[must_use]
     pub const fn purposes(&self) -> &BTreeMap<&'c str, BTreeSet<&'c Channel>> {
         &self.purposes
+    }
+
+    /// Whether the customer's pages omit a purpose until it has an answer. That applies to a hidden
+    /// topic, and to the consent to tracking while tracking is off.
+    #[must_use]
+    pub fn is_hidden(&self, state: &CustomerState, purpose: &str) -> bool {
+        let catalog = self.catalog.within(&state.key.workspace);
+        let mut answered = state
+            .contact
+            .consents
+            .keys()
+            .flat_map(|scope| &scope.purpose);
+        let is_hidden = catalog
+            .topics
+            .get(purpose)
+            .is_some_and(|topic| topic.is_hidden)
+            || (purpose == TRACKING_PURPOSE && catalog.policies.tracking.is_none());
+        is_hidden && !answered.any(|id| id.eq_ignore_ascii_case(purpose))
     }
 
     /// The status of a purpose on one channel, or as a whole.
@@ -126,6 +130,23 @@ impl<'c> ConsentReader<'c> {
         state.inspect(self.catalog, self.cluster_key, None, |turn| {
             status(turn, purpose, channel)
         })
+    }
+
+    /// The time of the opt-in that is in effect on a channel. A default or a cookie banner is none.
+    #[must_use]
+    pub fn confirmed_since(
+        &self,
+        state: &CustomerState,
+        purpose: &str,
+        channel: &Channel,
+    ) -> Option<Timestamp> {
+        let policies = &self.catalog.within(&state.key.workspace).policies;
+        let answer = state
+            .contact
+            .deciding_answer(purpose, policies.resolve(channel))?;
+        let is_confirmed = self.status(state, purpose, Some(channel)).has_consent()
+            && is_explicit(&state.contact, answer);
+        is_confirmed.then_some(answer.answered_at)
     }
 
     /// The status of each purpose on each channel that the workspace uses or the customer has
@@ -198,14 +219,15 @@ fn status(turn: &Turn<'_>, purpose: &str, channel: Option<&Channel>) -> ConsentS
             return with(false, ConsentSource::Pause, None);
         }
     }
-    let is_explicit = |answer| {
-        let mut answers = contact.consents.iter();
-        answers.any(|(scope, it)| !scope.is_implicit && *it == answer)
-    };
     let source = match answer {
         None => ConsentSource::Default,
-        Some(answer) if is_explicit(answer) => ConsentSource::Explicit,
+        Some(answer) if is_explicit(contact, answer) => ConsentSource::Explicit,
         Some(_) => ConsentSource::Implicit,
     };
     with(is_granted, source, answer.map(|it| it.answered_at))
+}
+
+fn is_explicit(contact: &Contact, answer: ConsentAnswer) -> bool {
+    let mut answers = contact.consents.iter();
+    answers.any(|(scope, stored)| !scope.is_implicit && *stored == answer)
 }

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use journey_model::SERVICE_PURPOSE;
 use journey_model::limits::PURPOSE_SIZE_BYTES_MAX;
+use journey_model::{MARKETING_PURPOSE, SERVICE_PURPOSE};
 use journey_types::report::Metric;
 use journey_types::{CustomerEvent, Timestamp, Value, find_trait};
 
@@ -150,19 +150,24 @@ impl<'a> Turn<'a> {
         is_new
     }
 
-    /// `customer.consent`: every purpose that a policy or the customer has named, as a whole.
+    /// `customer.consent`: whether each purpose is granted as a whole or on any channel.
     pub(crate) fn consent_by_purpose(&self) -> BTreeMap<String, Value> {
         let policies = &self.context.catalog.policies;
         let contact = &self.state.contact;
         let answered = contact.consents.keys();
         let answered = answered.filter_map(|scope| scope.purpose.as_deref());
         let declared = policies.purposes.keys().map(String::as_str);
-        let purposes = declared.chain(answered).chain([SERVICE_PURPOSE]);
+        let purposes = declared
+            .chain(answered)
+            .chain([SERVICE_PURPOSE, MARKETING_PURPOSE]);
         let purposes: BTreeSet<&str> = purposes.collect();
         let granted = purposes.into_iter().map(|purpose| {
             let answer = contact.answer(purpose, None);
             let by_default = policies.grants_by_default(purpose);
-            let is_granted = answer.map_or(by_default, |answer| answer.is_granted);
+            let mut channels = contact.consents.keys().flat_map(|scope| &scope.channel);
+            let is_granted = answer.map_or(by_default, |answer| answer.is_granted)
+                || channels
+                    .any(|channel| contact.allows(purpose, policies.resolve(channel), false));
             (purpose.to_owned(), Value::Bool(is_granted))
         });
         granted.collect()

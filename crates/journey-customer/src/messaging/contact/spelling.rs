@@ -67,19 +67,16 @@ pub(super) fn known_purpose<'c>(catalog: &'c Catalog, name: &str) -> Option<&'c 
     closest(purposes, name)
 }
 
-/// The purposes that policies and journeys name.
+/// The purposes that policies, journeys and forms name.
 pub(super) fn published_purposes(catalog: &Catalog) -> impl Iterator<Item = &str> + Clone {
     let plans = catalog
         .journeys
         .values()
         .flat_map(|it| it.versions.values());
     let of_journeys = plans.map(|plan| plan.policy.purpose.as_str());
-    catalog
-        .policies
-        .purposes
-        .keys()
-        .map(String::as_str)
-        .chain(of_journeys)
+    let declared = catalog.policies.purposes.keys().map(String::as_str);
+    let topics = catalog.topics.iter().map(|(id, _)| id);
+    declared.chain(topics).chain(of_journeys)
 }
 
 /// An exact match comes first: `in_app` and `inapp` may both be published.

@@ -6,14 +6,15 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use journey_model::Catalog;
 use journey_model::limits::PURPOSE_SIZE_BYTES_MAX;
+use journey_model::{Catalog, MARKETING_PURPOSE};
 use journey_types::{Channel, CustomerEvent, IDENTIFY, Value};
 
 use super::spelling::{
     boolean, known_channel, known_purpose, property, published_purposes, text_of,
 };
 use super::{ConsentScope, trait_opt_outs};
+use crate::kernel::OWN_SOURCE;
 use crate::kernel::limits::{CONSENT_NAMES_MAX, CONSENT_QUOTE_SIZE_BYTES_MAX};
 
 /// `{ purpose, granted, channel? }`.
@@ -141,7 +142,10 @@ impl ConsentStatement {
         must_be_known: bool,
     ) -> Vec<Option<String>> {
         let read = |name: &str| {
-            let is_allowed = !must_be_known && name.len() <= PURPOSE_SIZE_BYTES_MAX;
+            // A hosted page means the built-in topic. Another sender may mean all of its marketing.
+            let is_built_in = name == MARKETING_PURPOSE && event.source.as_str() == OWN_SOURCE;
+            let is_allowed =
+                is_built_in || (!must_be_known && name.len() <= PURPOSE_SIZE_BYTES_MAX);
             let purpose = known_purpose(catalog, name).or(is_allowed.then_some(name));
             purpose.map(str::to_owned)
         };

@@ -487,7 +487,12 @@ impl<'a> Turn<'a> {
     ) -> Result<(ChosenVariant, RenderedMessage), String> {
         let scope: &FallbackScope = &intent.scope;
         let subject = EvaluationSubject::of_fallback(scope, &intent.step.id, intent.plan);
-        let (toned, _) = self.read(subject, |it| self.render_in_tone(content, channel, it));
+        let profile = intent.with_default_traits(&self.state.profile.traits);
+        let (toned, _) = self.read(subject, |scope| {
+            let mut scope = *scope;
+            scope.customer.traits = &profile;
+            self.render_in_tone(content, channel, &scope)
+        });
         let toned = toned.map_err(|error| error.reason)?;
         let mut rendered = toned.rendered;
         let (plan, step) = (intent.plan, &intent.step.id);
@@ -501,12 +506,7 @@ impl<'a> Turn<'a> {
                 "it takes {size_bytes} bytes, at most {RENDERED_SIZE_BYTES_MAX} are allowed"
             ));
         }
-        let locale = self
-            .state
-            .profile
-            .traits
-            .get("locale")
-            .and_then(Value::as_text);
+        let locale = profile.get("locale").and_then(Value::as_text);
         let choice = content.choose(channel, locale);
         let choice = choice.filter(|choice| choice.fit != LocaleFit::Only);
         let why_locale = choice.map(|choice| match &choice.variant.locale {

@@ -107,7 +107,7 @@ fn accept(turn: &mut Turn<'_>, request: &SendRequest) -> Result<Reply, Rejection
 fn plan_of<'a>(turn: &Turn<'a>, request: &SendRequest) -> Result<&'a Plan, SendRejection> {
     let (catalog, workspace) = (turn.context.catalog, Some(&turn.state().key.workspace));
     let (content, purpose) = (request.content.as_str(), request.purpose.as_str());
-    if purpose != SERVICE_PURPOSE && !catalog.policies.purposes.contains_key(purpose) {
+    if purpose != SERVICE_PURPOSE && !catalog.policies.message_purposes().contains(purpose) {
         return Err(SendRejection::UnknownPurpose(purpose.to_owned()));
     }
     let owners = &catalog.owners;

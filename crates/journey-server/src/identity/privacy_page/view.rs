@@ -104,6 +104,9 @@ pub(super) fn purposes(
     statuses.push(consent.status(state, SERVICE_PURPOSE, None));
     let mut purposes = BTreeMap::new();
     for status in statuses.into_iter().filter(|it| !it.purpose.is_empty()) {
+        if consent.is_hidden(state, &status.purpose) {
+            continue;
+        }
         let has_consent = status.has_consent();
         *purposes.entry(status.purpose).or_insert(false) |= has_consent;
     }
