@@ -168,10 +168,7 @@ impl ConsentLink {
             }
         }
         let locale = state.profile.traits.get("locale").and_then(Value::as_text);
-        let page = Page {
-            words: Words::choose(locale, &request.headers),
-            brand: Some(&catalog.within(workspace).brand),
-        };
+        let page = Page::new(Some(catalog.within(workspace)), locale, &request.headers);
         if self.action == Action::Preferences {
             let is_saved = request.method == Method::POST;
             return Ok(Some(page.preferences(&choices.topics(&state), is_saved)));

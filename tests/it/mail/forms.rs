@@ -1,4 +1,4 @@
-//! The rules that keep a sign-up form from being abused.
+//! Sign-ups through a form, and the rules that keep a form from being abused.
 
 mod people;
 
@@ -77,7 +77,8 @@ impl Shop {
         let shown = self.world.ctl.json(&["customer", "show", customer])?;
         let (shown, none) = (&shown["customer"], Vec::new());
         let consents = shown["consents"].as_array().unwrap_or(&none);
-        let has_consent = !consents.is_empty() && consents.iter().all(|it| it["granted"] == true);
+        let is_email_opt_in = |it: &Value| it["granted"] == true && it["channel"] == "email";
+        let has_consent = !consents.is_empty() && consents.iter().all(is_email_opt_in);
         Ok((shown["traits"].clone(), has_consent))
     }
 }
@@ -129,6 +130,72 @@ async fn only_the_owner_of_an_address_changes_a_customer() -> anyhow::Result<()>
     Ok(())
 }
 
+const WELCOME: &str = "
+policy: topics
+purposes:
+  news: { default: denied, label: { en: Weekly news, de: Wochenpost } }
+  churn_risk: { default: denied, hidden: true }
+---
+content: confirm
+variants:
+  - { channel: email, subject: Confirm, body: '{{ confirm_url }}' }
+  - { channel: email, locale: de, subject: Fast geschafft, body: 'Hallo {{ customer.traits.name }} {{ confirm_url }}' }
+---
+journey: welcome
+policy: { purpose: news }
+entry: [ { event: form_subscribed, where: customer.consent.news } ]
+steps: { greet: { message: { content: welcome, channels: [email] } } }
+---
+content: welcome
+variants: [ { channel: email, subject: 'Welcome {{ customer.locale }}', body: '{{ preferences_url }}' } ]
+";
+
+#[tokio::test]
+async fn a_subscriber_is_welcomed_once_in_the_language_of_the_browser() -> anyhow::Result<()> {
+    let shop = Shop::start().await?;
+    let (customer, address) = ("email:ann@mail.example", "ann@mail.example");
+    let http = shop.world.node.http();
+    publish(&shop.world.client, WELCOME).await?;
+    let sign_up = async || {
+        let body = format!("email={address}&field.name=Spam&timezone=Europe/Vienna");
+        let headers = [("Accept-Language", "de-AT,de;q=0.9")];
+        http_request(http, "POST /m/f/double", &headers, body.as_bytes())?;
+        anyhow::Ok(shop.links(customer, address).await?.pop().unwrap())
+    };
+    let subjects = async || {
+        shop.links(customer, address).await?;
+        let mails = shop.server.received();
+        anyhow::Ok(Vec::from_iter(
+            mails.iter().map(|mail| mail.header("Subject").to_owned()),
+        ))
+    };
+    let (first, second) = (sign_up().await?, sign_up().await?);
+    assert!(shop.confirms(&second)? && shop.confirms(&first)?);
+    let preferences = shop.links(customer, address).await?.pop().unwrap();
+    assert!(shop.confirms(&sign_up().await?)?);
+    let (confirmation, welcome) = ("Fast geschafft", "Welcome de-AT");
+    assert_eq!(
+        subjects().await?,
+        [confirmation, confirmation, welcome, confirmation]
+    );
+    let (traits, has_consent) = shop.profile(customer)?;
+    assert!(
+        has_consent && traits["timezone"] == "Europe/Vienna",
+        "{traits}"
+    );
+    let page = http_get(http, &preferences)?.body;
+    assert!(
+        page.contains("Wochenpost") && !page.contains("Churn"),
+        "{page}"
+    );
+
+    // After an opt-out, the customer is a new subscriber again.
+    http_post(http, &preferences, "unsubscribe_all=1")?;
+    assert!(shop.confirms(&sign_up().await?)?);
+    assert_eq!(subjects().await?[4..], [confirmation, welcome]);
+    Ok(())
+}
+
 #[tokio::test]
 async fn sign_ups_are_limited_for_each_mailbox_and_each_client() -> anyhow::Result<()> {
     let mut shop = Shop::start().await?;
@@ -157,9 +224,9 @@ async fn sign_ups_are_limited_for_each_mailbox_and_each_client() -> anyhow::Resu
 async fn confirmations_that_were_not_sent_do_not_block_an_address() -> anyhow::Result<()> {
     let shop = Shop::start().await?;
     let (customer, address) = ("email:ann@mail.example", "ann@mail.example");
-    let without_default = FORMS.replace(" | d(\"you\")", "");
-    publish(&shop.world.client, &without_default).await?;
-    // Only a customer with the trait gets this email, which the response must not reveal.
+    let failing = FORMS.replace(" | d(\"you\")", ".first");
+    publish(&shop.world.client, &failing).await?;
+    // Only a customer with a nested name gets this email, which the response must not reveal.
     assert_eq!(shop.submit("double", address, 1)?.code, 200);
 
     let without_email = "content: confirm\nvariants: [ { channel: push, body: Hi } ]";

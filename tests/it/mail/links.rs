@@ -336,7 +336,7 @@ async fn a_customer_confirms_and_chooses_by_purpose_and_channel() -> anyhow::Res
     for _ in 0..2 {
         assert!(shop.post(&confirm, "")?.contains("is confirmed"));
     }
-    assert_eq!(shop.consents("ann").await?, "+offers/");
+    assert_eq!(shop.consents("ann").await?, "+offers/email");
     assert_eq!(shop.n_events("ann", "consent")?, 1);
 
     let stale = shop.get(&preferences)?;
@@ -347,7 +347,7 @@ async fn a_customer_confirms_and_chooses_by_purpose_and_channel() -> anyhow::Res
     assert_eq!(checked(&page), ["News Email", "Product tips Email"]);
     assert_eq!(
         shop.consents("ann").await?,
-        "-analytics/ -news/sms -offers/"
+        "-analytics/ -news/sms -offers/ +offers/email"
     );
     // A page that was open before these opt-outs does not undo them.
     let unchanged = shop.post(&preferences, &form(&stale, &[]))?;

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use data_encoding::BASE64URL_NOPAD;
 use journey_customer::kernel::CustomerState;
 use journey_customer::messaging::{ConsentReader, ConsentScope, Contact};
-use journey_model::Policies;
+use journey_model::{MARKETING_PURPOSE, Policies};
 use journey_node::outgoing::LinkScope;
 use journey_types::{AddressId, Channel};
 
@@ -100,8 +100,8 @@ impl<'c> Choices<'c> {
                 .map(|it| change(Answer::Unsubscribe, Some(it), Some(main)))
                 .collect(),
             Action::Confirm => purposes
-                .filter(|it| !self.has_confirmed(state, it))
-                .flat_map(|it| grant_purpose(contact, it, [main, channel].into()))
+                .filter(|it| self.consent.confirmed_since(state, it, channel).is_none())
+                .flat_map(|it| grant_channel(contact, it, main, [channel]))
                 .collect(),
             Action::Preferences => {
                 let pairs: BTreeSet<_> = form_urlencoded::parse(form).collect();
@@ -160,16 +160,26 @@ impl<'c> Choices<'c> {
                 checkboxes: checkboxes.collect(),
             }
         };
-        self.purposes().into_iter().map(topic).collect()
+        self.purposes(state).into_iter().map(topic).collect()
     }
 
-    /// The purposes of the workspace with their channels, including the channel of the link.
-    fn purposes(&self) -> BTreeMap<&'c str, BTreeSet<&'c Channel>> {
+    /// The purposes that the customer sees, with their channels. The link adds its own.
+    fn purposes(&self, state: &CustomerState) -> BTreeMap<&'c str, BTreeSet<&'c Channel>> {
         let mut purposes = self.consent.purposes().clone();
-        for purpose in &self.scope.purposes {
-            if let Some(channels) = purposes.get_mut(purpose.as_str()) {
-                channels.insert(&self.scope.channel);
-            }
+        let is_of_link = |purpose: &str| self.scope.purposes.iter().any(|own| own == purpose);
+        // No document has to name the built-in topic.
+        if purposes.is_empty() || is_of_link(MARKETING_PURPOSE) {
+            purposes
+                .entry(MARKETING_PURPOSE)
+                .or_insert_with(|| [&self.scope.channel].into());
+        }
+        purposes
+            .retain(|purpose, _| is_of_link(purpose) || !self.consent.is_hidden(state, purpose));
+        for (_, channels) in purposes
+            .iter_mut()
+            .filter(|(purpose, _)| is_of_link(purpose))
+        {
+            channels.insert(&self.scope.channel);
         }
         purposes
     }
@@ -177,22 +187,11 @@ impl<'c> Choices<'c> {
     fn is_allowed(&self, state: &CustomerState, purpose: &str, channel: Option<&Channel>) -> bool {
         self.consent.status(state, purpose, channel).has_consent()
     }
-
-    /// A default or a cookie banner is no confirmation.
-    fn has_confirmed(&self, state: &CustomerState, purpose: &str) -> bool {
-        let is_grant = state.contact.consents.iter().any(|(scope, answer)| {
-            let is_whole = scope.channel.is_none() && !scope.is_implicit;
-            is_whole && answer.is_granted && scope.purpose.as_deref() == Some(purpose)
-        });
-        is_grant
-            && self.is_allowed(state, purpose, None)
-            && self.is_allowed(state, purpose, Some(&self.scope.channel))
-    }
 }
 
 impl Topic<'_> {
-    /// If all checkboxes end up alike, the answer is for the whole purpose, which is the value that
-    /// conditions read as `customer.consent`.
+    /// An opt-in covers only the channel of its checkbox. Clearing all checkboxes opts out of the
+    /// whole purpose, which includes the channels that it uses later.
     fn changes(&self, form: &BTreeSet<(&str, &str)>, contact: &Contact) -> Vec<Change> {
         let is_wanted = |it: &Checkbox| {
             let field = it.field.as_str();
@@ -204,45 +203,26 @@ impl Topic<'_> {
             .iter()
             .filter(|it| is_wanted(it) != it.is_checked)
             .collect();
-        let channels = changed
-            .iter()
-            .flat_map(|it| it.channel.iter().chain(&it.others));
-        let channels: BTreeSet<&Channel> = channels.collect();
-        let purpose = Some(self.purpose);
-        if changed.is_empty() {
-            Vec::new()
-        } else if boxes.iter().all(is_wanted) {
-            grant_purpose(contact, self.purpose, channels)
-        } else if channels.is_empty() {
-            vec![change(Answer::Deny, purpose, None)]
-        } else if !boxes.iter().any(is_wanted) {
-            vec![change(Answer::Unsubscribe, purpose, None)]
-        } else {
-            let toggled = changed
-                .iter()
-                .flat_map(|it| it.toggle(self.purpose, contact));
-            toggled.collect()
+        let has_messages = boxes.iter().any(|checkbox| checkbox.channel.is_some());
+        if has_messages && !changed.is_empty() && !boxes.iter().any(is_wanted) {
+            return vec![change(Answer::Unsubscribe, Some(self.purpose), None)];
         }
+        let toggled = changed.iter();
+        toggled
+            .flat_map(|checkbox| checkbox.toggle(self.purpose, contact))
+            .collect()
     }
 }
 
 impl Checkbox {
     fn toggle(&self, purpose: &str, contact: &Contact) -> Vec<Change> {
-        if self.is_checked {
-            return vec![change(
-                Answer::Unsubscribe,
-                Some(purpose),
-                self.channel.as_ref(),
-            )];
-        }
-        // A grant for the main channel does not replace the answers for the others.
-        let answered = self
-            .others
-            .iter()
-            .filter(|it| contact.answer(purpose, Some(it)).is_some());
-        let channels = self.channel.iter().chain(answered);
-        let grants = channels.map(|it| change(Answer::Grant, Some(purpose), Some(it)));
-        grants.collect()
+        let answer = match (&self.channel, self.is_checked) {
+            (Some(main), false) => return grant_channel(contact, purpose, main, &self.others),
+            (Some(_), true) => Answer::Unsubscribe,
+            (None, false) => Answer::Grant,
+            (None, true) => Answer::Deny,
+        };
+        vec![change(answer, Some(purpose), self.channel.as_ref())]
     }
 }
 
@@ -254,14 +234,19 @@ fn change(answer: Answer, purpose: Option<&str>, channel: Option<&Channel>) -> C
     }
 }
 
-/// A grant of a whole purpose does not replace the answer for a channel, so those are renewed.
-fn grant_purpose(contact: &Contact, purpose: &str, channels: BTreeSet<&Channel>) -> Vec<Change> {
-    let answered = channels.into_iter().map(Some);
-    let answered = answered.filter(|channel| contact.answer(purpose, *channel).is_some());
-    let grants = answered.chain([None]);
-    grants
-        .map(|channel| change(Answer::Grant, Some(purpose), channel))
-        .collect()
+/// A grant for the main channel of a kind does not replace the answers for the kind's other
+/// channels, so those are renewed.
+fn grant_channel<'c>(
+    contact: &Contact,
+    purpose: &str,
+    main: &'c Channel,
+    others: impl IntoIterator<Item = &'c Channel>,
+) -> Vec<Change> {
+    let is_answered =
+        |other: &&Channel| *other != main && contact.answer(purpose, Some(other)).is_some();
+    let channels = others.into_iter().filter(is_answered).chain([main]);
+    let grants = channels.map(|channel| change(Answer::Grant, Some(purpose), Some(channel)));
+    grants.collect()
 }
 
 /// Nothing changes if the customer has done this before, and has not opted in since.

@@ -14,6 +14,7 @@ mod owner;
 mod proof_of_work;
 mod signup;
 mod subscriber;
+mod subscription;
 mod view;
 
 use std::collections::BTreeMap;
@@ -81,6 +82,7 @@ async fn respond(
     let Some(signup) = Signup::read(form, &inputs, now).filter(|_| has_proof) else {
         return Ok(view.inputs(StatusCode::BAD_REQUEST, &inputs, &challenge));
     };
+    let signup = signup.with_browser(&inputs, &request.headers);
     if form.has_double_opt_in
         && let Some(reason) = confirmation::problem(&node.catalog(), form, now)
     {
@@ -89,7 +91,7 @@ async fn respond(
     }
     let started_at = Instant::now();
     let subscriber = Subscriber::find(backend, form, &signup).await?;
-    subscriber.submit().await?;
+    subscriber.submit(view).await?;
     sleep_until(started_at + FORM_RESPONSE_TIME_MIN).await;
     Ok(view.submitted())
 }
@@ -98,6 +100,8 @@ async fn respond(
 pub(super) async fn confirm(backend: &Backend, request: &Parts) -> Served {
     let token = request.uri.path().strip_prefix(SIGNUP_PATH)?;
     let signup = Signup::decrypt(&backend.node.link_keys().form_key(), token)?;
+    // A server that forwards a submission sends no language.
+    let signup = signup.with_browser(&Inputs::new(), &request.headers);
     let catalog = backend.node.catalog();
     let mut versions = catalog.forms.get(&*signup.form).into_iter().flatten();
     let form = versions.find(|it| it.revision == signup.revision);
@@ -107,15 +111,15 @@ pub(super) async fn confirm(backend: &Backend, request: &Parts) -> Served {
     };
     let is_post = request.method == Method::POST;
     let confirmed = async {
+        let view = View::new(&catalog, form, &request.headers);
         if is_post {
             let subscriber = Subscriber::find(backend, form, &signup).await?;
-            if !subscriber.confirm().await? {
+            if !subscriber.confirm(&view).await? {
                 return Ok(None);
             }
             let mailbox = Mailbox::of(backend, &form.workspace, &signup.address);
             mailbox.reset().await?;
         }
-        let view = View::new(&catalog, form, &request.headers);
         Ok(Some(view.confirmation(&signup, is_post)))
     };
     Some(confirmed.await)

@@ -12,7 +12,6 @@ use journey_node::outgoing::LinkScope;
 use journey_types::MessageToken;
 
 use super::page::Page;
-use super::words::Words;
 use crate::backend::Backend;
 use crate::error::HttpError;
 use crate::message;
@@ -62,9 +61,6 @@ pub(super) async fn serve(
         let ask = async move { node.ask(&id.record_key(), opt_out).await };
         message::read(backend, Box::pin(ask)).await?;
     }
-    let page = Page {
-        words: Words::choose(None, &request.headers),
-        brand: Some(&catalog.brand),
-    };
+    let page = Page::new(Some(catalog), None, &request.headers);
     Ok(Some(page.unsubscribe(scope, is_done, "")))
 }

@@ -1,17 +1,18 @@
 //! The HTML of the hosted pages. They show no stored personal data, and only forms use a script.
 
-use axum::http::StatusCode;
 use axum::http::header::{CONTENT_SECURITY_POLICY, HeaderName, REFERRER_POLICY, RETRY_AFTER};
+use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use data_encoding::BASE64;
 use journey_content::Brand;
+use journey_model::{Catalog, TRACKING_PURPOSE, Topics};
 use journey_node::outgoing::LinkScope;
 use journey_types::Channel;
 use maud::{DOCTYPE, Html, html};
 use ring::digest::{SHA256, digest};
 
 use super::choices::{KEEP, OPT_IN, SHOWN, Topic, UNSUBSCRIBE_ALL};
-use super::words::Words;
+use super::words::{Words, preferred_locales};
 use crate::limits::PUBLIC_BODIES;
 
 const STYLE: &str = include_str!("page.css");
@@ -52,7 +53,13 @@ impl Notice {
                 html! { p lang="en" { "The form data must be uncompressed or valid gzip." } }
             }
         };
-        let mut response = Page { words, brand: None }.response(title, &content);
+        let mut response = Page {
+            words,
+            brand: None,
+            topics: None,
+            locales: Vec::new(),
+        }
+        .response(title, &content);
         *response.status_mut() = status;
         if self == Self::Unavailable {
             let headers = response.headers_mut();
@@ -65,10 +72,37 @@ impl Notice {
 /// The language and the look of a page.
 pub(super) struct Page<'p> {
     pub(super) words: &'static Words,
-    pub(super) brand: Option<&'p Brand>,
+    brand: Option<&'p Brand>,
+    topics: Option<&'p Topics>,
+    /// The languages for the labels of topics, which are not limited to those of `words`.
+    locales: Vec<&'p str>,
 }
 
-impl Page<'_> {
+impl<'p> Page<'p> {
+    /// A page in the customer's or else the browser's language. `catalog` is that of the workspace,
+    /// if the page may show its brand and its labels.
+    pub(super) fn new(
+        catalog: Option<&'p Catalog>,
+        locale: Option<&'p str>,
+        headers: &'p HeaderMap,
+    ) -> Self {
+        Self {
+            words: Words::choose(locale, headers),
+            brand: catalog.map(|catalog| &catalog.brand),
+            topics: catalog.map(|catalog| &catalog.topics),
+            locales: preferred_locales(locale, headers),
+        }
+    }
+
+    /// The name of a topic in the language of the page.
+    pub(super) fn label(&self, purpose: &str) -> String {
+        let label = self
+            .topics
+            .and_then(|topics| topics.label(purpose, self.locales.iter().copied()));
+        let label = label.or((purpose == TRACKING_PURPOSE).then_some(self.words.tracking));
+        label.map_or_else(|| title_of(purpose), str::to_owned)
+    }
+
     pub(super) fn unsubscribe(&self, scope: &LinkScope, is_done: bool, more: &str) -> Response {
         let words = self.words;
         let content = html! {
@@ -87,8 +121,7 @@ impl Page<'_> {
     pub(super) fn confirm(&self, scope: &LinkScope, is_done: bool, more: &str) -> Response {
         let words = self.words;
         let content = html! {
-            // A confirmation grants the purpose on every channel, so it names none.
-            ul { @for purpose in &scope.purposes { li { (title_of(purpose)) } } }
+            (self.scope(scope))
             @if is_done {
                 p.more { a href=(more) { (words.preferences) } }
             } @else {
@@ -119,7 +152,7 @@ impl Page<'_> {
     fn topic(&self, topic: &Topic<'_>) -> Html {
         html! {
             fieldset {
-                legend { (title_of(topic.purpose)) }
+                legend { (self.label(topic.purpose)) }
                 @for checkbox in &topic.checkboxes {
                     @let value = if checkbox.is_checked { KEEP } else { OPT_IN };
                     input type="hidden" name=(SHOWN) value=(checkbox.field);
@@ -141,7 +174,7 @@ impl Page<'_> {
         let channel = self.channel(&scope.channel);
         html! {
             ul {
-                @for purpose in &scope.purposes { li { (title_of(purpose)) " " span { (channel) } } }
+                @for purpose in &scope.purposes { li { (self.label(purpose)) " " span { (channel) } } }
                 @if scope.purposes.is_empty() { li { (self.words.all_topics) " " span { (channel) } } }
             }
         }

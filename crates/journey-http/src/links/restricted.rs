@@ -13,7 +13,6 @@ use journey_types::{Link, LinkKind};
 use super::ConsentLink;
 use super::choices::{Action, UNSUBSCRIBE_ALL};
 use super::page::Page;
-use super::words::Words;
 use crate::backend::Backend;
 use crate::error::HttpError;
 
@@ -52,10 +51,7 @@ async fn unsubscribe(
     let catalog = backend.node.catalog();
     // Where workspaces have their own documents, the shared brand may not be the sender's.
     let is_shared = catalog.by_workspace.is_empty();
-    let page = Page {
-        words: Words::choose(None, &request.headers),
-        brand: is_shared.then_some(&catalog.brand),
-    };
+    let page = Page::new(is_shared.then_some(&*catalog), None, &request.headers);
     let scope = LinkScope {
         channel: catalog.policies.resolve(&link.scope.channel).main(),
         purposes: link.scope.purposes,

@@ -14,6 +14,8 @@ pub(super) struct Words {
     pub(super) unsubscribe: &'static str,
     pub(super) unsubscribed: &'static str,
     pub(super) all_topics: &'static str,
+    /// The name of the consent to tracking.
+    pub(super) tracking: &'static str,
     pub(super) service_note: &'static str,
     pub(super) confirm_title: &'static str,
     pub(super) confirm: &'static str,
@@ -36,24 +38,37 @@ impl Words {
     /// The language of the customer's locale, or else the browser's first supported language, or
     /// else English.
     pub(super) fn choose(locale: Option<&str>, headers: &HeaderMap) -> &'static Self {
-        let accepted = headers.get(ACCEPT_LANGUAGE).and_then(|it| it.to_str().ok());
-        let mut tags = locale
+        let found = preferred_locales(locale, headers)
             .into_iter()
-            .chain(accepted.unwrap_or_default().split(','));
-        let found = tags.find_map(|tag| {
-            let language = tag
-                .trim()
-                .split(['-', '_', ';'])
-                .next()?
-                .to_ascii_lowercase();
-            let language = match language.as_str() {
-                "no" | "nn" => "nb",
-                other => other,
-            };
-            LANGUAGES.iter().find(|it| it.lang == language)
-        });
+            .find_map(|tag| {
+                let language = tag.split(['-', '_']).next()?.to_ascii_lowercase();
+                let language = match language.as_str() {
+                    "no" | "nn" => "nb",
+                    other => other,
+                };
+                LANGUAGES.iter().find(|it| it.lang == language)
+            });
         found.unwrap_or(&LANGUAGES[0])
     }
+}
+
+/// The customer's locale, and then the browser's languages from the most to the least preferred.
+pub(super) fn preferred_locales<'l>(
+    locale: Option<&'l str>,
+    headers: &'l HeaderMap,
+) -> Vec<&'l str> {
+    let accepted = headers
+        .get(ACCEPT_LANGUAGE)
+        .and_then(|value| value.to_str().ok());
+    let weighted = accepted.unwrap_or_default().split(',').filter_map(|range| {
+        let (tag, weight) = range.split_once(';').unwrap_or((range, "q=1"));
+        let weight: f32 = weight.trim().strip_prefix("q=")?.parse().ok()?;
+        (weight > 0.0).then_some((tag, weight))
+    });
+    let mut weighted: Vec<_> = weighted.collect();
+    weighted.sort_by(|(_, left), (_, right)| right.total_cmp(left));
+    let tags = weighted.into_iter().map(|(tag, _)| tag);
+    locale.into_iter().chain(tags).map(str::trim).collect()
 }
 
 #[cfg(test)]

@@ -2,8 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use axum::http::HeaderMap;
 use data_encoding::BASE64URL_NOPAD;
+use journey_content::canonical_locale;
 use journey_customer::messaging::Address;
+use journey_expression::is_zone;
 use journey_model::{FormRow, SignupForm};
 use journey_types::email::domain_of;
 use journey_types::{ClusterKey, Timestamp};
@@ -13,9 +16,14 @@ use serde_json::json;
 
 use super::Inputs;
 use crate::limits::{FORM_ADDRESS_SIZE_BYTES_MAX, FORM_VALUE_CHARS_MAX};
+use crate::links::words::preferred_locales;
 
 /// The input that names the version of the form that the page showed.
 pub(super) const REVISION: &str = "revision";
+/// The trait for the visitor's language, and the input that overrides the browser's language.
+pub(super) const LOCALE: &str = "locale";
+/// The trait for the visitor's time zone, and its input.
+pub(super) const TIMEZONE: &str = "timezone";
 
 /// A submission that waits for its confirmation.
 #[derive(Debug, PartialEq, Eq)]
@@ -24,6 +32,7 @@ pub(super) struct Signup {
     pub(super) revision: String,
     pub(super) at: Timestamp,
     pub(super) address: Address,
+    /// The values of the form's fields, and the visitor's language and time zone.
     pub(super) traits: BTreeMap<String, String>,
     pub(super) purposes: Vec<String>,
 }
@@ -63,6 +72,19 @@ impl Signup {
             traits,
             purposes,
         })
+    }
+
+    /// Adds the visitor's language and time zone where they are valid, unless a field has set them.
+    pub(super) fn with_browser(mut self, inputs: &Inputs, headers: &HeaderMap) -> Self {
+        let locales = preferred_locales(inputs.get(LOCALE).map(String::as_str), headers);
+        let locale = locales.into_iter().find_map(canonical_locale);
+        let zone = inputs.get(TIMEZONE).filter(|zone| is_zone(zone)).cloned();
+        for (name, value) in [(LOCALE, locale), (TIMEZONE, zone)] {
+            if let Some(value) = value {
+                self.traits.entry(name.to_owned()).or_insert(value);
+            }
+        }
+        self
     }
 
     /// The chosen topics.

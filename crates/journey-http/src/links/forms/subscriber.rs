@@ -3,26 +3,26 @@
 use std::sync::Arc;
 
 use journey_customer::kernel::{CustomerState, OWN_SOURCE};
-use journey_customer::messaging::SendRequest;
+use journey_customer::messaging::{ConsentReader, SendRequest};
 use journey_model::SignupForm;
 use journey_node::outgoing::SIGNUP_TOKEN_KEY;
 use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
 use journey_proto::v1::event_result::Status;
-use journey_types::{CustomerKey, IDENTIFY, MessageStatus, Timestamp};
-use serde_json::{Value, json};
+use journey_types::{CustomerKey, DEFAULT_TRAITS, MessageStatus, Timestamp};
+use serde_json::json;
 use tonic::Code;
 
+use super::confirmation;
 use super::mailbox::Mailbox;
 use super::owner::Owner;
 use super::signup::Signup;
+use super::subscription::{Event, Subscription};
+use super::view::View;
 use crate::backend::Backend;
 use crate::error::HttpError;
 use crate::message::{self, identifier};
 use crate::submit::submit;
-
-/// The name and the properties of an event.
-type Event = (&'static str, Value);
 
 /// The customer that a sign-up is about.
 pub(super) struct Subscriber<'s> {
@@ -51,14 +51,14 @@ impl<'s> Subscriber<'s> {
 
     /// Handles a submission, unless the mailbox has reached its limit. An attempt counts toward that
     /// limit from before its email is sent, so that concurrent submissions cannot exceed it.
-    pub(super) async fn submit(&self) -> Result<(), HttpError> {
+    pub(super) async fn submit(&self, view: &View<'_>) -> Result<(), HttpError> {
         let mailbox = Mailbox::of(self.backend, &self.key.workspace, &self.signup.address);
         let state = self.state().await?;
         let has_failed = |attempt| self.has_failed(&state, attempt);
         let Some(attempt) = mailbox.admit(has_failed).await? else {
             return Ok(());
         };
-        let accepted = self.request(attempt).await;
+        let accepted = self.request(view, attempt).await;
         if !matches!(accepted, Ok(true)) {
             mailbox.refund(attempt).await?;
         }
@@ -67,14 +67,13 @@ impl<'s> Subscriber<'s> {
 
     /// Sends the confirmation email. Without double opt-in, subscribes an address that is new.
     /// Returns false if the customer's state rejects the request.
-    async fn request(&self, attempt: u64) -> Result<bool, HttpError> {
+    async fn request(&self, view: &View<'_>, attempt: u64) -> Result<bool, HttpError> {
         let needs_owner = self.form.has_double_opt_in || self.owner.has_record;
         if needs_owner || identifier(self.backend, self.key.clone()).await?.is_some() {
             return self.send_confirmation(attempt).await;
         }
-        let events = self.events(&CustomerState::new(self.key.clone()), None);
-        // Concurrent sign-ups get the same event ids, so the second one overwrites nothing.
-        self.store("first", &events).await
+        self.store(view, &CustomerState::new(self.key.clone()), None)
+            .await
     }
 
     /// Whether the email of an attempt has ended without reaching the mailbox. The emails to an alias
@@ -100,7 +99,7 @@ impl<'s> Subscriber<'s> {
     }
 
     /// Subscribes the owner of the address. Returns false if the link is no longer active.
-    pub(super) async fn confirm(&self) -> Result<bool, HttpError> {
+    pub(super) async fn confirm(&self, view: &View<'_>) -> Result<bool, HttpError> {
         let (node, signup) = (&self.backend.node, self.signup);
         if self.owner.erased_at.is_some_and(|at| at > signup.at) {
             return Ok(false);
@@ -116,21 +115,21 @@ impl<'s> Subscriber<'s> {
             let is_covered = purpose.is_none_or(|it| signup.purposes.contains(it));
             is_covered && !answer.is_granted && answer.answered_at > signup.at
         });
-        let events = self.events(&state, Some(node.now()));
         let is_active = !has_other_address && !has_opted_out;
-        Ok(is_active && self.store(&signup.at.to_string(), &events).await?)
+        Ok(is_active && self.store(view, &state, Some(node.now())).await?)
     }
 
     async fn send_confirmation(&self, attempt: u64) -> Result<bool, HttpError> {
         let (node, form) = (Arc::clone(&self.backend.node), self.signup.form.clone());
         let token = self.signup.encrypt(&node.link_keys().form_key());
         let token = token.ok_or_else(|| HttpError::unavailable("INTERNAL"))?;
+        let traits = confirmation::default_traits(&node.catalog(), self.form, self.signup);
         let request = wire::SendMessageRequest {
             workspace: self.key.workspace.to_string(),
             customer_id: self.owner.recipient().customer.to_string(),
             content: self.form.confirmation.to_string(),
             idempotency_key: idempotency_key(attempt),
-            data_json: json!({ SIGNUP_TOKEN_KEY: token }).to_string(),
+            data_json: json!({ SIGNUP_TOKEN_KEY: token, DEFAULT_TRAITS: traits }).to_string(),
             to: self.signup.address.as_str().to_owned(),
             ..Default::default()
         };
@@ -150,45 +149,29 @@ impl<'s> Subscriber<'s> {
         accepted.ok_or_else(|| HttpError::unavailable("NO_CONFIRMATION"))
     }
 
-    /// The trigger is the last event, so that its journeys find the address and the consent.
-    fn events(&self, state: &CustomerState, confirmed_at: Option<Timestamp>) -> Vec<Event> {
-        let (form, signup) = (self.form, self.signup);
-        // The owner of the address has not seen the submitted values, so they replace no trait.
-        let submitted = signup.traits.iter().map(|(name, it)| (&**name, &**it));
-        let submitted = submitted.chain([(SignupForm::EMAIL, signup.address.as_str())]);
-        let missing = submitted.filter(|(name, _)| !state.profile.traits.contains_key(*name));
-        let mut events = vec![(IDENTIFY, missing.collect::<Value>())];
-        for topic in signup.topics(form) {
-            events[0].1[SignupForm::proof_trait(&topic.name)] = json!({
-                "form": signup.form,
-                "topic": topic.label,
-                "text": form.consent_text,
-                "submitted_at": signup.at.to_string(),
-                "confirmed_at": confirmed_at.map(|it| it.to_string()),
-            });
-            let mut grant = json!({ "purpose": topic.name, "granted": true, "form": signup.form });
-            events.push(("consent", grant.clone()));
-            // A grant of the whole purpose does not replace an earlier opt-out from email.
-            let mut channels = state.contact.consents.keys().flat_map(|it| &it.channel);
-            if channels.any(|it| it.as_str() == "email") {
-                grant["channel"] = json!("email");
-                events.push(("consent", grant));
-            }
-        }
-        let trigger = json!({ "form": signup.form, "topics": signup.purposes });
-        events.push((SignupForm::EVENT, trigger));
-        events
-    }
-
-    /// Returns whether no event was rejected. A repeat with the same `occasion` changes nothing.
-    async fn store(&self, occasion: &str, events: &[Event]) -> Result<bool, HttpError> {
-        let event = |(name, properties): &Event| wire::CustomerEvent {
+    /// Records the subscription. Returns whether no event was rejected.
+    async fn store(
+        &self,
+        view: &View<'_>,
+        state: &CustomerState,
+        confirmed_at: Option<Timestamp>,
+    ) -> Result<bool, HttpError> {
+        let (node, catalog) = (&self.backend.node, self.backend.node.catalog());
+        let subscription = Subscription {
+            view,
+            signup: self.signup,
+            state,
+            consent: ConsentReader::new(&catalog, node.cluster_key(), &self.key.workspace),
+            confirmed_at,
+        };
+        let events = subscription.events();
+        let event = |event: &Event| wire::CustomerEvent {
             workspace: self.key.workspace.to_string(),
             customer_id: self.key.customer.to_string(),
             source: OWN_SOURCE.to_owned(),
-            id: json!([occasion, name, properties["purpose"], properties["channel"]]).to_string(),
-            name: (*name).to_owned(),
-            properties_json: properties.to_string(),
+            id: event.id.clone(),
+            name: event.name.to_owned(),
+            properties_json: event.properties.to_string(),
             ..Default::default()
         };
         let events: Vec<_> = events.iter().map(event).collect();

@@ -1,5 +1,7 @@
 //! The validation of forms and submissions, the link, the proof of work and the mailbox limit.
 
+use axum::http::HeaderMap;
+use axum::http::header::ACCEPT_LANGUAGE;
 use journey_customer::messaging::{Address, SendClaim};
 use journey_model::{Catalog, SignupForm, Source, check};
 use journey_types::{CatalogRevision, ClusterKey, TimeSpan, Timestamp};
@@ -13,6 +15,9 @@ const KEY: ClusterKey = ClusterKey::new([7; 16]);
 const NOW: Timestamp = Timestamp::from_unix_ms(1_800_000_000_000);
 const VALID: &str = "email=Ann%40Mail.example&field.name=Ann+Lee&topic.tips=on&field.plan=gold";
 const FORM: &str = "
+policy: topics
+purposes: { news: { default: denied }, tips: { default: granted } }
+---
 content: confirm
 variants: [ { channel: email, subject: Confirm, body: '{{ confirm_url }}' } ]
 ---
@@ -150,8 +155,29 @@ fn a_confirmation_that_needs_a_trait_gets_a_warning_at_the_form() {
         let source = FORM.replace("body: '", &format!("body: '{text} "));
         let report = check(&[Source::new("form.yaml", source)], &Catalog::default());
         assert!(report.is_publishable(), "{}", report.render());
-        report.render().contains("form `news` may send no")
+        report
+            .render()
+            .contains("form `news` leaves `customer.traits.name` empty")
     };
     assert!(warns("{{ customer.traits.name }}"));
     assert!(!warns("{{ customer.traits.name | default(\"you\") }}"));
+}
+
+#[test]
+fn the_browser_gives_a_valid_language_and_time_zone() {
+    for (inputs, accepted, expected) in [
+        (
+            "timezone=Europe/Vienna",
+            "en;q=0.5, de-at",
+            &["de-AT", "Ann Lee", "Europe/Vienna"][..],
+        ),
+        ("locale=pt_br&timezone=Mars", "de", &["pt-BR", "Ann Lee"]),
+        ("locale=Buy+now", "*, fr;q=0", &["Ann Lee"]),
+    ] {
+        let headers = HeaderMap::from_iter([(ACCEPT_LANGUAGE, accepted.parse().unwrap())]);
+        let inputs = read_inputs(format!("{VALID}&{inputs}").as_bytes());
+        let signup = Signup::read(&form(), &inputs, NOW).unwrap();
+        let traits = signup.with_browser(&inputs, &headers).traits;
+        assert_eq!(Vec::from_iter(traits.into_values()), expected);
+    }
 }

@@ -3,16 +3,17 @@
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::Response;
 use data_encoding::BASE64;
-use journey_model::{Catalog, SignupForm};
+use journey_model::{Catalog, FormRow, SignupForm};
 use maud::{Html, html};
 use ring::digest::{SHA256, digest};
 
 use super::Inputs;
 use super::proof_of_work::{CHALLENGE, NONCE, SCRIPT};
-use super::signup::{REVISION, Signup, field_input, topic_input};
+use super::signup::{REVISION, Signup, TIMEZONE, field_input, topic_input};
 use crate::limits::{FORM_ADDRESS_SIZE_BYTES_MAX, FORM_PROOF_BITS, FORM_VALUE_CHARS_MAX};
 use crate::links::page::Page;
-use crate::links::words::Words;
+
+const ZONE_SCRIPT: &str = include_str!("zone.js");
 
 /// The pages of one version of a form.
 pub(super) struct View<'v> {
@@ -21,11 +22,18 @@ pub(super) struct View<'v> {
 }
 
 impl<'v> View<'v> {
-    pub(super) fn new(catalog: &'v Catalog, form: &'v SignupForm, headers: &HeaderMap) -> Self {
-        let brand = Some(&catalog.within(&form.workspace).brand);
-        let words = Words::choose(None, headers);
-        let page = Page { words, brand };
+    pub(super) fn new(catalog: &'v Catalog, form: &'v SignupForm, headers: &'v HeaderMap) -> Self {
+        let page = Page::new(Some(catalog.within(&form.workspace)), None, headers);
         Self { form, page }
+    }
+
+    /// The form's own label for a topic, or else the topic's label in the visitor's language.
+    pub(super) fn label(&self, topic: &FormRow) -> String {
+        if topic.label.is_empty() {
+            self.page.label(&topic.name)
+        } else {
+            topic.label.clone()
+        }
     }
 
     /// The form, which any site can show in a frame. After an error, it keeps the visitor's input.
@@ -51,11 +59,13 @@ impl<'v> View<'v> {
                 @if form.topics.len() > 1 {
                     @for topic in &form.topics { @let name = topic_input(topic); label.topic {
                         input type="checkbox" name=(name) checked[inputs.contains_key(&name)];
-                        (topic.label)
+                        (self.label(topic))
                     } }
                 }
                 p.statement { (form.consent_text) }
                 button.primary { (form.button) }
+                input type="hidden" name=(TIMEZONE);
+                script type="module" { (Html::from_already_escaped_const(ZONE_SCRIPT)) }
                 @if form.has_proof_of_work {
                     input type="hidden" name=(CHALLENGE) value=(challenge);
                     input type="hidden" name=(NONCE);
@@ -64,8 +74,9 @@ impl<'v> View<'v> {
                 }
             }
         };
-        let hash = BASE64.encode(digest(&SHA256, SCRIPT.as_bytes()).as_ref());
-        let policy = format!("script-src 'sha256-{hash}'");
+        let hash = |script: &str| BASE64.encode(digest(&SHA256, script.as_bytes()).as_ref());
+        let [proof, zone] = [SCRIPT, ZONE_SCRIPT].map(hash);
+        let policy = format!("script-src 'sha256-{proof}' 'sha256-{zone}'");
         let mut response = self.page.with_policy(&form.title, &content, &policy);
         *response.status_mut() = status;
         response
@@ -81,7 +92,7 @@ impl<'v> View<'v> {
     pub(super) fn confirmation(&self, signup: &Signup, is_done: bool) -> Response {
         let (form, words) = (self.form, self.page.words);
         let content = html! {
-            ul { @for topic in signup.topics(form) { li { (topic.label) } } }
+            ul { @for topic in signup.topics(form) { li { (self.label(topic)) } } }
             p.statement { (form.consent_text) }
             @if !is_done { form method="post" { button.primary { (words.confirm) } } }
         };
