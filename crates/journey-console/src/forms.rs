@@ -1,5 +1,7 @@
 //! Sign-up forms: their list, and each form's editor with its link and embed code.
 
+pub(crate) mod new_topics;
+
 use axum::Router;
 use journey_client::doctor::{Facts, Status, Step, evaluate};
 use journey_edit::{Value, id_from_title};
@@ -124,7 +126,7 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
         }
         (documents::editor(&edited, &app, &visit)?)
         datalist id=(TOPIC_LIST) {
-            @for topic in catalog.within(&workspace).policies.purposes.keys() { option value=(topic) {} }
+            @for (id, label) in catalog.within(&workspace).topics.sendable() { option value=(id) { (label) } }
         }
     };
     Ok(Page::new(Section::Forms, text("title"), main))

@@ -16,6 +16,7 @@ mod settings;
 pub(crate) mod signup_form;
 mod steps;
 mod times;
+pub(crate) mod topics;
 mod trigger;
 mod values;
 

@@ -48,8 +48,7 @@ async fn a_confirmed_sign_up_starts_a_welcome_journey() -> anyhow::Result<()> {
 
     let editor = ["Customers", "Sign-up forms", "Tea <news>", "Add topic"];
     click(&tab, &editor, "Topic 2").await?;
-    tab.within("Topic 2").fill("Label", "Recipes").await?;
-    tab.within("Topic 2").fill("Topic name", "recipes").await?;
+    tab.within("Topic 2").fill("Topic name", "Recipes").await?;
     tab.fill("Consent text", "Send me <b>tea</b> news.").await?;
     click(&tab, &["Review and publish", "Publish"], "Embed code").await?;
     check(&tab).await?;
@@ -63,6 +62,9 @@ async fn a_confirmed_sign_up_starts_a_welcome_journey() -> anyhow::Result<()> {
     tab.fill("Email", "Bo@mail.example").await?;
     tab.fill("First name", "Bo").await?;
     click(&tab, &["Subscribe"], "Please check your entries").await?;
+    tab.wait_for_text("Recipes").await?;
+    tab.wait_for("document.forms[0].elements.timezone.value != ''")
+        .await?;
     click(&tab, &["News and offers", "Subscribe"], "open the link").await?;
     let mail = wait_until("the confirmation", async || server.received().pop()).await?;
     let text = mail.content.replace("=\n", "");

@@ -6,8 +6,9 @@ use std::time::Duration;
 use axum::extract::State;
 use journey_client::ClientError;
 use journey_client::wire::{CountAudienceRequest, CountAudienceResponse};
-use journey_edit::broadcast::{Audience, Broadcast, DEFAULT_PURPOSE};
+use journey_edit::broadcast::{Audience, Broadcast};
 use journey_model::SERVICE_PURPOSE;
+use journey_types::WorkspaceId;
 use maud::{Html, html};
 
 use super::create::{NAME_HINT, title_of};
@@ -35,10 +36,9 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     let names = Names::load(&app).await;
     let chosen = &broadcast.audience.segments;
     let segments: BTreeSet<&String> = suggestions.segments.iter().chain(chosen).collect();
-    let known = suggestions.purposes.iter().map(String::as_str);
-    let purposes: BTreeSet<&str> = known.chain([DEFAULT_PURPOSE]).collect();
-    let purposes = purposes.into_iter().filter(|it| *it != SERVICE_PURPOSE);
-    let mut purposes: Vec<(&str, &str)> = purposes.map(|it| (it, it)).collect();
+    let catalog = app.published.compiled(&app.client).await?.catalog;
+    let workspace = WorkspaceId::new(&broadcast.workspace).ok();
+    let mut purposes = Vec::from_iter(catalog.around(workspace.as_ref()).topics.sendable());
     purposes.push((SERVICE_PURPOSE, "service (never for marketing)"));
     let expression = &broadcast.audience.condition;
     let fields = html! {

@@ -5,7 +5,7 @@ use journey_client::broadcast::get;
 use journey_client::wire::{GetCallerRequest, GetDocumentRequest};
 use journey_edit::broadcast::{Broadcast, DEFAULT_PURPOSE, id_of, unused_id};
 use journey_edit::{Value, document};
-use journey_model::{Policies, SERVICE_PURPOSE};
+use journey_model::Catalog;
 use journey_types::WorkspaceId;
 use maud::html;
 
@@ -52,7 +52,7 @@ pub(super) async fn create(app: App, sent: Sent) -> Result<Done, Fault> {
     let workspace = workspace.map_err(|error| Fault::unusable(error.to_string()))?;
     let catalog = app.published.compiled(&app.client).await?.catalog;
     let broadcast = Broadcast {
-        purpose: first_purpose(&catalog.within(&workspace).policies).to_owned(),
+        purpose: first_purpose(catalog.within(&workspace)).to_owned(),
         ..Broadcast::new("", title_of(&sent)?, workspace.as_str())
     };
     start(&app, broadcast, &blank_content("")).await
@@ -108,11 +108,19 @@ async fn start(app: &App, mut broadcast: Broadcast, message: &Value) -> Result<D
 }
 
 /// The purpose that is selected at first. It is never `service`, which ignores unsubscribes.
-fn first_purpose(policies: &Policies) -> &str {
-    let tracking = policies.tracking.as_ref().map(|it| &it.consent);
-    let declared = policies.purposes.keys().filter(|it| Some(*it) != tracking);
-    let usual = declared.clone().filter(|it| *it == DEFAULT_PURPOSE);
-    let mut candidates = policies.default_purpose.iter().chain(usual).chain(declared);
-    let found = candidates.find(|it| *it != SERVICE_PURPOSE);
-    found.map_or(DEFAULT_PURPOSE, String::as_str)
+fn first_purpose(catalog: &Catalog) -> &str {
+    let tracking = catalog
+        .policies
+        .tracking
+        .as_ref()
+        .map(|it| it.consent.as_str());
+    let named = catalog.topics.iter().map(|(id, _)| id);
+    let usual = named.clone().filter(|id| *id == DEFAULT_PURPOSE);
+    let others = named.filter(|id| Some(*id) != tracking);
+    let default = catalog.policies.default_purpose.as_deref();
+    let mut candidates = default.into_iter().chain(usual).chain(others);
+    let sendable = catalog.topics.sendable();
+    candidates
+        .find(|id| sendable.contains_key(id))
+        .unwrap_or(DEFAULT_PURPOSE)
 }

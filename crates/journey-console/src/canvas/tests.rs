@@ -99,7 +99,7 @@ fn a_test_that_names_a_deleted_step_can_be_removed() {
 }
 
 #[test]
-fn an_undeclared_purpose_is_a_warning_except_for_marketing() {
+fn an_undeclared_purpose_is_an_error_except_for_marketing() {
     let list = |purpose: &str| {
         let text = format!(
             "journey: j\nentry: [ {{ event: e }} ]\npolicy: {{ purpose: {purpose} }}\nsteps: {{ a: {{ delay: 1d }} }}\n\

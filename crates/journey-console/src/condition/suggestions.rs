@@ -29,8 +29,10 @@ pub(crate) struct Suggestions {
     pub(crate) segments: Vec<String>,
     pub(crate) contents: Vec<String>,
     pub(crate) journeys: Vec<String>,
-    /// The declared purposes, and `service`.
+    /// The purposes that customers consent to, including `service` and `tracking`.
     pub(crate) purposes: Vec<String>,
+    /// The label of each topic that messages can be sent for, by id.
+    pub(crate) topics: BTreeMap<String, String>,
     /// The channels of policies and messages.
     pub(crate) channels: Vec<String>,
     pub(crate) traits: Vec<wire::Field>,
@@ -97,14 +99,18 @@ pub(crate) async fn suggestions(app: &App) -> Suggestions {
 
 fn of_documents(catalog: &Catalog) -> Suggestions {
     let mut purposes = BTreeSet::from([SERVICE_PURPOSE.to_owned()]);
-    let mut channels = BTreeSet::new();
+    let (mut channels, mut topics) = (BTreeSet::new(), BTreeMap::new());
     for catalog in catalog
         .by_workspace
         .values()
         .map(AsRef::as_ref)
         .chain([catalog])
     {
-        purposes.extend(catalog.policies.purposes.keys().cloned());
+        purposes.extend(catalog.topics.iter().map(|(id, _)| id.to_owned()));
+        for (id, label) in catalog.topics.sendable() {
+            purposes.insert(id.to_owned());
+            topics.insert(id.to_owned(), label.to_owned());
+        }
         channels.extend(catalog.policies.channels.keys().map(ToString::to_string));
     }
     let variants = catalog.contents.values().flat_map(|it| it.variants.keys());
@@ -123,6 +129,7 @@ fn of_documents(catalog: &Catalog) -> Suggestions {
         contents: catalog.contents.keys().map(ToString::to_string).collect(),
         journeys: catalog.journeys.keys().map(ToString::to_string).collect(),
         purposes: purposes.into_iter().collect(),
+        topics,
         channels: channels.into_iter().collect(),
         ..Suggestions::default()
     }

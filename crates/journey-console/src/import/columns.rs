@@ -17,8 +17,6 @@ use crate::page::Page;
 use crate::ui::{field, select};
 use crate::visit::Visit;
 
-/// Offered if no policy declares a purpose.
-const USUAL_PURPOSE: &str = "marketing";
 /// Offered before any document names them.
 const USUAL_CHANNELS: [&str; 2] = ["email", "sms"];
 const SUPPRESSION_REASONS: [(SuppressionReason, &str); 4] = [
@@ -74,9 +72,6 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
 fn answers(known: Suggestions) -> Vec<ImportRole> {
     let (mut purposes, mut channels) = (known.purposes, known.channels);
     purposes.retain(|it| it != SERVICE_PURPOSE);
-    if purposes.is_empty() {
-        purposes.push(USUAL_PURPOSE.to_owned());
-    }
     channels.extend(USUAL_CHANNELS.map(str::to_owned));
     channels.sort_unstable();
     channels.dedup();

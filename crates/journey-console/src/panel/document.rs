@@ -1,6 +1,7 @@
 //! The forms that edit one brand, policy or sign-up form.
 
 use journey_edit::Document;
+use journey_model::Catalog;
 use maud::{Html, html};
 
 use super::form::{Form, Surroundings};
@@ -16,6 +17,8 @@ pub(crate) struct DocumentForm<'d> {
     pub(crate) id: &'d str,
     /// The public URL in the node's configuration.
     pub(crate) configured_url: Option<&'d str>,
+    /// The published documents of the document's workspace.
+    pub(crate) published: &'d Catalog,
     pub(crate) has_safe_defaults: bool,
 }
 
@@ -64,7 +67,7 @@ impl DocumentForm<'_> {
             match self.kind {
                 "brand" => brand::controls(form, self.configured_url),
                 "form" => signup_form::controls(form),
-                _ => policy::controls(form, self.has_safe_defaults),
+                _ => policy::controls(form, self.published, self.has_safe_defaults),
             }
         })
     }

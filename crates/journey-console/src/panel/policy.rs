@@ -2,25 +2,28 @@
 
 use journey_edit::broadcast::DEFAULT_PURPOSE;
 use journey_edit::{Value, id_from_title};
-use journey_model::SERVICE_PURPOSE;
+use journey_model::{Catalog, SERVICE_PURPOSE, TRACKING_PURPOSE};
 
 use super::controls::{Field, field};
 use super::form::Form;
 use super::rows::{NAME, Rows, VALUE};
 use super::times::CUSTOMER_ZONE;
+use super::topics;
 
 const OFF: &str = "off";
 
-pub(super) fn controls(form: &mut Form<'_>, has_safe_defaults: bool) {
+pub(super) fn controls(form: &mut Form<'_>, published: &Catalog, has_safe_defaults: bool) {
     let hint = "Customers subscribe to each topic separately. Messages with the topic “service”, \
                 such as receipts, need no subscription.";
-    form.section("Subscription topics", hint, topics);
+    form.section("Subscription topics", hint, |form| {
+        topics::controls(form, published)
+    });
     let hint = "Counts opens and clicks in emails. Needs the public URL under Sender and brand.";
-    form.section("Tracking", hint, tracking);
+    form.section("Tracking", hint, |form| tracking(form, published));
     let hint = "Limits how many messages each customer gets.";
-    form.section("Frequency caps", hint, caps);
+    form.section("Frequency caps", hint, |form| caps(form, published));
     let hint = "Holds messages back at night.";
-    form.section("Quiet hours", hint, quiet_hours);
+    form.section("Quiet hours", hint, |form| quiet_hours(form, published));
     let hint = "Stops email to addresses that harm your reputation as a sender.";
     form.section("Suppression", hint, |form| {
         form.nested("channels", |channels| {
@@ -37,39 +40,8 @@ fn list(words: &[&str]) -> Value {
     Value::List(words.iter().copied().map(Value::from).collect())
 }
 
-fn topics(form: &mut Form<'_>) {
-    const DEFAULTS: [(&str, &str); 2] = [
-        ("denied", "Only customers who opt in"),
-        ("granted", "Everyone who has not opted out"),
-    ];
-    let topic = Value::map([("default", "denied".into())]);
-    let rows = Rows {
-        key: "purposes",
-        noun: "Topic",
-        is_required: false,
-        new: Value::map([(NAME, "newsletter".into()), (VALUE, topic)]),
-    };
-    let declared = form.value.get("purposes").cloned().unwrap_or_default();
-    form.entries(&rows, |row| {
-        row.row(|row| {
-            row.text(field(NAME, "Topic name").required());
-            row.nested(VALUE, |topic| {
-                topic.choice(field("default", "Applies to").required(), &DEFAULTS);
-            });
-        });
-    });
-    let mut options = vec![("", "Not set")];
-    options.extend(declared.entries().iter().map(|it| (&*it.0, &*it.0)));
-    let hint = "For journeys that name no topic. Without it, they also reach customers who have \
-                unsubscribed.";
-    form.choice(
-        field("default_purpose", "Default topic").hint(hint),
-        &options,
-    );
-}
-
 /// One control turns tracking on, and sets the default of the purpose that it needs consent for.
-fn tracking(form: &mut Form<'_>) {
+fn tracking(form: &mut Form<'_>, published: &Catalog) {
     const MODES: [(&str, &str); 3] = [
         (OFF, "Off"),
         ("denied", "For customers who opt in"),
@@ -78,13 +50,14 @@ fn tracking(form: &mut Form<'_>) {
     // The rows of the topics may have changed the purpose since the form was shown.
     let policy = &form.surroundings.journey.value;
     let consent = policy.get("tracking").and_then(|it| it.get("consent"));
-    let purpose = consent.and_then(Value::as_text).unwrap_or("tracking");
+    let purpose = consent.and_then(Value::as_text).unwrap_or(TRACKING_PURPOSE);
     let default = (policy.get("purposes")).and_then(|it| it.get(purpose)?.get("default"));
     let is_on = policy.get("tracking").is_some();
-    let shown = if is_on {
-        default.and_then(Value::as_text).unwrap_or("On")
-    } else {
-        OFF
+    let shown = match default.and_then(Value::as_text) {
+        _ if !is_on => OFF,
+        Some(default) => default,
+        None if published.policies.grants_by_default(purpose) => "granted",
+        None => "denied",
     };
     let label = field("tracking_mode", "Track opens and clicks");
     let chosen = form.select(label.switch(), &MODES, shown);
@@ -132,7 +105,7 @@ fn tracking_settings(form: &mut Form<'_>) {
     });
 }
 
-fn caps(form: &mut Form<'_>) {
+fn caps(form: &mut Form<'_>, published: &Catalog) {
     const PERIODS: [(&str, &str); 6] = [
         ("1d", "24 hours"),
         ("7d", "7 days"),
@@ -161,8 +134,8 @@ fn caps(form: &mut Form<'_>) {
                 cap.choice(field("per", "Per").required(), &PERIODS);
                 action(cap, field("then", "Over the cap"));
             });
-            let hint = "Separated by commas. Leave empty to count all messages, also receipts.";
-            cap.words(field("purposes", "Topics").hint(hint));
+            let legend = "Topics (select none to count all messages)";
+            topics::checkboxes(cap, published, "purposes", legend);
         });
     });
 }
@@ -177,7 +150,7 @@ fn action(form: &mut Form<'_>, label: Field<'_>) {
     }
 }
 
-fn quiet_hours(form: &mut Form<'_>) {
+fn quiet_hours(form: &mut Form<'_>, published: &Catalog) {
     let is_on = form.value.get("quiet_hours").is_some();
     let change = form.checkbox(field("is_quiet", "Use quiet hours").switch(), is_on);
     if is_on {
@@ -188,7 +161,7 @@ fn quiet_hours(form: &mut Form<'_>) {
                 action(hours, field("then", "During quiet hours"));
             });
             hours.zone(field("zone", "Time zone"), &[CUSTOMER_ZONE]);
-            hours.words(field("except", "Exempt topics").hint("Separated by commas."));
+            topics::checkboxes(hours, published, "except", "Exempt topics");
         });
     }
     if let Some(is_on) = change {

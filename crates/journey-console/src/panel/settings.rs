@@ -1,6 +1,7 @@
 //! The controls for the settings of a journey, its goals and its exit rules.
 
 use journey_edit::{Value, id_from_title};
+use journey_model::SERVICE_PURPOSE;
 
 use super::controls::{field, number};
 use super::form::Form;
@@ -43,16 +44,10 @@ pub(super) fn controls(form: &mut Form<'_>) {
 }
 
 fn policy(form: &mut Form<'_>) {
-    let mut purposes = vec![
-        ("", "Default"),
-        ("marketing", "marketing"),
-        ("service", "service"),
-    ];
-    for purpose in &form.surroundings.suggestions.purposes {
-        if purposes.iter().all(|(known, _)| *known != purpose.as_str()) {
-            purposes.push((purpose, purpose));
-        }
-    }
+    let topics = form.surroundings.suggestions.topics.iter();
+    let mut purposes = vec![("", "Default")];
+    purposes.extend(topics.map(|(id, label)| (id.as_str(), label.as_str())));
+    purposes.push((SERVICE_PURPOSE, SERVICE_PURPOSE));
     let hint = "Decides which consent and frequency caps apply to the messages.";
     form.choice(field("purpose", "Purpose").hint(hint), &purposes);
     form.row(|form| {

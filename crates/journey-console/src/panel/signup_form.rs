@@ -31,12 +31,13 @@ pub(super) fn controls(form: &mut Form<'_>) {
             row.toggle(field("required", "Required"), Value::Bool(true));
         });
     });
-    let hint = "With more than one topic, subscribers choose with checkboxes.";
+    let hint = "With more than one topic, subscribers choose with checkboxes. A new topic is added \
+                to Rules when you publish.";
     form.section("Topics", hint, |form| {
         form.list(&rows("topics", "Topic", "purpose"), |row| {
             row.row(|row| {
-                row.text(field("label", "Label").required());
                 row.text(field("purpose", "Topic name").list(TOPIC_LIST).required());
+                row.text(field("label", "Label").hint("Optional. Replaces the name on this form."));
             });
         });
     });
@@ -54,6 +55,6 @@ fn rows<'r>(key: &'r str, noun: &'r str, name: &str) -> Rows<'r> {
         key,
         noun,
         is_required: key == "topics",
-        new: Value::map([(name, "".into()), ("label", "".into())]),
+        new: Value::map([(name, "".into())]),
     }
 }

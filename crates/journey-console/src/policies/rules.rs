@@ -125,7 +125,11 @@ fn rules(policies: &Policies) -> Html {
             } }
             @if !policies.purposes.is_empty() { div {
                 h3 { "Purposes" }
-                ul { @for (name, rule) in &policies.purposes { li { b { (name) } ": " (purpose_in_words(rule)) } } }
+                ul { @for (name, rule) in &policies.purposes { li {
+                    b { (name) }
+                    @if let Some(label) = &rule.label { " (" (label.text(None)) ")" }
+                    ": " (purpose_in_words(rule))
+                } } }
             } }
             @if !policies.channels.is_empty() { div {
                 h3 { "Channels" }

@@ -23,8 +23,6 @@ pub(super) struct Assessment {
     /// The text that `diagnostics` refer to.
     pub(super) checked_text: String,
     pub(super) diagnostics: Vec<wire::Diagnostic>,
-    /// Whether a journey has the purpose `marketing` with its default, which is an opt-in.
-    pub(super) needs_opt_in: bool,
     /// Why the cluster does not accept the draft now, for example during a canary.
     pub(super) blocker: Option<Html>,
     /// The verdicts, or why the tests did not run.
@@ -54,7 +52,6 @@ impl Assessment {
             },
             documents,
             diagnostics: Vec::new(),
-            needs_opt_in: false,
             blocker: None,
             tests: Ok(Vec::new()),
             plan: None,
@@ -83,7 +80,7 @@ impl Assessment {
         let checked = client.check_journeys(wire::CheckJourneysRequest { files });
         let checked = checked.await?;
         self.diagnostics = checked.diagnostics;
-        self.needs_opt_in = advice::reword(&self.checked_text, &mut self.diagnostics);
+        advice::reword(&self.checked_text, &mut self.diagnostics);
         if self.n_errors() > 0 {
             return Ok(());
         }

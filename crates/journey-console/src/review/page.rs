@@ -1,10 +1,12 @@
 //! The review page: the findings on one side, and the form that publishes on the other.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use journey_client::Client;
 use journey_client::wire::diagnostic::Severity;
 use journey_edit::{Location, Value};
+use journey_model::{Catalog, DocumentKind};
 use maud::{Html, html};
 
 use super::assessment::Assessment;
@@ -40,8 +42,13 @@ pub(super) async fn show(state: Arc<WriteState>, app: App, visit: Visit) -> Resu
     let suggestions = condition::suggestions(&app).await;
     let warnings = condition::warnings(&app, &assessment.checked_text, &suggestions).await;
     let tracking = condition::tracking::note(&app, &assessment.checked_text).await?;
+    let catalog = app
+        .published
+        .with_draft(&app.client, &app.memory, &assessment.checked_text);
+    let opt_in_topics = opt_in_topics(&catalog.await?.catalog, &assessment);
     let review = Review {
         warnings: &warnings,
+        opt_in_topics: &opt_in_topics,
         draft: &draft,
         assessment: &assessment,
         subjects: &subjects,
@@ -83,6 +90,31 @@ pub(super) async fn show(state: Arc<WriteState>, app: App, visit: Visit) -> Resu
     Ok(Page::new(Section::Drafts, title, main))
 }
 
+/// The labels of the topics that the draft's journeys send messages for, and that need an opt-in.
+fn opt_in_topics(catalog: &Catalog, assessment: &Assessment) -> BTreeSet<String> {
+    let documents = assessment
+        .documents
+        .iter()
+        .map(|compared| &compared.document);
+    let topics = documents
+        .filter(|document| document.kind == "journey")
+        .filter_map(|journey| {
+            let catalog = catalog.around(catalog.owners.of(DocumentKind::Journey, &journey.id));
+            let plan = catalog.newest_plan(&journey.id.parse().ok()?)?;
+            let purpose = plan.policy.purpose.as_str();
+            let needs_opt_in =
+                plan.sends_messages() && !catalog.policies.grants_by_default(purpose);
+            needs_opt_in.then(|| {
+                catalog
+                    .topics
+                    .label(purpose, None)
+                    .unwrap_or(purpose)
+                    .to_owned()
+            })
+        });
+    topics.collect()
+}
+
 async fn subjects(client: &Client, assessment: &Assessment) -> Subjects {
     let documents = assessment.documents.iter().map(|it| it.document.clone());
     let mut subjects = Subjects::of(&documents.collect::<Vec<_>>());
@@ -99,6 +131,7 @@ async fn subjects(client: &Client, assessment: &Assessment) -> Subjects {
 
 #[derive(Clone, Copy)]
 struct Review<'r> {
+    opt_in_topics: &'r BTreeSet<String>,
     draft: &'r OpenDraft,
     assessment: &'r Assessment,
     warnings: &'r [Warning],
@@ -268,8 +301,8 @@ impl Review<'_> {
                 @else if n_tests > 0 { span.tag.good { (counted(n_tests as u64, "test")) " passed" } }
                 @else { span.tag { "No tests" } }
             }
-            @if assessment.needs_opt_in {
-                p.hint { "Only customers who have opted in to marketing get these messages." }
+            @for topic in self.opt_in_topics {
+                p.hint { "Only customers who have opted in to " (topic) " get these messages." }
             }
             (customers.choices())
             button.no-script { "Update preview" }

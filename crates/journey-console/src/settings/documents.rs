@@ -3,17 +3,22 @@
 //! A tab shows the document's draft, or else its published version, or else a new document. The
 //! first change creates the draft.
 
+use std::sync::Arc;
+
 use axum::Router;
 use journey_client::wire::diagnostic::Severity;
 use journey_client::{Pages, wire};
 use journey_edit::broadcast::DEFAULT_PURPOSE;
 use journey_edit::{Value, id_from_title};
+use journey_model::Catalog;
+use journey_types::WorkspaceId;
 use maud::{Html, html};
 
 use crate::address::{path, with_query};
 use crate::app::App;
 use crate::drafts::{self, Editor, OpenDraft, published};
 use crate::fault::Fault;
+use crate::forms::new_topics;
 use crate::limits::LISTED_AT_ONCE;
 use crate::links::{RULES, SENDER, form_address};
 use crate::live::{Done, change, view};
@@ -62,6 +67,7 @@ pub(crate) struct Edited {
     base: Option<wire::DraftBase>,
     /// The documents that the user can choose from, without their sources.
     choices: Vec<wire::Document>,
+    catalog: Arc<Catalog>,
 }
 
 impl Edited {
@@ -108,6 +114,7 @@ impl Edited {
             draft,
             base,
             choices,
+            catalog: app.published.compiled(client).await?.catalog,
         })
     }
 
@@ -121,6 +128,10 @@ impl Edited {
 
     fn form<'e>(&'e self, app: &'e App) -> DocumentForm<'e> {
         let document = journey_edit::document(&self.text, self.kind, &self.id).ok();
+        let workspace = document
+            .as_ref()
+            .and_then(|it| it.value.get("workspace")?.as_text());
+        let workspace = workspace.and_then(|name| WorkspaceId::new(name).ok());
         let own =
             document.and_then(|it| Some(*it.value.get("safe_defaults")? == Value::Bool(true)));
         DocumentForm {
@@ -128,19 +139,26 @@ impl Edited {
             kind: self.kind,
             id: &self.id,
             configured_url: app.public_url.as_deref(),
+            published: self.catalog.around(workspace.as_ref()),
             has_safe_defaults: own.unwrap_or(true),
         }
     }
 
-    /// Saves a text in the draft, and returns the draft's id.
-    async fn store(&self, app: &App, text: String) -> Result<String, Fault> {
+    /// Saves a text in the draft, and returns the draft's id. `added` is a published document that
+    /// the text now includes.
+    async fn store(
+        &self,
+        app: &App,
+        text: String,
+        added: Option<wire::DraftBase>,
+    ) -> Result<String, Fault> {
         if let Some(draft) = &self.draft {
             if text != draft.text {
                 let request = wire::SaveDraftRequest {
                     id: draft.id.clone(),
                     revision: draft.revision,
                     text,
-                    bases: Vec::new(),
+                    bases: Vec::from_iter(added),
                 };
                 app.client.save_draft(request).await?;
             }
@@ -148,7 +166,7 @@ impl Edited {
         }
         let request = wire::CreateDraftRequest {
             text,
-            bases: Vec::from_iter(self.base.clone()),
+            bases: self.base.iter().cloned().chain(added).collect(),
             request_id: String::new(),
         };
         let response = app.client.create_draft(request).await?;
@@ -179,7 +197,7 @@ fn choices(mut listed: Vec<wire::Document>, workspaces: &[String]) -> Vec<wire::
     listed
 }
 
-/// The first policy declares the topic that the console offers without a policy, so that it stays.
+/// The first policy declares the built-in topic, so that it has a row.
 fn new_text(kind: &str, new: &wire::Document, is_first: bool) -> Result<String, Fault> {
     let mut value = Value::map([(kind, new.id.as_str().into())]);
     if !new.workspace.is_empty() {
@@ -252,14 +270,17 @@ pub(crate) async fn save(tab: Tab, app: App, sent: Sent) -> Result<Done, Fault> 
         let text = "These settings were changed elsewhere, so your change was not made.";
         return Err(Fault::conflict(text).with_link("Load the latest version", edited.address));
     }
-    let text = edited.form(&app).apply(&sent)?;
+    let (mut text, mut added) = (edited.form(&app).apply(&sent)?, None);
     if edited.draft.is_none() && text == edited.text {
         return Ok(Done::well(edited.address, "You have not changed anything."));
     }
     if sent.field("then") == "review" {
+        if tab.kind == "form" {
+            (text, added) = new_topics::declare(&app, &text, &edited.id).await?;
+        }
         reject_errors(&app, &text).await?;
     }
-    let draft = edited.store(&app, text).await?;
+    let draft = edited.store(&app, text, added).await?;
     Ok(match sent.field("then") {
         "review" => Done::quiet(drafts::address(&draft, Editor::Review)),
         "stay" => Done::well(edited.address, "The draft was saved."),

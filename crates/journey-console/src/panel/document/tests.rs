@@ -1,11 +1,15 @@
 //! Submits the Settings forms as a browser would, and compares the YAML.
 
+use std::sync::LazyLock;
+
 use journey_model::{Catalog, Source, check};
 
 use super::*;
 use crate::panel::tests::submitted;
 
 const HOUSE: &str = include_str!("../../../../../cluster/journeys/house.yaml");
+
+static NEW_CLUSTER: LazyLock<Catalog> = LazyLock::new(Catalog::default);
 
 /// The name and the new value of each changed control.
 type Changes<'c> = &'c [(&'c str, &'c str)];
@@ -16,6 +20,7 @@ fn form<'d>(text: &'d str, kind: &'d str, id: &'d str) -> DocumentForm<'d> {
         kind,
         id,
         configured_url: None,
+        published: &NEW_CLUSTER,
         has_safe_defaults: true,
     }
 }
@@ -66,7 +71,14 @@ fn each_control_writes_a_valid_rule() {
     let cases: [(&str, Changes<'_>, &str); 9] = [
         ("", &[on, domains], TRACKED),
         (TRACKED, &[("tracking_mode", "denied")], &opt_in),
-        (TRACKED, &[("purposes.0.value.default", "denied")], &opt_in),
+        (
+            "caps: { a: { max: 1, per: 2d, purposes: [Marketing] } }",
+            &[
+                ("caps.0.value.purposes.marketing", "on"),
+                ("caps.0.value.purposes.Marketing", ""),
+            ],
+            "caps: { a: { max: 1, per: 2d, purposes: [marketing] } }",
+        ),
         (
             "",
             &[("action", "add f.caps"), ("caps.0.name", "Weekly news")],
@@ -104,6 +116,30 @@ fn each_control_writes_a_valid_rule() {
     for (start, changes, expected) in cases {
         assert_eq!(policy_after(start, changes), policy_after(expected, &[]));
     }
+}
+
+#[test]
+fn only_the_first_name_of_a_topic_sets_its_id() {
+    let changes = [
+        ("action", "add f.purposes"),
+        ("purposes.0.value.label", "Newsleter"),
+        ("purposes.0.value.label", "Newsletter"),
+        ("purposes.0.value.is_translated", "on"),
+        ("action", "add f.purposes.0.value.label"),
+        ("purposes.0.value.label.1.value", "Rundbrief"),
+    ];
+    let expected =
+        "purposes: { newsleter: { default: denied, label: { en: Newsletter, de: Rundbrief } } }";
+    assert_eq!(policy_after("", &changes), policy_after(expected, &[]));
+}
+
+#[test]
+fn the_rows_of_the_topics_cannot_remove_the_consent_to_tracking() {
+    const TRACKING: &str = "tracking: { consent: tracking, clicks: false }\n\
+                            purposes: { tracking: { default: granted }";
+    let start = format!("{TRACKING}, news: {{ default: denied }} }}");
+    let removed = policy_after(&start, &[("action", "remove f.purposes.0"); 2]);
+    assert_eq!(removed, policy_after(&format!("{TRACKING} }}"), &[]));
 }
 
 #[test]
