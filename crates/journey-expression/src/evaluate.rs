@@ -5,6 +5,7 @@ mod changes;
 mod compare;
 mod each;
 mod functions;
+mod lists;
 mod numbers;
 mod places;
 mod times;

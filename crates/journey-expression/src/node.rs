@@ -223,6 +223,10 @@ pub(crate) enum Function {
     LowerAscii,
     UpperAscii,
     Trim,
+    Split,
+    Sum,
+    Sort,
+    Slice,
     Int,
     Double,
     Text,
@@ -379,7 +383,14 @@ impl Node {
                 None => each.range.is_given(),
             },
             Self::Call {
-                function: Function::OptionalOf | Function::Value | Function::Or | Function::OrValue,
+                function:
+                    Function::OptionalOf
+                    | Function::Value
+                    | Function::Or
+                    | Function::OrValue
+                    | Function::Split
+                    | Function::Sort
+                    | Function::Slice,
                 arguments,
             } => arguments.iter().any(Self::is_given),
             Self::Literal(_)

@@ -17,6 +17,19 @@ const UNIX_MS_MIN: u64 = 100_000_000_000;
 /// As seconds, it is in March 1973.
 const UNIX_SECONDS_MIN: u64 = 100_000_000;
 
+/// Dates with an English month name.
+const NAMED_MONTH_FORMATS: [&str; 7] = [
+    "%d %b %Y",
+    "%d %B %Y",
+    "%d-%b-%Y",
+    "%b %d, %Y",
+    "%B %d, %Y",
+    "%b %d %Y",
+    "%B %d %Y",
+];
+/// The times of day that can follow such a date.
+const CLOCK_FORMATS: [&str; 5] = ["%H:%M", "%H:%M:%S%.f", "%I:%M %p", "%I:%M:%S %p", "%I %p"];
+
 /// The accepted forms, for error messages.
 pub const TIME_FORMS: &str =
     "a date or time such as 2026-01-05, 2026-01-05T09:00:00 or 2026-01-05T09:00:00Z";
@@ -51,7 +64,8 @@ impl TimeValue {
         }
     }
 
-    /// Reads ISO 8601 text, the variants that databases export, or a Unix time in digits.
+    /// Reads ISO 8601 text, the variants that databases export, a date with an English month name,
+    /// or a Unix time in digits.
     #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         let text = text.trim();
@@ -60,6 +74,9 @@ impl TimeValue {
         }
         if let Some(instant) = text.parse().ok().and_then(Self::of_number) {
             return Some(instant);
+        }
+        if let Some(time) = Self::with_named_month(text) {
+            return Some(time);
         }
         // `2026-01-05 09:00:00 UTC` and `2026-01-05 09:00:00 +0100`.
         if let Some((local, zone)) = text.rsplit_once(' ')
@@ -81,6 +98,28 @@ impl TimeValue {
             // An instant that the first parser rejected is out of range.
             (Some(_), Some(_)) => None,
         }
+    }
+
+    /// Reads `5 Jan 2026`, `January 5, 2026 09:30` or `Jan 5, 2026 at 9:30 PM`.
+    #[must_use]
+    pub fn with_named_month(text: &str) -> Option<Self> {
+        // The year is the first word that ends in four digits.
+        let mut words = text.split_inclusive(' ').take(3).scan(0, |end, word| {
+            *end += word.len();
+            Some((*end, word.trim_end_matches([' ', ','])))
+        });
+        let is_year = |word: &str| word.bytes().rev().take_while(u8::is_ascii_digit).count() == 4;
+        let (end, _) = words.find(|(_, word)| is_year(word))?;
+        let (day, clock) = text.split_at(end);
+        let day = day.trim_end_matches([' ', ',']);
+        let mut formats = NAMED_MONTH_FORMATS.iter();
+        let date = formats.find_map(|format| civil::Date::strptime(format, day).ok())?;
+        if clock.is_empty() {
+            return Some(Self::Date(date));
+        }
+        let (clock, mut formats) = (clock.trim_prefix("at "), CLOCK_FORMATS.iter());
+        let time = formats.find_map(|format| civil::Time::strptime(format, clock).ok())?;
+        Some(Self::Local(date.to_datetime(time)))
     }
 
     /// Reads a number that is large enough to be a Unix time.

@@ -95,7 +95,7 @@ fn order_of_coerced(text: &str, number: &Operand<'_>) -> Option<Ordering> {
     Some(Decimal::parse(text)?.cmp(&Decimal::parse(&number)?))
 }
 
-fn order_of_numbers(left: &Operand<'_>, right: &Operand<'_>) -> Option<Ordering> {
+pub(super) fn order_of_numbers(left: &Operand<'_>, right: &Operand<'_>) -> Option<Ordering> {
     match (left, right) {
         (Operand::Int(left), Operand::Int(right)) => Some(left.cmp(right)),
         (Operand::Double(left), Operand::Double(right)) => left.partial_cmp(right),

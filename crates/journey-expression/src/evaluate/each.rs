@@ -90,7 +90,7 @@ impl<'a> Evaluation<'a> {
     }
 }
 
-fn check_length(n_items: usize) -> Result<(), EvaluationError> {
+pub(super) fn check_length(n_items: usize) -> Result<(), EvaluationError> {
     if n_items > LIST_ITEMS_MAX {
         return Err(fault(format!(
             "a list of {n_items} items cannot be iterated, at most {LIST_ITEMS_MAX} can"

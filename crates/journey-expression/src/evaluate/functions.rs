@@ -33,6 +33,16 @@ impl<'a> Evaluation<'a> {
             Function::LowerAscii | Function::UpperAscii | Function::Trim => {
                 self.text_change(function, receiver)
             }
+            Function::Split => {
+                let separator = self.argument(rest)?;
+                self.split(&receiver, &separator)
+            }
+            Function::Sum => self.sum(&receiver),
+            Function::Sort => self.sort(&receiver),
+            Function::Slice => {
+                let bounds = [self.argument(rest)?, self.argument(&rest[1..])?];
+                self.slice(&receiver, &bounds)
+            }
             Function::Int => to_int(receiver),
             Function::Double => to_double(receiver),
             Function::Text => to_text(receiver),
@@ -140,7 +150,7 @@ impl<'a> Evaluation<'a> {
     }
 }
 
-fn no_such(function: &str, receiver: &Operand<'_>) -> EvaluationError {
+pub(super) fn no_such(function: &str, receiver: &Operand<'_>) -> EvaluationError {
     fault(format!(
         "`{function}` does not apply to {}",
         receiver.kind()

@@ -62,7 +62,7 @@ const fn part(name: &'static str, part: TimePart) -> Signature {
     }
 }
 
-const SIGNATURES: [Signature; 28] = [
+const SIGNATURES: [Signature; 32] = [
     Signature {
         name: "size",
         function: Function::Size,
@@ -75,6 +75,10 @@ const SIGNATURES: [Signature; 28] = [
     method("lowerAscii", Function::LowerAscii, 1),
     method("upperAscii", Function::UpperAscii, 1),
     method("trim", Function::Trim, 1),
+    method("split", Function::Split, 2),
+    method("sum", Function::Sum, 1),
+    method("sort", Function::Sort, 1),
+    method("slice", Function::Slice, 3),
     global("int", Function::Int),
     global("double", Function::Double),
     global("string", Function::Text),
@@ -346,6 +350,7 @@ fn usage(signature: &Signature) -> String {
     match (signature.style, signature.n_arguments) {
         (Style::Global | Style::Both, _) => format!("call it as `{name}(value)`"),
         (Style::Method, (1, 1)) => format!("call it as `value.{name}()`"),
+        (Style::Method, (3, _)) => format!("call it as `list.{name}(start, end)`"),
         (Style::Method, (1, _)) => {
             format!("call it as `time.{name}()` or `time.{name}('Europe/London')`")
         }

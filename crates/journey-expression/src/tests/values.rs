@@ -30,6 +30,34 @@ fn numbers_mix_whatever_arrives() {
 }
 
 #[test]
+fn lists_are_split_summed_sorted_and_sliced() {
+    gives(&[
+        (
+            "'a,b,'.split(',') + 'cd'.split('')",
+            r#"["a","b","","c","d"]"#,
+        ),
+        ("[0.1, '0.2'].sum()", "0.3"),
+        ("[3, '4'].sum() / 2 + [].sum()", "3"),
+        ("[3.0, 4].sum() / 2", "3.5"),
+        ("[2, 0.5, 10].sort() + [].sort()", "[0.5,2,10]"),
+        ("['b', 'a', 'c'].sort().slice(1, 9)", r#"["b","c"]"#),
+        ("[1, null].sum()", "error: `sum` does not apply to null"),
+        (
+            "[1, 'a'].sort()",
+            "error: `sort` needs only numbers, only texts or only times",
+        ),
+        (
+            "[1].slice(-1, 1)",
+            "error: `slice` needs two integers with 0 <= start <= end",
+        ),
+        (
+            &format!("'{}'.split(',')", ",".repeat(1_000)),
+            "error: `split` can make at most 1000 parts",
+        ),
+    ]);
+}
+
+#[test]
 fn arithmetic_faults_are_errors() {
     gives(&[
         (

@@ -21,6 +21,8 @@ fn usual_spellings_give_the_same_instant() {
         "2026-03-01 19:00 Asia/Tokyo",
         "2026-03-01T11:00:00",
         " 2026-03-01 11:00 ",
+        "1 Mar 2026 11:00:00",
+        "March 1, 2026 at 11:00 AM",
         "1772359200",
         "1772359200000",
     ];
@@ -36,6 +38,7 @@ fn usual_spellings_give_the_same_instant() {
 fn dates_and_clock_changes_are_resolved_in_the_zone() {
     for (text, instant) in [
         ("2026-03-01", "2026-02-28T23:00:00Z"),
+        ("March 1, 2026", "2026-02-28T23:00:00Z"),
         ("20260701", "2026-06-30T22:00:00Z"),
         ("1965-03-04", "1965-03-03T23:00:00Z"),
         ("2026-03-29T02:30", "2026-03-29T01:30:00Z"),
@@ -58,6 +61,8 @@ fn ambiguous_and_impossible_values_are_not_times() {
         "NaN",
         "03/04/2026",
         "2026-02-30",
+        "March 1",
+        "March 1, 2026 or later",
         "2026-03-01 10:00 EST",
         "2026-03-01T10:00[Mars/Olympus]",
         "1772359200000000",

@@ -15,9 +15,6 @@ const INFERRED_WHOLE_MAX: u64 = 999_999_999;
 const MISSING: [&str; 6] = ["NULL", "\\N", "#N/A", "N/A", "n/a", "NaN"];
 /// After this many text values, and more than of any other type, a column is not analyzed further.
 const TEXTS_ANALYZED_MAX: usize = 100;
-/// Dates with an English month name.
-const NAMED_MONTH_FORMATS: [&str; 5] =
-    ["%d %b %Y", "%d %B %Y", "%d-%b-%Y", "%b %d, %Y", "%B %d, %Y"];
 const YES_WORDS: [&str; 13] = [
     "true",
     "t",
@@ -254,16 +251,8 @@ fn is_date(text: &str) -> bool {
 
 /// Reads `5 Jan 2026` or `January 5, 2026 09:30` as ISO 8601.
 fn with_named_month(text: &str) -> Option<String> {
-    let timed = text.rsplit_once(' ').and_then(|(day, time)| {
-        let time: civil::Time = Some(time).filter(|it| it.contains(':'))?.parse().ok()?;
-        Some((day, Some(time)))
-    });
-    let (day, time) = timed.unwrap_or((text, None));
-    let mut dates = NAMED_MONTH_FORMATS
-        .iter()
-        .filter_map(|it| civil::Date::strptime(it, day).ok());
-    let date = dates.find(|it| it.year() >= 1000)?;
-    Some(time.map_or_else(|| date.to_string(), |it| date.to_datetime(it).to_string()))
+    let time = TimeValue::with_named_month(text)?.into_value();
+    time.as_text().map(str::to_owned)
 }
 
 /// Reads a spreadsheet's day number. Unlike the time of an event, a birthday can be before 1970.
@@ -355,10 +344,10 @@ pub(in crate::table) fn read_date(
         Some(TimeValue::Instant(unix_ms @ 0..)) if !bare.contains(':') || bare.contains(' ') => {
             return Ok(Timestamp::from_unix_ms(unix_ms).to_string());
         }
-        Some(_) => return Ok(bare.to_owned()),
+        Some(_) => return Ok(with_named_month(bare).unwrap_or_else(|| bare.to_owned())),
         None => {}
     }
-    if let Some(iso) = with_named_month(text).or_else(|| of_day_number(text)) {
+    if let Some(iso) = of_day_number(text) {
         return Ok(iso);
     }
     if year_digits(text) == Some(2) {
