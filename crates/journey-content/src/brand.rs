@@ -1,11 +1,16 @@
-//! The `brand` document: the name and appearance of the sender in layouts and on hosted pages.
+//! The `brand` document: the name and appearance of the sender in messages and on hosted pages.
 
 use std::collections::BTreeMap;
 
 use journey_types::Value;
 use journey_types::email::names_address;
+use minijinja::value::Value as TemplateValue;
 
 use crate::Rendered;
+use crate::values::data;
+
+/// The variable of templates and layouts.
+pub(crate) const BRAND: &str = "brand";
 
 /// The accent color without a brand: a blue that is legible on light and dark backgrounds.
 const DEFAULT_COLOR: &str = "#2563eb";
@@ -23,6 +28,20 @@ pub struct Brand {
     pub color: Option<String>,
     /// The postal address. It can have several lines.
     pub address: Option<String>,
+    /// Tells recipients why they get the emails, as a footer does.
+    pub description: Option<String>,
+    /// The phone number for customers.
+    pub phone: Option<String>,
+    /// The ISO 4217 code of the currency of prices.
+    pub currency: Option<String>,
+    /// The URL of the website.
+    pub website: Option<String>,
+    /// The URL of the Facebook page.
+    pub facebook: Option<String>,
+    /// The URL of the Instagram profile.
+    pub instagram: Option<String>,
+    /// The URL of the profile on X.
+    pub twitter: Option<String>,
     /// The default `sender` of emails: a name, an address or both.
     pub sender: Option<String>,
     /// The default `reply_to` of emails.
@@ -66,26 +85,66 @@ impl Brand {
             if own.trim().is_empty() {
                 own.clone_from(default);
             } else if field == "sender" && !names_address(own) && names_address(default) {
-                let address = default.rsplit('<').next().unwrap_or(default);
-                *own = format!("{} <{}>", own.trim(), address.trim_end_matches('>'));
+                *own = format!("{} <{}>", own.trim(), address_of(default));
             }
         }
     }
 
+    /// The fields that templates can read, with their values.
+    pub(crate) fn template_fields(&self) -> impl Iterator<Item = (&'static str, Option<&str>)> {
+        let mut addresses = [&self.reply_to, &self.sender].into_iter().flatten();
+        let email = addresses.find(|text| names_address(text));
+        self.visible_fields().into_iter().chain([
+            ("color", Some(self.color_or_default())),
+            ("contrast_color", Some(self.contrast_color())),
+            ("email", email.map(|text| address_of(text))),
+        ])
+    }
+
+    /// The value of `brand` in a template, with `unset` for each field without a value.
+    pub(crate) fn template_value(&self, unset: &TemplateValue) -> TemplateValue {
+        let value =
+            |(name, text): (_, Option<&str>)| (name, text.map_or_else(|| unset.clone(), data));
+        TemplateValue::from_pairs(self.template_fields().map(value))
+    }
+
     /// The fields that are set, for the canonical form.
     pub fn canonical_fields(&self) -> BTreeMap<String, Value> {
-        let fields = [
-            ("name", &self.name),
-            ("logo", &self.logo),
-            ("color", &self.color),
-            ("address", &self.address),
-            ("sender", &self.sender),
-            ("reply_to", &self.reply_to),
-            ("public_url", &self.public_url),
-        ];
-        let set = fields
-            .into_iter()
-            .filter_map(|(name, text)| Some((name.to_owned(), Value::text(text.as_deref()?))));
+        let fields = self.visible_fields().into_iter().chain([
+            ("color", self.color.as_deref()),
+            ("sender", self.sender.as_deref()),
+            ("reply_to", self.reply_to.as_deref()),
+            ("public_url", self.public_url.as_deref()),
+        ]);
+        let set = fields.filter_map(|(name, text)| Some((name.to_owned(), Value::text(text?))));
         set.collect()
     }
+
+    /// The fields that templates read as the document has them.
+    fn visible_fields(&self) -> [(&'static str, Option<&str>); 10] {
+        [
+            ("name", self.name.as_deref()),
+            ("logo", self.logo.as_deref()),
+            ("address", self.address.as_deref()),
+            ("description", self.description.as_deref()),
+            ("phone", self.phone.as_deref()),
+            ("currency", self.currency.as_deref()),
+            ("website", self.website.as_deref()),
+            ("facebook", self.facebook.as_deref()),
+            ("instagram", self.instagram.as_deref()),
+            ("twitter", self.twitter.as_deref()),
+        ]
+    }
+}
+
+/// The names of the fields that templates can read.
+pub(crate) fn field_names() -> Vec<&'static str> {
+    let brand = Brand::default();
+    brand.template_fields().map(|(name, _)| name).collect()
+}
+
+/// The address in `Name <address>`, or a bare address.
+fn address_of(mailbox: &str) -> &str {
+    let address = mailbox.rsplit('<').next().unwrap_or(mailbox);
+    address.trim_end_matches('>')
 }

@@ -6,6 +6,7 @@ use std::ops::Range;
 use journey_expression::{Budget, nearest, one_of};
 use journey_types::{Channel, TemplateId};
 
+use crate::brand::{self, BRAND};
 use crate::check_tag::{check_tag, is_unsafe_to_parse};
 use crate::dialect::{for_parsing, without_slices};
 use crate::field_names::PUBLIC_REASON;
@@ -16,6 +17,7 @@ use crate::growth::check_growth;
 use crate::limits::{PROBLEMS_MAX, TAG_SIZE_BYTES_MAX, TEMPLATE_SIZE_BYTES_MAX};
 use crate::links::{BROWSER_URL, LINK_VARIABLES};
 use crate::marks::RECIPIENT_VARIABLES;
+use crate::namespaces::{NAMESPACE, is_declaration};
 use crate::partials::{Expanded, Partials};
 use crate::requirements::{needs_entry, needs_input};
 use crate::tags::{Tag, scan, tags};
@@ -130,6 +132,10 @@ pub(crate) fn check(
     // Earlier releases did not check the value of a slice, and their documents must still load.
     let is_checked = budget.is_limited() || without_slices(source, &tags).is_none();
     for path in &paths {
+        if !is_request && path.split('.').next() == Some(BRAND) {
+            findings.extend(check_brand(path, &tags, reads));
+            continue;
+        }
         findings.extend(check_path(path, &tags, site, reads).filter(|_| is_checked));
     }
     findings.sort_by_key(|finding| finding.range.start);
@@ -227,6 +233,7 @@ fn parse(source: &str, budget: &Budget) -> (Vec<Finding>, Vec<String>) {
     // MiniJinja takes a variable that is set inside an `if` for undeclared after it.
     let assigned = assigned_names(tags);
     paths.retain(|it| !assigned.contains(it.split('.').next().unwrap_or_default()));
+    paths.retain(|path| path != NAMESPACE || !tags.iter().any(is_declaration));
     paths.sort();
     (findings, paths)
 }
@@ -338,6 +345,35 @@ fn check_path(
         return None;
     }
     Some(unknown_field(root, field, tags))
+}
+
+/// A path that starts with `brand`.
+fn check_brand(path: &str, tags: &[Tag<'_>], reads: &mut Reads) -> Option<Finding> {
+    let (names, field) = (brand::field_names(), path.split('.').nth(1));
+    if let Some(name) = names.iter().find(|name| Some(**name) == field) {
+        let guards = |tag: &Tag<'_>| {
+            let has = |word: &str| tag.tokens.iter().any(|token| token.text == word);
+            has(BRAND)
+                && has(name)
+                && ["if", "elif", "default", "d", "or_else"]
+                    .into_iter()
+                    .any(has)
+        };
+        reads.brand = true;
+        reads
+            .bare_brand_fields
+            .extend((!tags.iter().any(guards)).then_some(name));
+        return None;
+    }
+    let near = field.and_then(|field| nearest(field, names.iter().copied()));
+    Some(Finding {
+        range: place_of(tags, &Vec::from_iter(path.split('.').take(2))),
+        message: format!(
+            "`{path}` is not a field of the brand: expected {}",
+            one_of(names.clone())
+        ),
+        suggestion: near.map(str::to_owned),
+    })
 }
 
 fn unknown_field(root: &str, field: &str, tags: &[Tag<'_>]) -> Finding {

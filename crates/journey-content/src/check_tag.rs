@@ -1,5 +1,4 @@
-//! Validates the statements, filters and tests of one template tag. Calls and operators that repeat
-//! text are rejected.
+//! Validates the statements, filters and tests of one template tag. Calls are rejected.
 
 use journey_expression::{nearest, one_of};
 
@@ -7,8 +6,9 @@ use crate::filters::{FILTERS, SKIP, TESTS};
 use crate::finding::{Finding, finding};
 use crate::foreign_syntax::{self, foreign_form};
 use crate::limits::TAG_SIZE_BYTES_MAX;
-use crate::liquid::{LIQUID_FILTERS, LIQUID_TESTS};
+use crate::liquid::{LIQUID_FILTERS, LIQUID_TESTS, zone_named};
 use crate::locale_filters::{DECIMALS_MAX, check_date_format, is_currency};
+use crate::namespaces::{is_declaration, split_target};
 use crate::tags::{Tag, Token, TokenKind};
 
 const STATEMENTS: [&str; 12] = [
@@ -30,10 +30,9 @@ const FOREIGN_STATEMENTS: [(&str, &str); 9] = [
 /// Keywords that can precede a parenthesis without being a call.
 const OPERATOR_WORDS: [&str; 8] = ["and", "or", "not", "in", "is", "if", "elif", "else"];
 
-/// Whether parsing a rejected tag is itself unsafe: the parser recurses along a long tag, and
-/// computes constant products.
+/// Whether parsing a rejected tag is itself unsafe: the parser recurses along a long tag.
 pub(crate) fn is_unsafe_to_parse(tag: &Tag<'_>) -> bool {
-    tag.range.len() > TAG_SIZE_BYTES_MAX || tag.tokens.iter().any(|it| it.text == "*")
+    tag.range.len() > TAG_SIZE_BYTES_MAX
 }
 
 /// Checks one tag.
@@ -66,7 +65,9 @@ pub(crate) fn check_tag(tag: &Tag<'_>) -> Vec<Finding> {
     let is_for = statement.is_some_and(|statement| statement.text == "for");
     let tokens = tag.significant_tokens();
     let mut findings = Vec::new();
-    for (idx, token) in tokens.iter().enumerate() {
+    // The only call is that of `namespace`, the fourth token of its declaration.
+    let n_declaring = if is_declaration(tag) { 4 } else { 0 };
+    for (idx, token) in tokens.iter().enumerate().skip(n_declaring) {
         let before = idx.checked_sub(1).map(|before| &tokens[before]);
         findings.extend(check_token(token, before, &tokens[idx + 1..], is_for));
     }
@@ -75,11 +76,13 @@ pub(crate) fn check_tag(tag: &Tag<'_>) -> Vec<Finding> {
 
 /// Checks the statements of which only some forms are available.
 fn check_form(statement: &Token<'_>, tokens: &[Token<'_>]) -> Option<Finding> {
+    let (target, value) = split_target(&tokens[1..]);
+    let is_name = |name: Option<&Token<'_>>| name.is_some_and(|name| name.kind == TokenKind::Word);
+    let is_assignment = is_name(target.first())
+        && is_name(target.last())
+        && (value.is_empty() || matches!(value, [sign, _, ..] if sign.text == "="));
     let form = match (statement.text, &tokens[1..]) {
-        ("set", [name]) if name.kind == TokenKind::Word => return None,
-        ("set", [name, sign, _, ..]) if name.kind == TokenKind::Word && sign.text == "=" => {
-            return None;
-        }
+        ("set", _) if is_assignment => return None,
         ("set", _) => "write `{% set name = value %}`, or `{% set name %}…{% endset %}`",
         // The reason is counted in reports, so it must not contain customer data.
         (SKIP, [reason]) if reason.text.starts_with(['"', '\'']) && reason.text.len() > 2 => {
@@ -141,10 +144,9 @@ fn check_token(
                 "`{name}(…)`: function calls are not available in content; write filters as `value | {name}`"
             ),
         )),
-        // Repetition could produce text of unbounded length.
-        (TokenKind::Sign, "*") => Some(finding(
+        (TokenKind::Sign, "*") if before == Some("*") => Some(finding(
             token.range(),
-            "`*` is not available in content: compute it in an `update` step and read it from `vars`",
+            "`**` is not available in content: multiply with `*`",
         )),
         // Concatenation in nested `for` loops could double a text at every level.
         (TokenKind::Sign, "~" | "+") if is_for => Some(finding(
@@ -190,7 +192,8 @@ fn check_arguments(filter: &Token<'_>, after: &[Token<'_>]) -> Option<Finding> {
     let literal = argument.filter(|argument| argument.kind == TokenKind::Literal);
     let wrong = |message: String| Some(finding(argument.unwrap_or(filter).range(), message));
     match (filter.text, argument) {
-        ("date" | "time", Some(_)) => {
+        ("in_zone", Some(_)) => wrong(zone_named(literal?.text.trim_matches(['"', '\''])).err()?),
+        ("date" | "time" | "strftime", Some(_)) => {
             let format = literal?.text.trim_matches(['"', '\'']);
             wrong(check_date_format(format).err()?)
         }

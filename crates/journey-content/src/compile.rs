@@ -64,6 +64,7 @@ impl Content {
             variants,
             traits: BTreeSet::new(),
             learned_tones: BTreeSet::new(),
+            brand: None,
             templates: Arc::new(templates),
         })
     }
@@ -102,6 +103,7 @@ impl Content {
             variants,
             traits: BTreeSet::new(),
             learned_tones: BTreeSet::new(),
+            brand: None,
             templates: Arc::new(templates),
         }
     }

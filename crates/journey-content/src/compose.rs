@@ -24,7 +24,7 @@ use crate::partials::Partials;
 use crate::plain_text::plain_text;
 use crate::request::fill_request;
 
-/// The stored field with the customer's language, if the footer has a translation for it. The space
+/// The stored field with the message's language, if the footer has a translation for it. The space
 /// keeps the name apart from the fields that authors write.
 pub(crate) const FOOTER_LANGUAGE: &str = "footer language";
 

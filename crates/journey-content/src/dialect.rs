@@ -1,8 +1,10 @@
-//! Translates our template syntax to plain MiniJinja: `skip`, slices, CSS that looks like a comment,
-//! and the accounting of `set`. No translation changes a line number.
+//! Translates our template syntax to plain MiniJinja: `skip`, slices, products, CSS that looks like a
+//! comment, and the accounting of `set`. No translation changes a line number.
 
 use crate::edits::Edits;
 use crate::filters::SKIP;
+use crate::namespaces::{NAMESPACE, is_declaration, split_target};
+use crate::products::products_as_filters;
 use crate::tags::{Scan, Tag, scan};
 use crate::variables::{ASSIGNED, CAPTURED, CHARGE, is_set_block};
 
@@ -13,6 +15,10 @@ pub(crate) fn for_parsing(source: &str, scan: &Scan<'_>) -> String {
         edits.replace(start + 1..start + 2, " ");
     }
     for tag in &scan.tags {
+        // The parser would compute a constant product, such as a repeated text.
+        for sign in tag.tokens.iter().filter(|token| token.text == "*") {
+            edits.replace(sign.range(), "/");
+        }
         if let Some(keyword) = tag.statement().filter(|it| it.text == SKIP) {
             into_expression(tag, &mut edits);
             edits.replace(keyword.range(), " ".repeat(SKIP.len()));
@@ -60,6 +66,9 @@ fn slices_as_calls(tags: &[Tag<'_>], opening: &str, omitted: &str, edits: &mut E
 pub(crate) fn for_rendering(source: &str) -> String {
     let (scan, mut edits) = (scan(source), Edits::default());
     slices_as_calls(&scan.tags, ".slice(", "none,", &mut edits);
+    for tag in &scan.tags {
+        products_as_filters(tag, &mut edits);
+    }
     for start in scan.css_blocks {
         edits.replace(start..start + 2, "{% raw %}{#{% endraw %}");
     }
@@ -82,19 +91,22 @@ pub(crate) fn for_rendering(source: &str) -> String {
             text_start = tag.range.end;
         }
         let end = arguments.last().map_or(0, |it| it.range().end);
-        match (keyword.text, arguments) {
+        match (keyword.text, split_target(arguments).1) {
             (SKIP, _) => {
                 into_expression(tag, &mut edits);
                 edits.replace(keyword.range(), "");
                 edits.insert(end, format!(" | {SKIP}"));
             }
-            ("set", [_]) => {
+            ("set", []) => {
                 n_captures += 1;
                 edits.insert(end, format!(" | {CAPTURED}"));
             }
-            ("set", [_, _, value, ..]) => {
+            ("set", [_, value, ..]) => {
                 edits.insert(value.start, "(");
                 edits.insert(end, format!(") | {ASSIGNED}"));
+                if is_declaration(tag) {
+                    edits.insert(end, format!(" | {NAMESPACE}"));
+                }
             }
             ("endset", _) => n_captures = n_captures.saturating_sub(1),
             _ => {}

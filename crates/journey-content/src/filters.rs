@@ -17,7 +17,7 @@ use crate::lists::{fault, too_many_items};
 use crate::marks::{HTML_START, TEXT_START, VALUE_END};
 use crate::text_filters::add_text_filters;
 use crate::typed_values::{REQUEST_SUFFIX, write_typed};
-use crate::{liquid, lists, locale_filters, variables};
+use crate::{liquid, lists, locale_filters, products, variables};
 
 /// Ends the names of templates whose values are escaped for HTML.
 pub(crate) const HTML_SUFFIX: &str = ".html";
@@ -154,6 +154,7 @@ fn add_filters(environment: &mut Environment<'_>) {
     environment.add_filter("map", lists::map);
     environment.add_filter("sum", lists::sum);
     environment.add_filter(SKIP, skip);
+    environment.add_filter(products::MULTIPLIED, products::multiplied);
     environment.add_filter("round", filters::round);
     environment.add_filter("abs", filters::abs);
     environment.add_filter("int", filters::int);

@@ -32,7 +32,7 @@ const ENTRY_WORDS: [&str; 7] = [
 /// Other tools' names for the input of an API call.
 const INPUT_WORDS: [&str; 2] = ["api_trigger_properties", "context"];
 /// Filters of other tools, with their equivalents.
-pub(crate) const FILTERS: [(&str, &str); 18] = [
+pub(crate) const FILTERS: [(&str, &str); 17] = [
     ("url_encode", "urlencode"),
     ("strip_html", "striptags"),
     ("newline_to_br", "nl2br"),
@@ -49,7 +49,6 @@ pub(crate) const FILTERS: [(&str, &str); 18] = [
     ("number_with_delimiter", "number"),
     ("format_date", "date"),
     ("dateformat", "date"),
-    ("strftime", "date"),
     ("fallback", "default"),
 ];
 

@@ -82,7 +82,7 @@ fn count_copies(tokens: &[Token<'_>], blocks: &[Block<'_>]) -> usize {
     for token in tokens {
         let n_copies = match (before, token.text) {
             // These filters can make a large value of a short one. List items are larger than letters.
-            ("|", "replace" | "join" | "text" | "joined") => 1,
+            ("|", "replace" | "join" | "text" | "joined" | "format_address") => 1,
             ("|", "split" | "sort" | "map" | "through" | "flatten") => 3,
             ("|", "where" | "compact" | "unique" | "sorted" | "parts") => 3,
             ("|" | ".", _) => 0,

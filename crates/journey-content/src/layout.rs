@@ -9,7 +9,7 @@ use journey_types::TemplateId;
 use minijinja::Environment;
 use minijinja::value::Value;
 
-use crate::brand::Brand;
+use crate::brand::{BRAND, Brand, field_names};
 use crate::check::{TEMPLATE_OVERHEAD_BYTES, check_syntax, misplaced_skip, place_of};
 use crate::dialect::for_rendering;
 use crate::field_names::{HTML, MJML, TEXT};
@@ -32,7 +32,7 @@ pub const NO_LAYOUT: &str = "none";
 /// The estimated memory of the instructions that one byte of a tag compiles to.
 const TAG_GROWTH: usize = 96;
 const DEFAULT_TEXT: &str = include_str!("default_layout.txt");
-const VARIABLES: [&str; 14] = [
+const VARIABLES: [&str; 9] = [
     "content",
     "subject",
     "language",
@@ -42,11 +42,6 @@ const VARIABLES: [&str; 14] = [
     "confirm_url",
     "labels.unsubscribe",
     "labels.preferences",
-    "brand.name",
-    "brand.logo",
-    "brand.color",
-    "brand.contrast_color",
-    "brand.address",
 ];
 
 pub(crate) static BUILT_IN: LazyLock<Layout> = LazyLock::new(|| {
@@ -211,17 +206,7 @@ impl fmt::Debug for Layout {
 
 impl Frame<'_> {
     pub(crate) fn context(&self) -> Value {
-        let optional = |text: &Option<String>| {
-            let text = text.as_deref().unwrap_or_default();
-            Value::from(&*without_marks(text))
-        };
-        let brand = Value::from_pairs([
-            ("name", optional(&self.brand.name)),
-            ("logo", optional(&self.brand.logo)),
-            ("address", optional(&self.brand.address)),
-            ("color", Value::from(self.brand.color_or_default())),
-            ("contrast_color", Value::from(self.brand.contrast_color())),
-        ]);
+        let brand = self.brand.template_value(&Value::from(""));
         let labels = Value::from_pairs([
             ("unsubscribe", self.labels.unsubscribe),
             ("preferences", self.labels.preferences),
@@ -249,13 +234,20 @@ fn template_name(field: &str) -> String {
 
 /// Whether a layout has a variable of this name.
 fn is_variable(name: &str) -> bool {
-    VARIABLES
-        .iter()
-        .any(|it| it.split('.').next() == Some(name))
+    name == BRAND || (VARIABLES.iter()).any(|path| path.split('.').next() == Some(name))
 }
 
 fn check_variable(path: &str, source: &str) -> Option<Finding> {
-    if VARIABLES.contains(&path) {
+    let of_brand = field_names()
+        .into_iter()
+        .map(|name| format!("{BRAND}.{name}"));
+    let of_brand: Vec<String> = of_brand.collect();
+    let variables = || {
+        VARIABLES
+            .into_iter()
+            .chain(of_brand.iter().map(String::as_str))
+    };
+    if variables().any(|known| known == path) {
         return None;
     }
     let parts: Vec<&str> = path.split('.').collect();
@@ -269,11 +261,14 @@ fn check_variable(path: &str, source: &str) -> Option<Finding> {
             "a layout cannot read `browser_url`: put the link into the content or a partial"
                 .to_owned()
         }
-        _ => format!("unknown variable `{path}`: expected {}", one_of(VARIABLES)),
+        _ => format!(
+            "unknown variable `{path}`: expected {}",
+            one_of(variables())
+        ),
     };
     Some(Finding {
         range: first.start..place_of(&tags, &parts).end.max(first.end),
         message,
-        suggestion: nearest(path, VARIABLES).map(str::to_owned),
+        suggestion: nearest(path, variables()).map(str::to_owned),
     })
 }

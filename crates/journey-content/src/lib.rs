@@ -24,6 +24,7 @@ mod check;
 mod check_tag;
 mod compile;
 mod compose;
+mod context;
 mod dialect;
 mod direction;
 mod edits;
@@ -38,6 +39,7 @@ mod foreign_tags;
 mod formats;
 mod growth;
 mod html;
+mod language;
 mod layout;
 mod limits;
 mod links;
@@ -52,10 +54,12 @@ mod mjml;
 mod mjml_size;
 mod mjml_verbatim;
 mod named_values;
+mod namespaces;
 mod own_unsubscribe;
 mod partials;
 mod plain_text;
 mod postal_address;
+mod products;
 mod proofread;
 mod request;
 mod requirements;
@@ -72,7 +76,7 @@ use std::fmt;
 use std::sync::{Arc, OnceLock};
 
 use journey_expression::{EvaluationError, Scope};
-use journey_types::{Channel, ContentId, ContentVersion, TemplateId, Value};
+use journey_types::{Channel, ContentId, ContentVersion, TemplateId};
 use minijinja::Environment;
 
 use self::bounded::Bounded;
@@ -86,7 +90,7 @@ use self::mjml::MjmlCache;
 use self::plain_text::plain_text;
 use self::request::render_request;
 use self::typed_values::REQUEST_SUFFIX;
-use self::values::{Reads, context};
+use self::values::Reads;
 
 pub use anchors::{rewrite_anchors, urls_in};
 pub use bare_reads::BareRead;
@@ -101,6 +105,7 @@ pub use limits::GMAIL_CLIP_SIZE_BYTES;
 pub use links::{MessageLinks, has_link_placeholders};
 pub use literals::{invalid_address, leftovers, relative_links};
 pub use locale::{LocaleChoice, LocaleFit, canonical_locale};
+pub use locale_filters::is_currency;
 pub use own_unsubscribe::has_own_unsubscribe_link;
 pub use partials::{Partials, has_include};
 pub use postal_address::has_postal_address;
@@ -128,6 +133,8 @@ pub struct Content {
     pub learned_tones: BTreeSet<String>,
     /// The channels of `variants` that are of the kind `email`.
     email_channels: BTreeSet<Channel>,
+    /// The brand of the workspace that renders the content, if a template reads it.
+    brand: Option<Arc<Brand>>,
     templates: Arc<Templates>,
 }
 
@@ -320,8 +327,7 @@ impl Content {
             let layout = rendered.entry(LAYOUT.to_owned());
             layout.or_insert_with(|| DEFAULT_LAYOUT.to_owned());
         }
-        let locale = scope.customer.traits.get("locale").and_then(Value::as_text);
-        if let Some(labels) = locale
+        if let Some(labels) = (self.locale_at(channel, position, scope))
             .filter(|_| self.is_email(channel))
             .and_then(Labels::translated)
         {
@@ -385,9 +391,10 @@ impl Content {
         if is_constant && size_bytes <= MESSAGE_SIZE_BYTES_MAX {
             return Ok((variant.fields.clone(), has_html_body));
         }
-        let text_context = context(reads, scope, false)?;
+        let context = |is_html| self.context(variant, reads, scope, is_html);
+        let text_context = context(false)?;
         // Only the items of a digest differ between text and HTML.
-        let html_context = reads.messages.then(|| context(reads, scope, true));
+        let html_context = reads.messages.then(|| context(true));
         let html_context = html_context.transpose()?;
         let mut bytes_left = MESSAGE_SIZE_BYTES_MAX;
         let at = |reason: String| EvaluationError {

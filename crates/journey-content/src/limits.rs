@@ -41,6 +41,9 @@ pub(crate) const ASSIGNED_SIZE_BYTES_MAX: usize = 4 * FILTER_INPUT_SIZE_BYTES_MA
 /// Maximum size of a date format, which a few fields and words fill. With a longer one, rendering
 /// fails.
 pub(crate) const DATE_FORMAT_SIZE_BYTES_MAX: usize = 128;
+/// Maximum number of letters for each common word of a language in a text in that language. Prose
+/// has about 15. With more, the language of the text is unknown.
+pub(crate) const LETTERS_PER_COMMON_WORD_MAX: usize = 80;
 /// Maximum number of template instructions in one rendering, which take at most a few tens of
 /// milliseconds. When the fuel runs out, rendering fails.
 pub(crate) const FUEL: u64 = 50_000;

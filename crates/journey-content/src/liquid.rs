@@ -1,20 +1,24 @@
 //! Filters and tests with Liquid's meaning, for translated templates. They accept missing values.
 
+mod commerce;
 mod numbers;
+mod times;
 
 use std::cmp::Ordering;
 use std::collections::BTreeSet;
 
 use minijinja::value::{Rest, Value, ValueKind};
-use minijinja::{Environment, Error, State};
+use minijinja::{AutoEscape, Environment, Error, State};
 
 use self::numbers::Number;
+pub(crate) use self::times::zone_named;
 use crate::filters::{text_of, too_large};
+use crate::html::decode_entities;
 use crate::limits::{FILTER_ITEMS_MAX, RANGE_ITEMS_MAX, VALUE_SIZE_BYTES_MAX};
 use crate::lists::{List, fault, too_many_items};
 
 /// The names of the filters.
-pub(crate) const LIQUID_FILTERS: [&str; 18] = [
+pub(crate) const LIQUID_FILTERS: [&str; 26] = [
     "text",
     "parts",
     "joined",
@@ -33,6 +37,14 @@ pub(crate) const LIQUID_FILTERS: [&str; 18] = [
     "divided_by",
     "modulo",
     "rounded",
+    "without_tags",
+    "strftime",
+    "in_zone",
+    "decimals",
+    "delimited",
+    "money_from_cents",
+    "image_url",
+    "format_address",
 ];
 /// The names of the tests.
 pub(crate) const LIQUID_TESTS: [&str; 10] = [
@@ -71,7 +83,10 @@ pub(crate) fn add_filters(environment: &mut Environment<'_>) {
         flatten(it).map(|items| List::of(items.into_iter().filter(|it| seen.insert(it.clone()))))
     });
     environment.add_filter("sorted", sorted);
+    environment.add_filter("without_tags", without_tags);
     numbers::add_filters(environment);
+    times::add_filters(environment);
+    commerce::add_filters(environment);
     environment.add_test("truthy", is_truthy);
     environment.add_test("empty", is_empty);
     environment.add_test("blank", |it: &Value| {
@@ -180,6 +195,34 @@ fn parts(state: &State, value: &Value, separator: &str) -> Result<Value, Error> 
     }
     while parts.pop_if(|it| it.is_empty()).is_some() {}
     Ok(List::of(parts.into_iter().map(Value::from)))
+}
+
+/// Liquid's `strip_html`. Unlike `striptags`, this keeps whitespace and drops scripts and styles.
+fn without_tags(state: &State, value: &Value) -> Result<String, Error> {
+    let html = joined(value, "")?.to_string();
+    let blocks = [
+        ("<script", "</script>"),
+        ("<!--", "-->"),
+        ("<style", "</style>"),
+        ("<", ">"),
+    ];
+    let text = blocks.into_iter().fold(html, |html, (start, end)| {
+        let (mut kept, mut rest) = (String::new(), html.as_str());
+        while let Some((before, inner)) = rest.split_once(start)
+            && let Some((_, after)) = inner.split_once(end)
+        {
+            kept.push_str(before);
+            rest = after;
+        }
+        kept + rest
+    });
+    // In HTML, the result is escaped again.
+    let is_escaped = *state.auto_escape() != AutoEscape::None;
+    Ok(if is_escaped {
+        decode_entities(&text)
+    } else {
+        text
+    })
 }
 
 /// Liquid's `default`, which replaces a missing, false or empty value.

@@ -1,5 +1,5 @@
-//! The filters `date`, `time`, `shifted`, `number` and `money`, which use the customer's locale and
-//! time zone.
+//! The filters `date`, `time`, `shifted`, `number` and `money`, which use the message's locale and
+//! the customer's time zone.
 
 use jiff::civil;
 use journey_expression::{TimeValue, zoned};
@@ -52,8 +52,12 @@ pub(crate) fn date(state: &State, value: &Value, pattern: Option<&str>) -> Resul
         .to_string())
 }
 
-/// Applies a strftime format, with the names of months and weekdays in the customer's language.
-fn formatted(time: &jiff::ZonedDateTime, pattern: &str, format: &Format) -> Result<String, String> {
+/// Applies a strftime format, with the names of months and weekdays in the format's language.
+pub(crate) fn formatted(
+    time: &jiff::ZonedDateTime,
+    pattern: &str,
+    format: &Format,
+) -> Result<String, String> {
     if pattern.len() > DATE_FORMAT_SIZE_BYTES_MAX {
         return Err(format!(
             "a date format can have at most {DATE_FORMAT_SIZE_BYTES_MAX} bytes"
@@ -137,9 +141,7 @@ pub(crate) fn number(
     let Some(text) = non_blank_text(state, value)? else {
         return Ok(String::new());
     };
-    let amount = Amount::read("number", &text, n_decimals)?;
-    let minus = if amount.is_negative { "-" } else { "" };
-    Ok(format!("{minus}{}", amount.written(format_of(state))))
+    Ok(Amount::read("number", &text, n_decimals)?.signed(format_of(state)))
 }
 
 /// `12,50 €`.
@@ -148,6 +150,13 @@ pub(crate) fn money(state: &State, value: &Value, currency: &str) -> Result<Stri
         return Ok(String::new());
     };
     let code = currency.to_ascii_uppercase();
+    let amount = Amount::read("money", &text, Some(currency_decimals(currency)?))?;
+    Ok(price(&amount, &code, format_of(state)))
+}
+
+/// The number of decimal places of a currency.
+pub(crate) fn currency_decimals(currency: &str) -> Result<usize, Error> {
+    let code = currency.to_ascii_uppercase();
     if !is_currency(&code) {
         let reason = format!("`money`: `{currency}` is not a currency such as `EUR`");
         return Err(fault(reason));
@@ -155,10 +164,12 @@ pub(crate) fn money(state: &State, value: &Value, currency: &str) -> Result<Stri
     let exception = CURRENCY_DECIMALS
         .iter()
         .find(|(_, codes)| codes.contains(&code.as_str()));
-    let n_decimals = exception.map_or(2, |(n_decimals, _)| *n_decimals);
-    let amount = Amount::read("money", &text, Some(n_decimals))?;
-    let format = format_of(state);
-    let sign = format.sign_of(&code);
+    Ok(exception.map_or(2, |(n_decimals, _)| *n_decimals))
+}
+
+/// An amount with the sign of its currency.
+pub(crate) fn price(amount: &Amount, code: &str, format: &Format) -> String {
+    let sign = format.sign_of(code);
     // `CHF 12.50`, but `€12.50`.
     let blank = if sign.ends_with(char::is_alphabetic) {
         " "
@@ -167,18 +178,19 @@ pub(crate) fn money(state: &State, value: &Value, currency: &str) -> Result<Stri
     };
     let minus = if amount.is_negative { "-" } else { "" };
     let written = format.money.replacen('-', minus, 1);
-    Ok(written
+    written
         .replace("{sign}{amount}", &format!("{{sign}}{blank}{{amount}}"))
         .replace("{sign}", sign)
-        .replace("{amount}", &amount.written(format)))
+        .replace("{amount}", &amount.written(format))
 }
 
 /// Whether a text has the form of an ISO 4217 code.
-pub(crate) fn is_currency(code: &str) -> bool {
+#[must_use]
+pub fn is_currency(code: &str) -> bool {
     code.len() == 3 && code.bytes().all(|byte| byte.is_ascii_alphabetic())
 }
 
-fn format_of(state: &State) -> &'static Format {
+pub(crate) fn format_of(state: &State) -> &'static Format {
     let locale = state.lookup(LOCALE);
     Format::of(locale.as_ref().and_then(Value::as_str))
 }
@@ -199,7 +211,7 @@ fn in_customer_zone(state: &State, text: &str) -> Result<(civil::DateTime, bool)
     Ok((local, !matches!(time, TimeValue::Date(_))))
 }
 
-fn time_of(text: &str) -> Result<TimeValue, Error> {
+pub(crate) fn time_of(text: &str) -> Result<TimeValue, Error> {
     TimeValue::parse(text).ok_or_else(|| {
         let example = "2026-01-05 or 2026-01-05T09:00:00Z";
         fault(format!("`{text}` is not a date such as {example}"))
@@ -214,19 +226,19 @@ fn zone_of(state: &State) -> String {
         .to_owned()
 }
 
-fn out_of_range() -> Error {
+pub(crate) fn out_of_range() -> Error {
     fault("the time is outside the years 1 to 9999".to_owned())
 }
 
 /// A number as decimal digits, rounded half away from zero.
-struct Amount {
+pub(crate) struct Amount {
     is_negative: bool,
     whole: String,
     fraction: String,
 }
 
 impl Amount {
-    fn read(filter: &str, text: &str, n_decimals: Option<usize>) -> Result<Self, Error> {
+    pub(crate) fn read(filter: &str, text: &str, n_decimals: Option<usize>) -> Result<Self, Error> {
         let number = Decimal::parse(text);
         let number =
             number.ok_or_else(|| fault(format!("`{filter}`: `{text}` is not a number")))?;
@@ -250,6 +262,11 @@ impl Amount {
             whole: whole.to_owned(),
             fraction: fraction.to_owned(),
         })
+    }
+
+    pub(crate) fn signed(&self, format: &Format) -> String {
+        let minus = if self.is_negative { "-" } else { "" };
+        format!("{minus}{}", self.written(format))
     }
 
     /// Without its sign.

@@ -13,7 +13,6 @@ use crate::html::{Piece, pieces};
 use crate::limits::{EXCERPT_CHARS, MESSAGE_SIZE_BYTES_MAX};
 use crate::marks::{is_mark, without_value_marks};
 use crate::plain_text::plain_text;
-use crate::values::context;
 use crate::{Content, Rendered, ToneChoice, VariantField, is_request_field};
 
 /// The URLs of links that lead nowhere.
@@ -91,7 +90,7 @@ impl Content {
         };
         let variant = self.variants.get(channel)?.get(position)?;
         let reads = self.templates.reads.get(&(channel.clone(), position))?;
-        let context = context(reads, scope, false).ok()?;
+        let context = self.context(variant, reads, scope, false).ok()?;
         let mut environment = self.templates.environment().clone();
         environment.set_formatter(|out, state, value| {
             if value.is_none() || value.as_str().is_some_and(|it| it.trim().is_empty()) {

@@ -2,6 +2,7 @@
 
 mod escaping;
 mod foreign_syntax;
+mod language;
 mod liquid;
 mod locale_filters;
 mod proofread;
@@ -238,7 +239,7 @@ fn unsupported_template_syntax_is_rejected_by_name() {
             "upper: `upper(…)`",
             "value | upper",
         ),
-        ("{{ 'a' * 1000000 }}", "*: `*` is not available", ""),
+        ("{{ 2 ** 1000000 }}", "*: `**` is not available", ""),
         (
             "{% for a in [vars.x ~ vars.x] %}{% endfor %}",
             "~: `~` is not available in a `for`",

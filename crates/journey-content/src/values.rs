@@ -1,6 +1,7 @@
 //! Converts the scope to template values. Only the data that a variant reads is converted.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::OnceLock;
 
 use journey_expression::{EvaluationError, InstanceScope, LearnedField, Scope, zoned};
 use journey_types::{CustomerEvent, TimeSpan, Value, find_trait};
@@ -9,6 +10,7 @@ use minijinja::value::Value as TemplateValue;
 use crate::bare_reads::BareRead;
 use crate::escaping::{BODY, DIGEST_BODY_HTML, escape};
 use crate::field_names::PUBLIC_REASON;
+use crate::language::TextLanguages;
 use crate::links::LINK_VARIABLES;
 use crate::lists::List;
 use crate::locale_filters::{LOCALE, SHIFT, ZONE};
@@ -33,6 +35,11 @@ pub(crate) struct Reads {
     /// Whether a template reads `browser_url`.
     pub(crate) browser_url: bool,
     pub(crate) public_reason: bool,
+    pub(crate) brand: bool,
+    /// The fields of `brand` that are printed without a test or a default.
+    pub(crate) bare_brand_fields: BTreeSet<&'static str>,
+    /// Found by the first rendering of a variant without a locale.
+    pub(crate) languages: OnceLock<TextLanguages>,
     pub(crate) entry: bool,
     pub(crate) input: bool,
     pub(crate) instance: bool,
@@ -65,11 +72,13 @@ impl Reads {
 }
 
 /// The variables for rendering. Unset optional values (a device, a lifecycle stage) are omitted, so
-/// that a template that prints them without `default(…)` fails.
+/// that a template that prints them without `default(…)` fails. `of_message` has the variables that
+/// do not come from the scope.
 pub(crate) fn context(
     reads: &Reads,
     scope: &Scope<'_>,
     is_html: bool,
+    of_message: Vec<(&'static str, TemplateValue)>,
 ) -> Result<TemplateValue, EvaluationError> {
     let mut roots = BTreeMap::from([
         ("now", TemplateValue::from(scope.now.to_string())),
@@ -133,6 +142,7 @@ pub(crate) fn context(
         ];
         roots.insert("local", TemplateValue::from_pairs(fields));
     }
+    roots.extend(of_message);
     Ok(TemplateValue::from_pairs(roots))
 }
 
@@ -243,7 +253,7 @@ fn named(fields: &BTreeMap<String, Value>, are_traits: bool, reads: &Reads) -> T
 }
 
 /// Text from outside the template, which must not contain marks.
-fn data(text: &str) -> TemplateValue {
+pub(crate) fn data(text: &str) -> TemplateValue {
     TemplateValue::from(&*without_marks(text))
 }
 

@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use minijinja::value::{Value, ValueKind};
-use minijinja::{AutoEscape, Environment, Error, State};
+use minijinja::{AutoEscape, Environment, Error, State, functions};
 
 use crate::field_names::MARKDOWN;
 use crate::filters::HTML_SUFFIX;
@@ -16,6 +16,7 @@ use crate::limits::{ASSIGNED_SIZE_BYTES_MAX, FILTER_INPUT_SIZE_BYTES_MAX, RECURS
 use crate::lists::{List, fault};
 use crate::markdown;
 use crate::marks::{JSON_START, without_value_marks};
+use crate::namespaces::{NAMESPACE, check_namespaces, split_target};
 use crate::tags::{Tag, TokenKind};
 
 /// The filters that `dialect.rs` inserts. Authors cannot name them.
@@ -31,7 +32,8 @@ struct Assigned(usize);
 
 /// Whether a tag opens `{% set name %}…{% endset %}`.
 pub(crate) fn is_set_block(tag: &Tag<'_>) -> bool {
-    tag.is_statement && matches!(tag.inner_tokens(), [keyword, _] if keyword.text == "set")
+    tag.statement().is_some_and(|keyword| keyword.text == "set")
+        && split_target(&tag.inner_tokens()[1..]).1.is_empty()
 }
 
 /// The names that a template assigns.
@@ -47,6 +49,9 @@ pub(crate) fn assigned_names<'s>(tags: &[Tag<'s>]) -> BTreeSet<&'s str> {
 ///
 /// As in Jinja, and unlike in Liquid, a variable that is set in a loop ends with its iteration.
 pub(crate) fn check_scopes(tags: &[Tag<'_>], is_built_in: fn(&str) -> bool) -> Option<Finding> {
+    if let Some(found) = check_namespaces(tags) {
+        return Some(found);
+    }
     let names = assigned_names(tags);
     // The names of the template, and then those of each open loop.
     let mut scopes = vec![BTreeSet::new()];
@@ -54,6 +59,8 @@ pub(crate) fn check_scopes(tags: &[Tag<'_>], is_built_in: fn(&str) -> bool) -> O
         let (statement, tokens) = (tag.statement().map_or("", |it| it.text), tag.inner_tokens());
         let n_declaring = match statement {
             "for" => tokens.iter().position(|it| it.text == "in").unwrap_or(0),
+            // To set a field, the template reads the namespace.
+            "set" if tokens.get(2).is_some_and(|token| token.text == ".") => 1,
             "set" => tokens.len().min(2),
             _ => 0,
         };
@@ -88,7 +95,7 @@ pub(crate) fn check_scopes(tags: &[Tag<'_>], is_built_in: fn(&str) -> bool) -> O
             }
             if outer.iter().any(|it| it.contains(name)) {
                 let message = format!(
-                    "a `for` cannot change `{name}`, because its variables end with each iteration; use another name, or `sum`, `map` or `join`"
+                    "a `for` cannot change `{name}`, because its variables end with each iteration; use a `namespace()`, or `sum`, `map` or `join`"
                 );
                 return Some(finding(range, message));
             }
@@ -102,6 +109,8 @@ pub(crate) fn add_filters(environment: &mut Environment<'_>) {
     environment.add_filter(CHARGE, |state: &mut State, size_bytes: usize| {
         charge(state, size_bytes).map(|()| false)
     });
+    environment.add_function(NAMESPACE, functions::namespace);
+    environment.add_filter(NAMESPACE, functions::namespace);
     environment.add_filter(ASSIGNED, assigned);
     environment.add_filter(CAPTURED, captured);
 }

@@ -125,6 +125,7 @@ impl PreviewReader {
 
         let policies = &catalog.within(workspace).policies;
         let content = content.with_kinds(&|it| policies.is_email(it));
+        let content = content.with_brand(&catalog.within(workspace).brand);
         let mut previews = Vec::new();
         for (channel, variants) in &content.variants {
             let kind = policies.kind_of(channel.as_str());

@@ -67,6 +67,9 @@ fn add_warnings(node: &Node, sources: &[Source], report: &mut CheckReport, is_re
             warnings.push((format!("{kind} `{id}` has an image, but {cause}"), advice));
         }
         warnings.extend(missing_confirm_link(catalogs, kind, id));
+        if kind == DocumentKind::Content {
+            warnings.extend(missing_brand_field(catalogs, id));
+        }
         if let Some(source) = source {
             // The warning points at the document's first key, not at its separator.
             let text = document.source.trim_start_matches("---").trim_start();
@@ -131,6 +134,17 @@ fn in_words(warning: Option<Warning>) -> Vec<String> {
 fn warning(sender: &str, purpose: &str, cause: MissingLink) -> Warning {
     let message = format!("{sender} sends email for the purpose `{purpose}`, but {cause}");
     (message, cause.advice())
+}
+
+fn missing_brand_field(catalogs: [&Catalog; 2], id: &str) -> Option<Warning> {
+    let brands = catalogs.map(|catalog| &catalog.brand);
+    let field = catalogs[0].contents.get(id)?.missing_brand_field(&brands)?;
+    let message =
+        format!("content `{id}` prints `brand.{field}`, which is not set and stays empty");
+    Some((
+        message,
+        "set it in the brand, or remove it from the template",
+    ))
 }
 
 /// A checked content can read a link variable in a partial that is already published.

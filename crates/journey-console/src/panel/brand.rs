@@ -28,6 +28,17 @@ pub(super) fn controls(form: &mut Form<'_>, configured_url: Option<&str>) {
         let hint = "Many countries require it in marketing email.";
         form.textarea(field("address", "Postal address").hint(hint));
     });
+    let hint = "Templates read these values as brand.website, brand.phone and so on.";
+    form.section("Details", hint, |form| {
+        let hint = "For example: You get this email because you signed up at our shop.";
+        form.text(field("description", "Description").hint(hint));
+        form.text(field("website", "Website"));
+        form.text(field("phone", "Phone"));
+        form.text(field("currency", "Currency").hint("A code such as EUR."));
+        form.text(field("facebook", "Facebook page"));
+        form.text(field("instagram", "Instagram profile"));
+        form.text(field("twitter", "X profile"));
+    });
     if form.value.get("workspace").is_none() {
         let hint = "Unsubscribe links and tracked links start with this address.";
         form.section("Links", hint, |form| public_url(form, configured_url));

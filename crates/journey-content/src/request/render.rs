@@ -28,7 +28,8 @@ pub(crate) fn render_request(
     let Some((shape, reads)) = variant.request.as_ref().zip(reads) else {
         return Ok(Rendered::new());
     };
-    let context_of = |reads: &Reads| context(reads, scope, false).map_err(|error| error.reason);
+    let context_of =
+        |reads: &Reads| context(reads, scope, false, Vec::new()).map_err(|error| error.reason);
     let without_joins = || Reads {
         joins: false,
         ..reads.clone()

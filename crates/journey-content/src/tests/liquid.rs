@@ -13,6 +13,15 @@ fn undefined_results_fail_the_message() {
         ),
         ("{{ customer.traits | text }}", "a map is not text"),
         ("{{ customer.traits | each | text }}", "a map has no order"),
+        (
+            "{{ '19.99' | money_from_cents('USD') }}",
+            "not an amount in cents",
+        ),
+        (
+            "{{ 1999 | money_from_cents(brand.currency) }}",
+            "has no currency",
+        ),
+        ("{{ '03/09/2026' | strftime('%A') }}", "is not a date"),
         ("{{ '2' is gt(1) }}", "cannot be compared"),
         ("{{ [1, 'a'] | sorted | text }}", "items of one type"),
     ] {

@@ -89,6 +89,18 @@ fn mistakes_in_statements_are_reported_at_publish() {
         ("{% assign a = 1 %}", "=> set"),
         ("{% skip customer.id %}", "`skip` needs a reason in quotes"),
         ("{{ now | date('dd.MM') }}", "`dd.MM` has no field"),
+        ("{% set a = 1 %}{% set a.b = 2 %}", "`a` is not a namespace"),
+        (
+            "{% set a = namespace() %}{% set a.b = a %}",
+            "`a` is a namespace",
+        ),
+        (
+            "{% set a.b = 1 %}{% set a = namespace() %}",
+            "`a` has no value here",
+        ),
+        ("{{ namespace() }}", "function calls are not available"),
+        ("{{ brand.nmae }}", "=> name"),
+        ("{{ now | in_zone('Europe/Berlni') }}", "`Europe/Berlin`"),
         ("{{ 1 | charge }}", "unknown filter `charge`"),
     ] {
         assert!(
@@ -97,6 +109,38 @@ fn mistakes_in_statements_are_reported_at_publish() {
             told(source)
         );
     }
+}
+
+#[test]
+fn loops_change_a_namespace_and_numbers_are_multiplied() {
+    for (source, expected) in [
+        (
+            "{% set ns = namespace(n=1) %}{% for item in items %}{% set ns.n = ns.n * 2 %}\
+             {% set ns.names %}{{ ns.names | text }}{{ item.name }}{% endset %}{% endfor %}\
+             {{ ns.n }} {{ ns.names }}",
+            "8 teacupbag",
+        ),
+        (
+            "{{ 19.99 * 3 }} {{ 1 + 1 / 8 * 100 - 2 }} {{ 2*-3*items[1].price }} {{ 1e-1 * (1 + 1) }}",
+            "59.97 11.5 -1.2 0.2",
+        ),
+        (
+            "{% set n = items[1:] | length * 2 %}{% if n * 2 > 7 %}{{- 3 * n if n else 0 -}}{% endif %}",
+            "12",
+        ),
+    ] {
+        assert_eq!(body(&format!("{ITEMS}{source}")), expected, "{source}");
+    }
+}
+
+#[test]
+fn products_and_namespaces_cannot_grow_a_value_without_bound() {
+    for source in ["{{ 'a' * 90000000 }}", "{{ 90000000 * [1] }}"] {
+        assert!(body(source).contains("`*` needs two numbers"), "{source}");
+    }
+    let doubled = "{% set ns = namespace(a='x') %}{% for n in 1 | through(40) %}\
+        {% set ns.a = ns.a ~ ns.a %}{% endfor %}";
+    assert!(body(doubled).contains("a variable can hold at most"));
 }
 
 #[test]

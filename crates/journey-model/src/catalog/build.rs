@@ -326,7 +326,7 @@ impl Documents {
                 self.templates.partials.insert(document.id, body);
             }
             Template::Brand(brand) => {
-                self.brands.insert(document.id, brand);
+                self.brands.insert(document.id, *brand);
             }
         }
     }

@@ -4,10 +4,11 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use journey_content::Content;
 use journey_expression::AggregateNeed;
-use journey_types::{AggregateId, Channel, EventName, SchemaId, WorkspaceId};
+use journey_types::{AggregateId, Channel, ContentId, EventName, SchemaId, WorkspaceId};
 
-use super::{AggregateSpec, Catalog, ConditionOwner, JourneyVersions};
+use super::{AggregateSpec, Catalog, ConditionOwner, EarlierContent, JourneyVersions};
 use crate::document::kind::DocumentKind;
 use crate::document::policy::Policies;
 use crate::document::schema::Schema;
@@ -73,6 +74,7 @@ impl Catalog {
         let goal_events = goals.map(|it| it.reached_by.event.clone());
         catalog.listened_events.extend(goal_events);
         catalog.apply_channel_kinds();
+        catalog.apply_brand();
         catalog.prepare_digests();
         catalog.index_conditions(workspace);
         catalog.policies.care.complete();
@@ -121,19 +123,24 @@ impl Catalog {
         let changed: Vec<&Channel> = channels
             .filter(|it| policies.is_email(it) != by_name.is_email(it))
             .collect();
-        if changed.is_empty() {
-            return;
-        }
-        let earlier = Arc::make_mut(&mut self.earlier_contents).values_mut();
-        let earlier = earlier.flatten().map(|it| &mut it.content);
-        for content in Arc::make_mut(&mut self.contents)
-            .values_mut()
-            .chain(earlier)
-        {
-            if content.variants.keys().any(|it| changed.contains(&it)) {
-                *content = Arc::new(content.with_kinds(&|it| policies.is_email(it)));
-            }
-        }
+        let changed_in =
+            |content: &Content| content.variants.keys().any(|it| changed.contains(&it));
+        replace_contents(
+            &mut self.contents,
+            &mut self.earlier_contents,
+            changed_in,
+            |content| content.with_kinds(&|channel| policies.is_email(channel)),
+        );
+    }
+
+    /// Passes the brand on to the contents that read it.
+    fn apply_brand(&mut self) {
+        replace_contents(
+            &mut self.contents,
+            &mut self.earlier_contents,
+            Content::reads_brand,
+            |content| content.with_brand(&self.brand),
+        );
     }
 
     /// Builds each frequency cap's digest message, for the channels on which its content has
@@ -244,6 +251,24 @@ impl AggregateSpecs {
             let spec = self.by_event.entry(key).or_insert_with(|| spec_of(need));
             spec.window_max = spec.window_max.max(need.window);
         }
+    }
+}
+
+/// Replaces the selected versions of contents. Without any, workspaces keep sharing both maps.
+fn replace_contents(
+    newest: &mut Arc<BTreeMap<ContentId, Arc<Content>>>,
+    earlier: &mut Arc<BTreeMap<ContentId, Vec<EarlierContent>>>,
+    is_selected: impl Fn(&Content) -> bool,
+    replacement: impl Fn(&Content) -> Content,
+) {
+    let mut all = (newest.values()).chain(earlier.values().flatten().map(|old| &old.content));
+    if !all.any(|content| is_selected(content)) {
+        return;
+    }
+    let earlier = Arc::make_mut(earlier).values_mut().flatten();
+    let all = (Arc::make_mut(newest).values_mut()).chain(earlier.map(|old| &mut old.content));
+    for content in all.filter(|content| is_selected(content)) {
+        *content = Arc::new(replacement(content));
     }
 }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use journey_content::{
-    Brand, DEFAULT_LAYOUT, Finding, HTML, Layout, MJML, NO_LAYOUT, TEXT, check_partial,
+    Brand, DEFAULT_LAYOUT, Finding, HTML, Layout, MJML, NO_LAYOUT, TEXT, check_partial, is_currency,
 };
 use journey_types::email::{domain_of, names_address};
 use journey_types::{TemplateId, Value};
@@ -30,7 +30,7 @@ pub(crate) struct TemplateDocument {
 pub(crate) enum Template {
     Layout(Arc<Layout>),
     Partial(Arc<str>),
-    Brand(Brand),
+    Brand(Box<Brand>),
 }
 
 impl TemplateDocument {
@@ -46,7 +46,7 @@ impl TemplateDocument {
         let template = match kind {
             DocumentKind::Layout => read_layout(reader, &mut fields),
             DocumentKind::Partial => read_partial(reader, &mut fields, id.as_ref()),
-            _ => Some(Template::Brand(read_brand(reader, &mut fields))),
+            _ => Some(Template::Brand(read_brand(reader, &mut fields).into())),
         };
         owners::check(reader, &mut fields);
         fields.finish(reader.problems);
@@ -163,6 +163,7 @@ fn read_layout(reader: &mut Reader<'_, '_>, fields: &mut Fields<'_>) -> Option<T
 }
 
 fn read_brand(reader: &mut Reader<'_, '_>, fields: &mut Fields<'_>) -> Brand {
+    const ANY_URL: &str = "a URL that starts with `https://`";
     let mut line = |name, is_valid: fn(&str) -> bool, expected: &str| {
         let node: &Node = fields.take(name)?;
         let text = reader.line(node)?;
@@ -185,6 +186,13 @@ fn read_brand(reader: &mut Reader<'_, '_>, fields: &mut Fields<'_>) -> Brand {
             "a color in quotes, such as `\"#0f766e\"`",
         ),
         address: line("address", |_| true, ""),
+        description: line("description", |_| true, ""),
+        phone: line("phone", |_| true, ""),
+        currency: line("currency", is_currency, "a currency code such as `EUR`"),
+        website: line("website", is_url, ANY_URL),
+        facebook: line("facebook", is_url, ANY_URL),
+        instagram: line("instagram", is_url, ANY_URL),
+        twitter: line("twitter", is_url, ANY_URL),
         sender: line(
             "sender",
             is_sender,

@@ -60,9 +60,9 @@ fn a_chain_of_branches_is_limited_only_for_new_documents() {
 
 #[test]
 fn no_tag_escapes_the_checks() {
-    let hidden = content("body", "{#}{{ ' #}{{ now * 2 }}");
-    assert_rejected(&hidden, "`*` is not available");
-    assert!(render_published(hidden).contains("`*` is not available"));
+    let hidden = content("body", "{#}{{ ' #}{{ now ** 2 }}");
+    assert_rejected(&hidden, "`**` is not available");
+    assert!(render_published(hidden).contains("`**` is not available"));
     let unclosed = format!("{{{{ {}", "-".repeat(60_000));
     assert_rejected(&content("body", &unclosed), "is not closed");
 }

@@ -51,7 +51,7 @@ fn an_existing_content_keeps_its_fields() {
 }
 
 #[test]
-fn html_gets_a_text_part_and_a_footer_in_the_customers_language() {
+fn html_gets_a_text_part_and_a_footer_in_its_language() {
     let page = "<html><head><title>T</title></head><BODY><p>Hallo</p></BODY></html>";
     for (field, text_field) in [("html", "body"), ("body", "text")] {
         let published = Published::of(&mail(&[(field, page)]));
@@ -66,6 +66,23 @@ fn html_gets_a_text_part_and_a_footer_in_the_customers_language() {
             "{sent:?}"
         );
     }
+}
+
+#[test]
+fn a_content_reads_the_brand() {
+    let html = "{{ brand.name }}, {{ brand.email }}{% if brand.website %} online{% endif %}";
+    let brand = "brand: shop\nname: A & B\nsender: Shop <hello@shop.example>";
+    let published = Published::of(&format!("{}---\n{brand}", mail(&[("html", html)])));
+    assert_eq!(
+        published.store(&[])["html"],
+        "A &amp; B, hello@shop.example"
+    );
+    let content = &published.catalog.contents["mail"];
+    assert_eq!(
+        content.missing_brand_field(&[&published.catalog.brand]),
+        None
+    );
+    assert_eq!(content.missing_brand_field(&[]), Some("email"));
 }
 
 #[test]
@@ -93,14 +110,14 @@ fn links_are_filled_on_every_channel_and_are_not_added_twice() {
 
 #[test]
 fn markdown_becomes_html_and_text_in_the_built_in_layout() {
-    let markdown = "# Hi {{ customer.traits.name }}\n\n{% for n in [1, 2] %}\n1. Item *{{ n }}*\n{% endfor %}\n\n\
+    let markdown = "# Salut {{ customer.traits.name }}\n\n{% for n in [1, 2] %}\n1. Item *{{ n }}*\n{% endfor %}\n\n\
         | A | B |\n|---|---|\n{% for n in [1, 2] %}\n| {{ n }} | x |\n{% endfor %}\n\n\
         [Shop](https://shop.example/?a=1&b=2 \"button\") <https://shop.example>";
     let brand = "brand: shop\nname: Shop\naddress: 1 High Street";
     let published = Published::of(&format!("{}---\n{brand}", mail(&[("markdown", markdown)])));
     let stored = published.store(&[("name", "Ann"), ("locale", "fr")]);
     let sent = published.send(&stored);
-    let text = "Hi Ann\n\n1. Item 1\n2. Item 2\n\nA B\n1 x\n2 x\n\n\
+    let text = "Salut Ann\n\n1. Item 1\n2. Item 2\n\nA B\n1 x\n2 x\n\n\
         Shop (https://shop.example/?a=1&b=2) https://shop.example";
     let footer = format!(
         "\n\n-- \nShop\n1 High Street\nSe désabonner: {UNSUBSCRIBE}\n\
@@ -109,7 +126,7 @@ fn markdown_becomes_html_and_text_in_the_built_in_layout() {
     assert_eq!(sent["body"], format!("{text}{footer}"));
     assert_eq!(sent.keys().collect::<Vec<_>>(), ["body", "html"]);
     for part in [
-        "<h1>Hi Ann</h1>",
+        "<h1>Salut Ann</h1>",
         "<li>Item <em>2</em></li>",
         "<td>2</td>",
         "b=2\" class=\"button\">",
