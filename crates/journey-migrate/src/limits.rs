@@ -33,3 +33,6 @@ pub(crate) const STEPS_MAX: usize = 500;
 /// Maximum number of characters that a journey id takes from the title, which leaves room for the
 /// tool's id and for step names in content ids. The rest is cut off.
 pub(crate) const ID_STEM_CHARS_MAX: usize = 24;
+/// Maximum number of instances that a customer can have at once in a campaign with an event
+/// trigger, which the other tools do not limit. A further event does not enter.
+pub(crate) const CONCURRENT_INSTANCES_MAX: i64 = 100;

@@ -13,6 +13,11 @@ use super::json::parse_embedded;
 use crate::error::MigrateError;
 use crate::template::{Dialect, is_identifier};
 
+/// The types of the actions that send a message.
+const MESSAGES: [&str; 3] = ["email_action", "twilio_action", "sms_action"];
+/// The setting that includes people who have unsubscribed.
+const UNSUBSCRIBED: &str = "send_to_unsubscribed";
+
 pub(super) fn add_drafts(files: &[Json], drafts: &mut Drafts) -> Result<(), MigrateError> {
     let lists = files
         .iter()
@@ -33,6 +38,11 @@ fn draft(file: &Json, templates: &[&Json]) -> Result<Draft, MigrateError> {
     for exit in exits {
         draft.ids.insert(text(&exit["id"]), END.to_owned());
     }
+    // An action can differ from its campaign in either direction.
+    let settings_of = |action: &Json| [action, campaign].map(|own| own[UNSUBSCRIBED].as_bool());
+    let is_exempt = |action: &&Json| settings_of(action).into_iter().flatten().next() == Some(true);
+    let messages = (actions.iter()).filter(|action| MESSAGES.contains(&&*text(&action["type"])));
+    draft.set_purpose(&Vec::from_iter(messages.map(is_exempt)));
     settings(campaign, &mut draft);
     let is_inner = |edge: &&Json| draft.ids.contains_key(&text(&edge["from"]));
     let targets = edges.iter().filter(is_inner).map(|it| text(&it["to"]));
@@ -50,7 +60,8 @@ fn draft(file: &Json, templates: &[&Json]) -> Result<Draft, MigrateError> {
         let template = templates.iter().copied().find(is_own).unwrap_or(action);
         let mut conditions = vec![encoded(&action["preconditions"], Site::Step)];
         let step = match text(&action["type"]).as_str() {
-            "email_action" | "twilio_action" | "sms_action" => {
+            kind if MESSAGES.contains(&kind) => {
+                conditions.push(draft.purpose_obstacle(settings_of(action).contains(&Some(true))));
                 conditions.extend(obstacles([template, action, campaign]));
                 Some(message(action, template, &targets, &mut draft)?)
             }
@@ -94,8 +105,8 @@ fn settings(campaign: &Json, draft: &mut Draft) {
     draft.set("entry", vec![trigger]);
     if campaign["restart_mode"] == "none" && !is_event {
         draft.set("reentry", one("again", "never"));
-    } else if let Some(gap) = period(&campaign["restart_min_interval"]) {
-        draft.set("reentry", one("min_gap", gap));
+    } else {
+        draft.set_reentry(is_event, period(&campaign["restart_min_interval"]));
     }
     let exits = items(&campaign["global_exit_conditions"]).iter();
     let mut exits: Vec<Value> = exits.filter_map(exit_rule).collect();

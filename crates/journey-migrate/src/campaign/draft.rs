@@ -10,7 +10,9 @@ use serde_json::Value as Json;
 
 use super::conditions::{is_set, text, untranslated};
 use crate::error::MigrateError;
-use crate::limits::{ID_STEM_CHARS_MAX, NOTES_MAX, STEPS_MAX, TRANSLATED_SIZE_BYTES_MAX};
+use crate::limits::{
+    CONCURRENT_INSTANCES_MAX, ID_STEM_CHARS_MAX, NOTES_MAX, STEPS_MAX, TRANSLATED_SIZE_BYTES_MAX,
+};
 use crate::template::{Dialect, excerpt, translate};
 
 /// The step that completes an instance.
@@ -61,6 +63,7 @@ pub(super) struct Draft {
     dialect: Dialect,
     /// The journey without its steps.
     journey: Value,
+    is_service: bool,
     /// Step ids by the ids of the tool.
     pub(super) ids: BTreeMap<String, String>,
     steps: Value,
@@ -97,6 +100,7 @@ impl Draft {
             journey: Value::map([("journey", id.as_str().into()), ("title", title.into())]),
             id,
             dialect,
+            is_service: false,
             ids: BTreeMap::new(),
             steps: Value::Map(Vec::new()),
             campaign,
@@ -108,7 +112,6 @@ impl Draft {
         };
         // Without a purpose, the journey would ignore unsubscribes.
         draft.set("policy", one("purpose", "marketing"));
-        draft.note("the purpose is `marketing`, and a customer has one instance at a time");
         draft.note("this is a parallel run, which sends nothing until you set `parallel_run.live`");
         for (action, name) in actions {
             let names = log_names([&action["id"], &action["data"]["message"]["id"], name]);
@@ -123,6 +126,33 @@ impl Draft {
         let is_taken = |id: &str| id == END || id == "join" || self.ids.values().any(|it| it == id);
         let id = id_from_title(title, is_taken);
         self.ids.insert(text(foreign), id);
+    }
+
+    /// Sets the purpose from whether each message also reaches customers who have unsubscribed.
+    pub(super) fn set_purpose(&mut self, are_transactional: &[bool]) {
+        self.is_service = !are_transactional.is_empty() && !are_transactional.contains(&false);
+        if self.is_service {
+            self.set("policy", one("purpose", "service"));
+            self.note("the messages are transactional, so the purpose is `service`, which ignores unsubscribes");
+        } else {
+            self.note("the purpose is `marketing`");
+        }
+    }
+
+    /// Blocks a transactional message among marketing messages, because a journey has one purpose.
+    pub(super) fn purpose_obstacle(&self, is_transactional: bool) -> Option<String> {
+        let reason = "a transactional message among marketing; move it to a `service` journey";
+        (is_transactional && !self.is_service).then(|| untranslated(reason))
+    }
+
+    /// Sets how often a customer can enter. Each triggering event starts an instance of its own.
+    pub(super) fn set_reentry(&mut self, is_event: bool, min_gap: Option<String>) {
+        let concurrent = is_event.then_some(CONCURRENT_INSTANCES_MAX);
+        let reentry = with(Value::Map(Vec::new()), "concurrent", concurrent);
+        let reentry = with(reentry, "min_gap", min_gap);
+        if !reentry.entries().is_empty() {
+            self.set("reentry", reentry);
+        }
     }
 
     /// Sets a field of the journey.

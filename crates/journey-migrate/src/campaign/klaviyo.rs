@@ -11,6 +11,8 @@ use super::draft::{Draft, Drafts, on_event, one, placeholder, split, window, wit
 use crate::error::MigrateError;
 use crate::template::{Dialect, is_identifier};
 
+/// The types of the actions that send a message.
+const MESSAGES: [&str; 3] = ["send-email", "send-sms", "send-mobile-push"];
 /// Settings of a message that have no equivalent, separated by spaces.
 const UNUSED: &str = "cc_email bcc_email add_tracking_params image_id dynamic_image ios_link \
     android_link web_url add_org_prefix add_opt_out_language sms_quiet_hours_enabled";
@@ -33,6 +35,9 @@ fn draft(flow: &Json, resources: &Resources<'_>) -> Result<Draft, MigrateError> 
         .iter()
         .map(|it| (it, &it["data"]["message"]["name"]));
     let mut draft = Draft::new(&flow["id"], name, Dialect::Klaviyo, names)?;
+    let is_transactional = |action: &Json| action["data"]["message"]["transactional"] == true;
+    let messages = (actions.iter()).filter(|action| MESSAGES.contains(&&*text(&action["type"])));
+    draft.set_purpose(&Vec::from_iter(messages.map(is_transactional)));
     let audience = |site| resources.filter(&definition["profile_filter"], site);
     let mut triggers = Vec::new();
     for trigger in items(&definition["triggers"]) {
@@ -53,8 +58,12 @@ fn draft(flow: &Json, resources: &Resources<'_>) -> Result<Draft, MigrateError> 
     let reentry = &definition["reentry_criteria"];
     match seconds(&reentry["duration"], &reentry["unit"]) {
         None if is_set(reentry) => draft.set("reentry", one("again", "never")),
-        Some(gap @ 1..) => draft.set("reentry", one("min_gap", duration(gap))),
-        _ => {}
+        gap => {
+            let is_event = items(&definition["triggers"])
+                .iter()
+                .any(|own| own["type"] == "metric");
+            draft.set_reentry(is_event, gap.filter(|gap| *gap > 0).map(duration));
+        }
     }
     draft.set("start", draft.target(&definition["entry_action_id"]));
     for action in actions {
@@ -67,10 +76,11 @@ fn draft(flow: &Json, resources: &Resources<'_>) -> Result<Draft, MigrateError> 
         let filter = resources.filter(&data["message"]["additional_filters"], Site::Step);
         let reason = untranslated(&format!("the step has the status {status} in Klaviyo"));
         let reason = (is_set(status) && status != "live").then_some(reason);
+        let purpose = draft.purpose_obstacle(is_transactional(action));
         draft.add(
             &action["id"],
             step,
-            all([audience, filter, reason]),
+            all([audience, filter, reason, purpose]),
             Some(&next),
         );
     }
@@ -105,7 +115,7 @@ fn step(
             condition.map(|it| split(vec![it], &[draft.target(&links["next_if_true"])]))
         }
         "update-profile" => update(data),
-        "send-email" | "send-sms" | "send-mobile-push" => Some(message(action, resources, draft)?),
+        kind if MESSAGES.contains(&kind) => Some(message(action, resources, draft)?),
         _ => None,
     };
     let branches = items(&data["branches"])

@@ -49,6 +49,32 @@ fn no_condition_is_dropped() {
 }
 
 #[test]
+fn transactional_messages_reach_unsubscribed_customers_or_block_the_draft() {
+    let mut campaign: Json = CUSTOMER_IO.parse().unwrap();
+    campaign["campaign"]["send_to_unsubscribed"] = json!(true);
+    let mut flow: Json = KLAVIYO.parse().unwrap();
+    let actions = "/data/attributes/definition/actions";
+    let mut marketing = flow.pointer(actions).unwrap()[2].clone();
+    flow.pointer_mut(actions).unwrap()[2]["data"]["message"]["transactional"] = json!(true);
+    for export in [&campaign, &flow] {
+        let draft = translated(&export.to_string()).unwrap();
+        assert!(draft.problems.is_empty(), "{draft:#?}");
+        assert!(draft.text.contains("policy: { purpose: service }"));
+    }
+    marketing["id"] = json!("9");
+    let steps = flow.pointer_mut(actions).unwrap().as_array_mut().unwrap();
+    steps[3]["links"]["next"] = json!("9");
+    marketing["links"]["next"] = Json::Null;
+    steps.push(marketing);
+    let mixed = translated(&flow.to_string()).unwrap();
+    assert!(mixed.text.contains("policy: { purpose: marketing }"));
+    let [problem] = &mixed.problems[..] else {
+        panic!("{mixed:#?}")
+    };
+    assert!(problem.place == "step reminder" && problem.message.contains("transactional"));
+}
+
+#[test]
 fn other_files_are_rejected() {
     let large = json!({ "campaign": {}, "actions": vec![json!({}); 501] }).to_string();
     let small_objects = format!("[{}0]", r#"{"a":1},"#.repeat(100_000));

@@ -1,5 +1,5 @@
-# Note: the purpose is `marketing`, and a customer has one instance at a time
 # Note: this is a parallel run, which sends nothing until you set `parallel_run.live`
+# Note: the purpose is `marketing`
 # Note: the goal counts from the entry, and not from a message
 journey: trial_onboarding_7
 workspace: outlet
@@ -8,6 +8,7 @@ policy: { purpose: marketing }
 entry:
   - event: trial_started
     where: isTrue(event.properties.seats > 1)
+reentry: { concurrent: 100 }
 goals:
   - { event: paid, id: conversion, within: 7d }
 exit:

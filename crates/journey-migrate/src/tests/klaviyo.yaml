@@ -1,5 +1,5 @@
-# Note: the purpose is `marketing`, and a customer has one instance at a time
 # Note: this is a parallel run, which sends nothing until you set `parallel_run.live`
+# Note: the purpose is `marketing`
 # Note: events have the names of Klaviyo's metrics; check that yours do
 # Note: a delay waits its full length before its time of day, and can end a day later
 # Note: Smart Sending is on in Klaviyo; add a frequency cap to the policy
@@ -10,7 +10,7 @@ policy: { purpose: marketing }
 entry:
   - event: Started Checkout
     where: "true"
-reentry: { min_gap: 7d }
+reentry: { concurrent: 100, min_gap: 7d }
 start: time_delay
 parallel_run:
   live: false
