@@ -3,6 +3,7 @@
 mod braze;
 mod customer_io;
 mod dialect;
+mod elements;
 mod expression;
 mod filters;
 mod klaviyo;
@@ -11,6 +12,7 @@ mod listmonk;
 mod mailchimp;
 mod operand;
 mod scope;
+mod shopify;
 mod tokens;
 mod writer;
 
@@ -57,6 +59,8 @@ pub fn detect(source: &str) -> Option<Dialect> {
         Some(Dialect::Listmonk)
     } else if has(is_own) || is_valid(source) {
         None
+    } else if shopify::is_used_in(&tags) && !has(customer_io::reads_event) {
+        Some(Dialect::Shopify)
     } else if has(klaviyo::is_sign) && !has(customer_io::is_sign) {
         Some(Dialect::Klaviyo)
     } else {
@@ -83,11 +87,21 @@ pub fn translate(
         return Err(MigrateError::LargeTemplate);
     }
     let source = source.trim_start_matches('\u{feff}');
+    let mut notes = Vec::new();
+    let source = &match dialect {
+        Dialect::Mailchimp => mailchimp::with_optional_links(source, &mut notes),
+        Dialect::Listmonk => listmonk::without_browser_link(source, &mut notes),
+        Dialect::Shopify => shopify::without_assets(source, &mut notes),
+        Dialect::Liquid | Dialect::Braze | Dialect::Klaviyo => source.to_owned(),
+    };
     let mut writer = Writer::new(source);
+    notes
+        .into_iter()
+        .for_each(|note| writer.note(note.to_owned()));
     match dialect {
         Dialect::Mailchimp => mailchimp::translate(source, &mut writer),
         Dialect::Listmonk => listmonk::translate(source, &mut writer),
-        Dialect::Liquid | Dialect::Braze | Dialect::Klaviyo => {
+        Dialect::Liquid | Dialect::Braze | Dialect::Klaviyo | Dialect::Shopify => {
             liquid::translate(source, dialect, is_html, &mut writer);
         }
     }

@@ -19,8 +19,8 @@ pub enum MigrateCommand {
     Template {
         /// The template.
         file: PathBuf,
-        /// `liquid` (also Customer.io), `braze`, `mailchimp`, `klaviyo` or `listmonk` [default:
-        /// detected].
+        /// `liquid` (also Customer.io), `braze`, `shopify`, `mailchimp`, `klaviyo` or `listmonk`
+        /// [default: detected].
         #[arg(long, value_name = "DIALECT")]
         from: Option<Dialect>,
     },

@@ -17,6 +17,12 @@ pub(super) fn is_sign(tag: &str) -> bool {
     signs.iter().any(|it| tag.contains(it))
 }
 
+/// Whether a tag reads the data of Customer.io's or Klaviyo's trigger.
+pub(super) fn reads_event(tag: &str) -> bool {
+    let mut words = tag.split(' ');
+    words.any(|word| word.starts_with("event.") || word.starts_with("trigger."))
+}
+
 /// The equivalent of a variable. `None` if the tool does not define the name.
 pub(super) fn variable(name: &str) -> Outcome<Option<&'static str>> {
     Ok(Some(match name {

@@ -7,6 +7,8 @@ pub enum Dialect {
     Liquid,
     /// Liquid with `${…}` attributes.
     Braze,
+    /// Liquid with the variables and filters of Shopify's notifications.
+    Shopify,
     /// Merge tags between `*|` and `|*`.
     Mailchimp,
     /// Django templates.
@@ -21,6 +23,7 @@ impl Dialect {
         match self {
             Self::Liquid => "Liquid",
             Self::Braze => "Braze",
+            Self::Shopify => "Shopify",
             Self::Mailchimp => "Mailchimp",
             Self::Klaviyo => "Klaviyo",
             Self::Listmonk => "listmonk",
@@ -32,9 +35,9 @@ impl std::str::FromStr for Dialect {
     type Err = &'static str;
 
     fn from_str(name: &str) -> Result<Self, Self::Err> {
-        use Dialect::{Braze, Klaviyo, Liquid, Listmonk, Mailchimp};
-        let mut all = [Liquid, Braze, Mailchimp, Klaviyo, Listmonk].into_iter();
+        use Dialect::{Braze, Klaviyo, Liquid, Listmonk, Mailchimp, Shopify};
+        let mut all = [Liquid, Braze, Shopify, Mailchimp, Klaviyo, Listmonk].into_iter();
         let found = all.find(|it| it.name().eq_ignore_ascii_case(name));
-        found.ok_or("expected liquid, braze, mailchimp, klaviyo or listmonk")
+        found.ok_or("expected liquid, braze, shopify, mailchimp, klaviyo or listmonk")
     }
 }

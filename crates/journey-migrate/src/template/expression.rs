@@ -4,7 +4,7 @@ use super::dialect::Dialect;
 use super::operand::{Literal, Operand, Type};
 use super::scope::Scope;
 use super::writer::Outcome;
-use super::{filters, klaviyo};
+use super::{filters, klaviyo, shopify};
 use crate::limits::{DEPTH_MAX, MARKUP_SIZE_BYTES_MAX};
 
 /// Comparison signs with their tests. A longer sign precedes its prefix.
@@ -100,6 +100,13 @@ impl<'p> Parser<'p> {
         while self.take("|") {
             let (name, mut arguments) = (self.name()?, Vec::new());
             let mut has_more = self.take(":");
+            if has_more && name == "date" && self.take("format:") {
+                let pattern = self.value()?.as_text().and_then(shopify::date_format);
+                arguments.push(Operand::of_text(
+                    pattern.ok_or("the date format is unknown")?,
+                ));
+                has_more = false;
+            }
             while has_more {
                 arguments.push(self.value()?);
                 has_more = !self.is_django() && self.take(",");

@@ -1,7 +1,10 @@
-//! Liquid's filters, and those that Customer.io and Braze add.
+//! Liquid's filters, and those that Customer.io, Braze and Shopify add.
 
-use super::operand::{Operand, Type, quoted};
+use super::braze;
+use super::dialect::Dialect;
+use super::operand::{Operand, TRAITS, Type, field, quoted};
 use super::scope::Scope;
+use super::shopify;
 use super::writer::Outcome;
 
 pub(super) fn apply(
@@ -15,10 +18,13 @@ pub(super) fn apply(
         .or_else(|| shortened(value.clone(), name, arguments))
         .or_else(|| of_number(value.clone(), name, arguments))
         .or_else(|| of_list(value.clone(), name, arguments))
+        .or_else(|| of_time(value.clone(), name, arguments, scope))
         .or_else(|| formatted(value, name, arguments, scope));
     result.ok_or_else(|| {
         let hint = match name {
-            "strip_html" => "; see `striptags`",
+            "money" if scope.dialect == Dialect::Liquid => {
+                "; select the dialect `shopify` or `braze`"
+            }
             "money" | "currency" => "; see `money(\"USD\")`",
             _ => "",
         };
@@ -175,6 +181,7 @@ fn field_name(name: &Operand) -> Option<String> {
 fn of_list(value: Operand, name: &str, arguments: &[Operand]) -> Option<Operand> {
     Some(match (name, arguments) {
         ("first" | "last", []) => value.pipe(&format!("get(\"{name}\")"), Type::Unknown),
+        ("property_accessor", [key]) => value.pipe(&format!("get({})", key.code), Type::Unknown),
         ("compact", []) => value.pipe("compact", Type::List),
         ("uniq", []) => value.pipe("unique", Type::List),
         ("sort", []) => value.pipe("sorted", Type::List),
@@ -210,33 +217,60 @@ fn of_list(value: Operand, name: &str, arguments: &[Operand]) -> Option<Operand>
     })
 }
 
+fn of_time(time: Operand, name: &str, arguments: &[Operand], scope: &mut Scope) -> Option<Operand> {
+    let time = match time.as_text() {
+        Some("now" | "today") => Operand::data("now"),
+        // Liquid would print such a text unchanged.
+        Some(text) if !text.contains(|letter: char| letter.is_ascii_digit()) => return None,
+        _ => time,
+    };
+    let in_zone = |time: Operand, zone: &Operand| {
+        // Unlike the trait, `customer.zone` is never missing.
+        let is_own = ["time_zone", "timezone"]
+            .iter()
+            .any(|name| zone.code == field(TRAITS, name))
+            || braze::variable("$time_zone").is_ok_and(|own| own == Some(zone.code.as_str()));
+        let zone = if is_own { "customer.zone" } else { &zone.code };
+        time.pipe(&format!("in_zone({zone})"), Type::Unknown)
+    };
+    let (time, format) = match (name, arguments) {
+        ("time_zone" | "timezone", [zone]) => return Some(in_zone(time, zone)),
+        ("date", [format]) => (time, format),
+        ("date", [format, zone]) if scope.dialect == Dialect::Liquid => {
+            (in_zone(time, zone), format)
+        }
+        _ => return None,
+    };
+    let note = "dates are in English, and in UTC unless they have an offset; the filter `date` localizes them";
+    scope.notes.push(note.to_owned());
+    Some(time.pipe(
+        &format!("strftime({})", quoted(format.as_text()?)),
+        Type::Text,
+    ))
+}
+
 fn formatted(
     value: Operand,
     name: &str,
     arguments: &[Operand],
     scope: &mut Scope,
 ) -> Option<Operand> {
-    let note = "dates and numbers follow the customer's language and time zone";
     Some(match (name, arguments) {
         ("default", []) => value.pipe("or_else(\"\")", Type::Unknown),
         ("default", [fallback]) => {
             let filter = format!("or_else({})", fallback.code);
             value.including(fallback).pipe(&filter, Type::Unknown)
         }
-        ("date", [format]) => {
-            let format = quoted(format.as_text()?);
-            let time = match value.as_text() {
-                Some("now" | "today") => Operand::data("now"),
-                Some(text) if !text.starts_with(|it: char| it.is_ascii_digit()) => return None,
-                _ => value.text(),
-            };
-            scope.notes.push(note.to_owned());
-            time.pipe(&format!("date({format})"), Type::Text)
-        }
-        ("number_with_delimiter" | "format_number", []) => {
-            scope.notes.push(note.to_owned());
+        ("number_with_delimiter", []) => value.pipe("delimited", Type::Text),
+        ("format_number", []) => {
+            (scope.notes).push("numbers have the format of the message's language".to_owned());
             value.text().pipe("number", Type::Text)
         }
+        ("money", []) if scope.dialect == Dialect::Braze => value.pipe("decimals(2)", Type::Text),
+        ("strip_html", []) => Operand {
+            has_markup: false,
+            ..value.pipe("without_tags", Type::Text)
+        },
         // HTML escapes every value anyway.
         ("escape", []) if scope.is_html => Operand {
             has_markup: value.has_markup && value.has_data,
@@ -251,6 +285,7 @@ fn formatted(
             has_data: true,
             ..value.text().pipe("nl2br", Type::Text)
         },
+        _ if scope.dialect == Dialect::Shopify => shopify::filter(value, name, arguments, scope)?,
         _ => return None,
     })
 }

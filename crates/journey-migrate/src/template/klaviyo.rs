@@ -27,7 +27,7 @@ pub(super) fn variable(name: &str) -> Outcome<Option<&'static str>> {
         "last_name" => "customer.traits.last_name",
         "email" => "customer.traits.email",
         "phone_number" => "customer.traits.phone",
-        "organization" => return Err("write this value as text, or use a layout".to_owned()),
+        "organization" => return Err("the brand has no such field; write it as text".to_owned()),
         "feeds" | "catalog_item" | "object" => return Err(format!("`{name}` has no equivalent")),
         _ => return Ok(None),
     }))
@@ -39,6 +39,16 @@ pub(crate) fn column_of(property: &str) -> &str {
         "$region" => "State / Region",
         "$zip" => "Zip Code",
         _ => property,
+    }
+}
+
+/// The brand's field for a field of `organization`.
+pub(super) fn organization_field(name: &str) -> Option<&'static str> {
+    match name {
+        "name" => Some("name"),
+        "full_address" => Some("address"),
+        "url" => Some("website"),
+        _ => None,
     }
 }
 
@@ -87,6 +97,9 @@ pub(super) fn filter(value: Operand, name: &str, arguments: &[Operand]) -> Outco
         ("join", [separator]) => {
             let filter = format!("joined({})", separator.clone().text().code);
             value.including(separator).pipe(&filter, Type::Text)
+        }
+        ("floatformat", [places]) if let Some(n_places @ 0..=9) = places.as_integer() => {
+            value.pipe(&format!("decimals({n_places})"), Type::Text)
         }
         ("floatformat", _) => return Err("use `number(2)` or `money(\"USD\")`".to_owned()),
         _ => return Err(format!("the filter `{name}` has no exact equivalent")),

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::dialect::Dialect;
 use super::expression::{Parser, compared};
 use super::operand::{Operand, Type, is_identifier};
-use super::scope::{Scope, own_name};
+use super::scope::{OUTER, Scope, own_name};
 use super::tokens::{BLOCKS, Kind, Token, tokens};
 use super::writer::{Outcome, Writer};
 use super::{braze, customer_io, klaviyo};
@@ -28,8 +28,8 @@ struct Block<'s> {
     has_markup: bool,
 }
 
-struct Translator<'s> {
-    scope: Scope,
+struct Translator<'s, 'v> {
+    scope: &'v mut Scope,
     blocks: Vec<Block<'s>>,
 }
 
@@ -38,13 +38,20 @@ pub(super) fn translate(source: &str, dialect: Dialect, is_html: bool, writer: &
     let has_html = |it: &Token<'_>| {
         it.kind == Kind::Text && ["</", "<br"].iter().any(|tag| it.source.contains(tag))
     };
-    let scope = Scope::new(dialect, is_html || tokens.iter().any(has_html));
+    let mut scope = Scope::new(dialect, is_html || tokens.iter().any(has_html));
+    write(source, &tokens, &mut scope, &mut Writer::default());
+    writer.move_to(0);
+    writer.tag("", Ok(scope.restart()));
+    write(source, &tokens, &mut scope, writer);
+}
+
+fn write<'s>(source: &'s str, tokens: &[Token<'s>], scope: &mut Scope, writer: &mut Writer) {
     let mut translator = Translator {
         scope,
         blocks: Vec::new(),
     };
     let offset = |part: &str| part.as_ptr().addr() - source.as_ptr().addr();
-    for token in tokens {
+    for &token in tokens {
         writer.move_to(offset(token.source));
         // Liquid ignores the text between `case` and its first branch.
         let is_ignored = translator
@@ -78,12 +85,12 @@ pub(super) fn translate(source: &str, dialect: Dialect, is_html: bool, writer: &
     }
 }
 
-impl<'s> Translator<'s> {
+impl<'s> Translator<'s, '_> {
     fn output(&mut self, markup: &str) -> Outcome {
         if markup.is_empty() {
             return Ok(String::new());
         }
-        let value = Parser::parse(markup, &mut self.scope, Parser::filtered)?;
+        let value = Parser::parse(markup, self.scope, Parser::filtered)?;
         self.blocks
             .iter_mut()
             .for_each(|it| it.has_markup |= value.has_markup);
@@ -109,8 +116,11 @@ impl<'s> Translator<'s> {
     /// Liquid escapes nothing. The author's HTML must stay HTML, but customer data must not become it.
     fn with_markup(&self, value: Operand) -> Outcome<Operand> {
         // A variable and these filters keep HTML apart from data.
-        let is_intact = is_identifier(value.code.trim_end_matches(" | text | trim"))
-            || value.code.ends_with("| nl2br");
+        let variable = value.code.trim_end_matches(" | text | trim");
+        let is_intact = is_identifier(variable.trim_prefix(&format!("{OUTER}.")))
+            || ["| nl2br", "| format_address"]
+                .iter()
+                .any(|end| value.code.ends_with(end));
         if !self.scope.is_html || !value.has_markup || is_intact {
             Ok(value)
         } else if value.has_data || value.kind != Type::Text {
@@ -139,15 +149,15 @@ impl<'s> Translator<'s> {
         }
         let condition = |scope: &mut Scope| Parser::parse(markup, scope, Parser::condition);
         let statement = match name {
-            "if" => format!("if {}", condition(&mut self.scope)?),
-            "unless" => format!("if not ({})", condition(&mut self.scope)?),
+            "if" => format!("if {}", condition(self.scope)?),
+            "unless" => format!("if not ({})", condition(self.scope)?),
             "elsif" | "elif" => {
                 self.branch(&["if", "unless"])?;
-                format!("elif {}", condition(&mut self.scope)?)
+                format!("elif {}", condition(self.scope)?)
             }
             "else" | "empty" => self.otherwise()?,
             "case" => {
-                let subject = Parser::parse(markup, &mut self.scope, Parser::value)?;
+                let subject = Parser::parse(markup, self.scope, Parser::value)?;
                 self.branch_block(&["case"])?.subject = subject;
                 return Ok(String::new());
             }
@@ -155,14 +165,14 @@ impl<'s> Translator<'s> {
             "for" => self.for_loop(markup)?,
             "assign" => self.assign(markup)?,
             "include" => {
-                let name = Parser::parse(markup, &mut self.scope, Parser::value)?;
+                let name = Parser::parse(markup, self.scope, Parser::value)?;
                 format!("include {}", name.code)
             }
             "capture" => {
                 let variable = markup.trim_matches(['"', '\'']);
-                Parser::parse(variable, &mut self.scope, Parser::name)?;
+                Parser::parse(variable, self.scope, Parser::name)?;
                 self.branch_block(&["capture"])?.variable = variable;
-                format!("set {}", own_name(variable))
+                format!("set {}", self.scope.target(variable))
             }
             "endif" | "endunless" | "endcase" | "endfor" | "endcapture" => {
                 return self.end(&name[3..]);
@@ -215,7 +225,7 @@ impl<'s> Translator<'s> {
     }
 
     fn when(&mut self, markup: &str) -> Outcome {
-        let values = Parser::parse(markup, &mut self.scope, |parser| {
+        let values = Parser::parse(markup, self.scope, |parser| {
             let mut values = vec![parser.value()?];
             while parser.take(",") || parser.take("or") {
                 values.push(parser.value()?);
@@ -245,7 +255,7 @@ impl<'s> Translator<'s> {
 
     fn for_loop(&mut self, markup: &str) -> Outcome {
         let variable = markup.split_whitespace().next().unwrap_or_default();
-        let items = Parser::parse(markup, &mut self.scope, |parser| {
+        let items = Parser::parse(markup, self.scope, |parser| {
             parser.name()?;
             parser.require("in")?;
             let mut items = parser.filtered()?;
@@ -287,8 +297,8 @@ impl<'s> Translator<'s> {
 
     fn assign(&mut self, markup: &str) -> Outcome {
         let (name, value) = markup.split_once('=').ok_or("`=` is missing")?;
-        let name = Parser::parse(name, &mut self.scope, |it| it.name().map(str::to_owned))?;
-        let value = Parser::parse(value, &mut self.scope, Parser::filtered);
+        let name = Parser::parse(name, self.scope, |it| it.name().map(str::to_owned))?;
+        let value = Parser::parse(value, self.scope, Parser::filtered);
         let value = value.and_then(|it| self.with_markup(it));
         // Later tags read the variable, even if its value needs a person.
         let name = self

@@ -1,7 +1,11 @@
-//! The simple forms of listmonk's Go templates: fields, links and `if`.
+//! The simple forms of listmonk's Go templates: fields, links, labels and `if`.
 
+use super::elements::{LINK, rewrite_elements};
 use super::operand::{TRAITS, is_identifier, quoted};
 use super::writer::{Outcome, Writer};
+
+/// Inserts a campaign into a template, which is therefore a layout.
+const CONTENT: &str = "template \"content\"";
 
 /// Whether a tag is typical of listmonk.
 pub(super) fn is_sign(tag: &str) -> bool {
@@ -13,11 +17,29 @@ pub(super) fn is_sign(tag: &str) -> bool {
         "MessageURL",
         "TrackLink",
         "TrackView",
+        "L.T ",
+        CONTENT,
     ];
     signs.iter().any(|it| tag.contains(it))
 }
 
+/// Removes the "view in browser" link from a layout, which cannot read `browser_url`.
+pub(super) fn without_browser_link(source: &str, notes: &mut Vec<&'static str>) -> String {
+    let is_layout = source.contains(CONTENT);
+    rewrite_elements(source, LINK, |_, link| {
+        (is_layout && link.contains("MessageURL")).then(|| {
+            notes
+                .push("the link to the browser view was removed; put `browser_url` in the content");
+            String::new()
+        })
+    })
+}
+
 pub(super) fn translate(source: &str, writer: &mut Writer) {
+    writer.is_layout = source.contains(CONTENT);
+    if writer.is_layout {
+        writer.note("this is a layout; publish it as the `html` of a `layout` document".to_owned());
+    }
     let (mut rest, mut trims_start) = (source, false);
     // For each open block: whether it is an `if`.
     let mut open = Vec::new();
@@ -64,6 +86,9 @@ fn action(inner: &str, open: &mut Vec<bool>, writer: &mut Writer) -> Outcome {
         ("UnsubscribeURL", "" | ".") => "{{ unsubscribe_url }}".to_owned(),
         ("MessageURL", "" | ".") => "{{ browser_url }}".to_owned(),
         ("OptinURL", "" | ".") => "{{ confirm_url }}".to_owned(),
+        ("template", "\"content\" .") => "{{ content }}".to_owned(),
+        (".Campaign.Subject", "") if writer.is_layout => "{{ subject }}".to_owned(),
+        ("L.T", key) => label(literal(key).unwrap_or_default(), writer)?,
         // The connector's settings decide about tracking.
         ("TrackView", _) => String::new(),
         ("TrackLink", url) => {
@@ -74,6 +99,21 @@ fn action(inner: &str, open: &mut Vec<bool>, writer: &mut Writer) -> Outcome {
         (path, "") => format!("{{{{ {} | text }}}}", value(path, writer)?),
         _ => return Err("this form of Go template has no equivalent".to_owned()),
     })
+}
+
+/// A text of listmonk's language files.
+fn label(key: &str, writer: &mut Writer) -> Outcome {
+    let english = match key {
+        "email.unsub" | "globals.buttons.unsubscribe" if writer.is_layout => {
+            return Ok("{{ labels.unsubscribe }}".to_owned());
+        }
+        "email.unsub" | "globals.buttons.unsubscribe" => "Unsubscribe",
+        "email.viewInBrowser" => "View in browser",
+        "public.poweredBy" => "Powered by",
+        _ => return Err("write this label as text".to_owned()),
+    };
+    writer.note("listmonk's labels are in English".to_owned());
+    Ok(english.to_owned())
 }
 
 fn literal(text: &str) -> Option<&str> {

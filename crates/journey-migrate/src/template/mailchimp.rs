@@ -1,12 +1,54 @@
 //! Mailchimp's merge tags, such as `*|FNAME|*`.
 
-use super::operand::{TRAITS, field, is_identifier, quoted, trait_note};
+use super::elements::{LINK, rewrite_elements};
+use super::operand::{TRAITS, brand_field, field, is_identifier, quoted, trait_note};
 use super::writer::{Outcome, Writer};
 use crate::limits::MARKUP_SIZE_BYTES_MAX;
 
 /// Tags of Mailchimp itself that look like audience fields, separated by spaces.
-const SYSTEM_TAGS: &str = "FORWARD ABOUT_LIST LIST_ADDRESS LIST_ADDRESS_HTML UNIQID EMAIL_UID \
+const SYSTEM_TAGS: &str = "FORWARD ABOUT_LIST UNIQID EMAIL_UID \
     CAMPAIGN_UID MC_LANGUAGE MC_LANGUAGE_LABEL ARCHIVE_LINK_SHORT REWARDS_TEXT";
+/// The fields of the brand, each with its tags separated by spaces.
+const BRAND_TAGS: [(&str, &str); 9] = [
+    ("name", "LIST:COMPANY LIST:NAME USER:COMPANY"),
+    (
+        "address",
+        "LIST:ADDRESS LIST:ADDRESSLINE LIST_ADDRESS LIST_ADDRESS_HTML USER:ADDRESS USER_ADDRESS_HTML",
+    ),
+    ("description", "LIST:DESCRIPTION"),
+    ("website", "LIST:URL USER:URL"),
+    ("phone", "LIST:PHONE USER:PHONE"),
+    ("email", "ABUSE_EMAIL"),
+    ("facebook", "FACEBOOK:PROFILEURL"),
+    ("instagram", "INSTAGRAM:PROFILEURL"),
+    ("twitter", "TWITTER:PROFILEURL"),
+];
+
+/// Shows a link to a social profile only if the brand has one, and removes the link to Mailchimp's
+/// forwarding page.
+pub(super) fn with_optional_links(source: &str, notes: &mut Vec<&'static str>) -> String {
+    rewrite_elements(source, LINK, |separator, link| {
+        let (start, inner) = next_tag(link)?;
+        if !link[..start]
+            .trim_end_matches(['"', '\''])
+            .ends_with("href=")
+        {
+            None
+        } else if inner == "FORWARD" && link.matches("*|").count() == 1 {
+            notes.push("the link to Mailchimp's forwarding page was removed");
+            Some(String::new())
+        } else {
+            let is_profile = inner.ends_with(":PROFILEURL") && brand_field_of(inner).is_some();
+            is_profile.then(|| format!("*|IF:{inner}|*{separator}{link}*|END:IF|*"))
+        }
+    })
+}
+
+fn brand_field_of(tag: &str) -> Option<&'static str> {
+    let has_tag = |tags: &str| tags.split(' ').any(|known| known.eq_ignore_ascii_case(tag));
+    let (field, _) = BRAND_TAGS.iter().find(|(_, tags)| has_tag(tags))?;
+    Some(field)
+}
 
 /// Only an uppercase name counts, because a Markdown table can have `*|Name|*`.
 pub(super) fn is_used_in(source: &str) -> bool {
@@ -86,15 +128,20 @@ fn tag(inner: &str, writer: &mut Writer) -> Outcome {
             name.to_lowercase()
         )),
         ("URL", _) => output(&format!("{} | text | urlencode", value(argument, writer)?)),
-        ("LIST" | "USER" | "HTML", _) => {
-            return Err("write this value as text, or use a layout".to_owned());
+        ("HTML", _) if brand_field_of(argument).is_some() => {
+            output(&format!("{} | nl2br", value(argument, writer)?))
         }
+        _ if brand_field_of(inner).is_some() => output(&value(inner, writer)?),
+        ("LIST" | "USER" | "HTML", _) => return Err("write this value as text".to_owned()),
         _ => output(&format!("{} | text", value(inner, writer)?)),
     })
 }
 
-/// The trait of an audience field.
+/// The brand's field for a tag, or the trait of an audience field.
 fn value(name: &str, writer: &mut Writer) -> Outcome {
+    if let Some(field) = brand_field_of(name) {
+        return Ok(brand_field(field, &mut |note| writer.note(note)));
+    }
     let own = match name.to_ascii_uppercase().as_str() {
         "FNAME" => "first_name".to_owned(),
         "LNAME" => "last_name".to_owned(),

@@ -179,3 +179,12 @@ pub(super) fn trait_note(foreign: &str, name: &str) -> String {
     let name = imported_trait_name(name);
     format!("`{foreign}` is read from the trait `{name}`; check that customers have it")
 }
+
+/// A field of the brand, with a note that it must be set.
+pub(super) fn brand_field(name: &str, note: &mut dyn FnMut(String)) -> String {
+    let path = format!("brand.{name}");
+    note(format!(
+        "`{path}` is read from the brand; check that it is set"
+    ));
+    path
+}

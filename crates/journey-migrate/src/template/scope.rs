@@ -3,20 +3,26 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::dialect::Dialect;
-use super::operand::{Literal, Operand, TRAITS, Type, field, is_identifier, trait_note};
+use super::operand::{
+    Literal, Operand, TRAITS, Type, brand_field, field, is_identifier, trait_note,
+};
 use super::writer::Outcome;
-use super::{braze, customer_io, klaviyo};
+use super::{braze, customer_io, klaviyo, shopify};
 use crate::limits::VARIABLES_MAX;
 
 /// Names that a variable of ours cannot have, separated by spaces.
 const RESERVED: &str = "customer entry input instance vars messages local context now loop self \
     public_reason unsubscribe_url preferences_url confirm_url browser_url message_id and or not in \
-    is if elif else for set none None true True false False recursive";
+    is if elif else for set none None true True false False recursive brand namespace outer";
+/// The namespace of the variables that outlive an iteration of a loop.
+pub(super) const OUTER: &str = "outer";
 
 #[derive(Clone, Copy)]
 struct Variable {
     has_markup: bool,
     is_set_in_loop: bool,
+    /// The number of loops around the outermost assignment.
+    depth: usize,
 }
 
 pub(super) struct Scope {
@@ -30,6 +36,10 @@ pub(super) struct Scope {
     assigned: BTreeMap<String, Variable>,
     /// Names that were read as traits before any assignment.
     guessed: BTreeSet<String>,
+    /// The variables that must be fields of [`OUTER`], as the translation has found so far.
+    shared: BTreeSet<String>,
+    /// The result of a first translation: those variables, and whether each can hold HTML.
+    outer: BTreeMap<String, bool>,
 }
 
 impl Scope {
@@ -42,12 +52,50 @@ impl Scope {
             notes: Vec::new(),
             assigned: BTreeMap::new(),
             guessed: BTreeSet::new(),
+            shared: BTreeSet::new(),
+            outer: BTreeMap::new(),
+        }
+    }
+
+    /// Turns the scope of a first translation into that of the final one, and returns the tags that
+    /// declare the namespace.
+    ///
+    /// Liquid has one scope: an assignment outlives its loop, and hides a variable of the tool only
+    /// once it has run. Only a whole translation shows which variables depend on that.
+    pub(super) fn restart(&mut self) -> String {
+        let mut first = std::mem::replace(self, Self::new(self.dialect, self.is_html));
+        let mut tags = String::new();
+        for name in std::mem::take(&mut first.shared) {
+            if tags.is_empty() {
+                tags = format!("{{% set {OUTER} = namespace() %}}");
+            }
+            let has_global = self.dialect == Dialect::Shopify || first.guessed.contains(&name);
+            if has_global && let Ok((global, _)) = self.global(&name, None) {
+                tags.push_str(&format!(
+                    "{{% set {OUTER}.{} = {global} %}}",
+                    own_name(&name)
+                ));
+            }
+            let has_markup = first
+                .assigned
+                .get(&name)
+                .is_some_and(|known| known.has_markup);
+            self.outer.insert(name, has_markup);
+        }
+        tags
+    }
+
+    /// The name of an assigned variable in the translation.
+    pub(super) fn target(&self, name: &str) -> String {
+        if self.outer.contains_key(name) {
+            format!("{OUTER}.{}", own_name(name))
+        } else {
+            own_name(name)
         }
     }
 
     /// Declares a variable, and returns its name in the translation.
     pub(super) fn assign(&mut self, name: &str, has_markup: bool) -> Outcome {
-        let is_set_in_loop = !self.loops.is_empty();
         if name.is_empty() || name.starts_with('-') || name.ends_with('?') {
             return Err("the variable has an invalid name".to_owned());
         }
@@ -56,22 +104,23 @@ impl Scope {
                 "a template can have at most {VARIABLES_MAX} variables"
             ));
         }
-        let is_outer = self.guessed.contains(name)
-            || self.loops.iter().any(|it| it == name)
-            || self.assigned.get(name).is_some_and(|it| !it.is_set_in_loop);
-        if is_set_in_loop && is_outer {
-            return Err(
-                "a loop cannot change an outer variable; use `sum`, `map` or `join`".to_owned(),
-            );
+        if self.loops.iter().any(|item| item == name) {
+            return Err("a loop cannot change its own variable; use another name".to_owned());
         }
-        let has_markup = has_markup || self.assigned.get(name).is_some_and(|it| it.has_markup);
+        let (depth, known) = (self.loops.len(), self.assigned.get(name).copied());
+        let is_outer =
+            self.guessed.contains(name) || known.is_some_and(|known| known.depth < depth);
+        if depth > 0 && is_outer {
+            self.shared.insert(name.to_owned());
+        }
         let variable = Variable {
-            has_markup,
-            is_set_in_loop,
+            has_markup: has_markup || known.is_some_and(|known| known.has_markup),
+            is_set_in_loop: depth > 0 || known.is_some_and(|known| known.is_set_in_loop),
+            depth: known.map_or(depth, |known| known.depth.min(depth)),
         };
         self.assigned.insert(name.to_owned(), variable);
         self.certain.insert(name.to_owned());
-        Ok(own_name(name))
+        Ok(self.target(name))
     }
 
     /// Translates the path `root.keys[0].keys[1]…`.
@@ -90,11 +139,12 @@ impl Scope {
                 Some(name) => (field(&own_name(root), name), 1),
                 None => (own_name(root), 0),
             }
+        } else if self.outer.contains_key(root) {
+            (self.target(root), 0)
         } else if let Some(variable) = variable {
-            if variable.is_set_in_loop && !self.certain.contains(root) {
-                return Err(format!(
-                    "`{root}` would keep its value from an earlier iteration"
-                ));
+            let has_global = self.dialect == Dialect::Shopify || self.guessed.contains(root);
+            if (variable.is_set_in_loop || has_global) && !self.certain.contains(root) {
+                self.shared.insert(root.to_owned());
             }
             (own_name(root), 0)
         } else if root == "forloop" {
@@ -103,7 +153,8 @@ impl Scope {
             self.global(root, first)?
         };
         let mut value = Operand::data(base);
-        value.has_markup = variable.is_some_and(|it| it.has_markup);
+        value.has_markup =
+            variable.is_some_and(|it| it.has_markup) || self.outer.get(root) == Some(&true);
         let keys: Vec<&str> = keys[n_used..].iter().map(|it| it.code.as_str()).collect();
         if keys.is_empty() {
             return Ok(value);
@@ -128,6 +179,16 @@ impl Scope {
     /// The equivalent of a variable of the tool, and whether it includes the first key (1) or not.
     fn global(&mut self, root: &str, first: Option<&str>) -> Outcome<(String, usize)> {
         let known = match self.dialect {
+            Dialect::Shopify => {
+                self.guessed.insert(root.to_owned());
+                return Ok(shopify::variable(root, first, &mut self.notes));
+            }
+            Dialect::Klaviyo
+                if root == "organization"
+                    && let Some(name) = first.and_then(klaviyo::organization_field) =>
+            {
+                return Ok((brand_field(name, &mut |note| self.notes.push(note)), 1));
+            }
             Dialect::Braze => braze::variable(root),
             Dialect::Klaviyo => klaviyo::variable(root),
             _ => customer_io::variable(root),

@@ -1,8 +1,10 @@
 //! Collects the translated text, its problems and its notes.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
-use journey_content::{Content, ContentProblem, ContentSite, Variant};
+use journey_content::{Content, ContentSite, HTML, Layout, Partials, Variant};
+use journey_expression::Budget;
 use journey_types::{Channel, ContentId, ContentVersion};
 use serde::Serialize;
 
@@ -33,6 +35,8 @@ pub(super) type Outcome<T = String> = Result<T, String>;
 
 #[derive(Default)]
 pub(super) struct Writer {
+    /// Whether the result is checked as a layout, and not as a message.
+    pub(super) is_layout: bool,
     result: Translation,
     line_ends: Vec<usize>,
     /// The line of the tag that is being translated.
@@ -109,7 +113,8 @@ impl Writer {
     pub(super) fn finish(mut self) -> Translation {
         // A missing tag causes further problems, which disappear with it.
         if self.result.problems.is_empty() {
-            for ContentProblem { range, message, .. } in check(&self.result.text) {
+            let check = if self.is_layout { check_layout } else { check };
+            for (range, message) in check(&self.result.text) {
                 let origin = self.origins.iter().rfind(|it| it.0 <= range.start);
                 let line = origin.map_or(1, |it| it.1);
                 self.result.problems.push(Problem { line, message });
@@ -121,7 +126,7 @@ impl Writer {
 }
 
 /// The problems of a journeyd template.
-pub(super) fn check(template: &str) -> Vec<ContentProblem> {
+pub(super) fn check(template: &str) -> Vec<(Range<usize>, String)> {
     let (Ok(id), Ok(channel)) = (ContentId::new("translated"), Channel::new("push")) else {
         return Vec::new();
     };
@@ -139,7 +144,19 @@ pub(super) fn check(template: &str) -> Vec<ContentProblem> {
         variants,
         &ContentSite::default(),
     );
-    compiled.err().unwrap_or_default()
+    let problems = compiled.err().into_iter().flatten();
+    problems
+        .map(|problem| (problem.range, problem.message))
+        .collect()
+}
+
+fn check_layout(html: &str) -> Vec<(Range<usize>, String)> {
+    let sources = [(HTML, html.to_owned())].into();
+    let compiled = Layout::compile(sources, &Partials::new(), &Budget::default());
+    let problems = compiled.err().into_iter().flatten();
+    problems
+        .map(|(_, found)| (found.range, found.message))
+        .collect()
 }
 
 /// The start of a text, on one line and without control characters.

@@ -1,6 +1,6 @@
 //! Translates templates, and renders the results for one customer.
 
-use journey_content::{ContentSite, fixture};
+use journey_content::{Brand, ContentSite, fixture};
 use journey_expression::fixture::Fixture;
 use journey_types::Value;
 use proptest::prelude::*;
@@ -16,13 +16,21 @@ fn translated(source: &str) -> Translation {
 fn rendered(source: &str, field: &str) -> String {
     let translation = translated(source);
     assert!(translation.problems.is_empty(), "{source}: {translation:?}");
-    let item = |name, price| {
-        let fields = [("name", Value::text(name)), ("price", Value::Double(price))];
+    let item = |name: &str, price| {
+        let image = Value::text(format!("{name}.png"));
+        let fields = [
+            ("name", Value::text(name)),
+            ("price", Value::Double(price)),
+            ("image", image),
+        ];
         Value::Map(fields.map(|(key, value)| (key.to_owned(), value)).into())
     };
+    let home = [("first_name", "Ada <b>"), ("city", "Leeds"), ("zip", "LS1")];
+    let home = home.map(|(key, text)| (key.to_owned(), Value::text(text)));
     let mut customer = Fixture::new();
     let traits = [
         ("name", Value::text("Ada <b>King")),
+        ("home", Value::Map(home.into())),
         ("zero", Value::Int(0)),
         ("loyalty_tier", Value::text("gold")),
         ("home_city", Value::text("Oslo")),
@@ -43,8 +51,15 @@ fn rendered(source: &str, field: &str) -> String {
         &[(field, &translation.text)],
         &ContentSite::default(),
     );
+    let brand = Brand {
+        name: Some("Corner shop".to_owned()),
+        address: Some("1 High Street".to_owned()),
+        currency: Some("EUR".to_owned()),
+        ..Brand::default()
+    };
     let fields = content
         .unwrap()
+        .with_brand(&brand)
         .render(&fixture::channel("push"), &customer.scope());
     let fields = fields.unwrap_or_else(|error| panic!("{}: {}", translation.text, error.reason));
     fields.into_values().collect()
@@ -57,6 +72,8 @@ fn each_dialect_is_detected_and_keeps_its_meaning() {
         let (source, expected) = case.split_once(" => ").unwrap();
         assert_eq!(rendered(source, "body"), expected, "{source}");
     }
+    let own_shop = "{% for shop in customer.shops %}{{ shop.name | default: 'a gift_card' }}";
+    assert_eq!(detect(own_shop), Some(Dialect::Liquid));
     for own in [
         "Hello {you}",
         "{{ customer.id }}",
@@ -82,6 +99,30 @@ fn the_authors_html_stays_html_and_data_is_escaped() {
         rendered(source, "html"),
         "<p><hr>Ada &lt;b&gt;KingAda &lt;b&gt;King</p>"
     );
+}
+
+#[test]
+fn an_address_is_a_paragraph_of_escaped_lines() {
+    let source = "<td>{{ customer.home | format_address }}</td>";
+    assert_eq!(
+        rendered(source, "html"),
+        "<td><p>Ada &lt;b&gt;<br>Leeds LS1</p></td>"
+    );
+}
+
+#[test]
+fn a_listmonk_template_becomes_a_layout() {
+    let source = r#"{{ template "content" . }}<a href="{{ UnsubscribeURL }}">{{ L.T "email.unsub" }}</a>
+<a
+href="{{ MessageURL }}">View</a>"#;
+    let translation = translated(source);
+    let layout = "{{ content }}<a href=\"{{ unsubscribe_url }}\">{{ labels.unsubscribe }}</a>\n\n";
+    assert_eq!(
+        (&*translation.text, translation.problems.len()),
+        (layout, 0)
+    );
+    let with_trait = translated(&format!("{source}\n{{{{ .Subscriber.Name }}}}"));
+    assert_eq!(with_trait.problems[0].line, 4);
 }
 
 #[test]
@@ -115,7 +156,7 @@ proptest! {
     fn a_result_is_valid_unless_it_has_problems(
         source in r#"(\{\{|\}\}|\{%|%\}|\{#|#\}|\*\||\|\*|\$\{|[-{}|:.,"'\\ \né1a(\[]|if |endif|for a in |raw|end|\{\{a\}\})*"#,
     ) {
-        for dialect in [Dialect::Liquid, Dialect::Braze, Dialect::Mailchimp, Dialect::Klaviyo, Dialect::Listmonk] {
+        for dialect in [Dialect::Liquid, Dialect::Braze, Dialect::Shopify, Dialect::Mailchimp, Dialect::Klaviyo, Dialect::Listmonk] {
             let translation = translate(&source, dialect, false).unwrap();
             prop_assert_eq!(is_valid(&translation.text), translation.problems.is_empty());
         }
