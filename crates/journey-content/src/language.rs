@@ -22,9 +22,9 @@ const TEXT_FIELDS: [&str; 7] = [
 ];
 /// The locale of a text in a script that no format uses. It selects the neutral formats.
 const UNDETERMINED: &str = "und";
-/// Frequent words of messages in each language that has formats. A word that is also frequent in
-/// another of these languages is listed for both or for neither.
-const COMMON_WORDS: [(&str, &str); 13] = [
+/// Frequent words of messages in each language that has formats, and in some that would be mistaken
+/// for those. A word that is frequent in two of these languages is listed for both or for neither.
+const COMMON_WORDS: [(&str, &str); 17] = [
     (
         "en",
         "the and you your our with this that from have has are is of for will be at on we it \
@@ -89,11 +89,26 @@ const COMMON_WORDS: [(&str, &str); 13] = [
         "on ei että sinun sinulle olet olemme kanssa tämä myös hei kiitos tervetuloa \
         tilauksesi",
     ),
+    (
+        "ro",
+        "de la un în și cu pe pentru este ta tău dumneavoastră bună mulțumim",
+    ),
+    ("tr", "de da en ve bir bu için ile merhaba teşekkürler"),
+    ("hr", "se je na od za u su vaš vaša vam smo hvala"),
+    (
+        "sk",
+        "sa je na v z že pre od váš vaše vám sme ako dobrý ahoj ďakujeme objednávka",
+    ),
 ];
 
-/// The languages that a variant's text may be in, the most likely first. Empty if it is unknown.
+/// The evidence of a variant's language.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct TextLanguages(Vec<&'static str>);
+pub(crate) struct TextLanguages {
+    /// The languages that the text may be in.
+    possible: Vec<&'static str>,
+    /// The language for customers who read none of those, unless the evidence is too weak.
+    likeliest: Option<&'static str>,
+}
 
 impl TextLanguages {
     pub(crate) fn of(variant: &Variant) -> Self {
@@ -113,7 +128,10 @@ impl TextLanguages {
         // The Latin script ends before the Greek block.
         let is_other_script = |letter: &char| letter.is_alphabetic() && *letter >= '\u{370}';
         if letters().filter(is_other_script).count() * 2 > n_letters {
-            return Self(vec![UNDETERMINED]);
+            return Self {
+                possible: Vec::new(),
+                likeliest: Some(UNDETERMINED),
+            };
         }
         let mut scores = COMMON_WORDS.map(|(language, common)| {
             let common: Vec<&str> = common.split(' ').collect();
@@ -123,24 +141,33 @@ impl TextLanguages {
             )
         });
         scores.sort_by_key(|(n_hits, _)| std::cmp::Reverse(*n_hits));
-        let n_most = scores[0].0;
+        let [(n_most, first), (n_second, _), ..] = scores;
         if n_most * LETTERS_PER_COMMON_WORD_MAX < n_letters {
             return Self::default();
         }
         // A template can have a branch for each of several languages.
-        let likely = scores.iter().filter(|(n_hits, _)| n_hits * 3 > n_most * 2);
-        Self(likely.map(|(_, language)| *language).collect())
+        let possible = scores.iter().filter(|(n_hits, _)| n_hits * 3 > n_most * 2);
+        // English is the default of the formats, so it needs the least evidence.
+        let is_clear = if first == "en" {
+            n_most > 0
+        } else {
+            n_most > n_second.max(1)
+        };
+        Self {
+            possible: possible.map(|(_, language)| *language).collect(),
+            likeliest: is_clear.then_some(first),
+        }
     }
 
     /// The locale of the message for a customer.
     pub(crate) fn locale_for<'l>(&self, customer: Option<&'l str>) -> Option<&'l str> {
         let is_in = |language: &str| customer.is_some_and(|own| is_same_language(own, language));
-        match self.0[..] {
-            [] => customer,
-            [UNDETERMINED] if !COMMON_WORDS.iter().any(|(known, _)| is_in(known)) => customer,
-            _ if self.0.iter().any(|language| is_in(language)) => customer,
-            [likeliest, ..] => Some(likeliest),
-        }
+        let fits = match self.likeliest {
+            // A customer whose language is not listed may well read that script.
+            Some(UNDETERMINED) => !COMMON_WORDS.iter().any(|(listed, _)| is_in(listed)),
+            _ => self.possible.iter().any(|language| is_in(language)),
+        };
+        self.likeliest.filter(|_| !fits).or(customer)
     }
 }
 

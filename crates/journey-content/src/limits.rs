@@ -43,7 +43,7 @@ pub(crate) const ASSIGNED_SIZE_BYTES_MAX: usize = 4 * FILTER_INPUT_SIZE_BYTES_MA
 pub(crate) const DATE_FORMAT_SIZE_BYTES_MAX: usize = 128;
 /// Maximum number of letters for each common word of a language in a text in that language. Prose
 /// has about 15. With more, the language of the text is unknown.
-pub(crate) const LETTERS_PER_COMMON_WORD_MAX: usize = 80;
+pub(crate) const LETTERS_PER_COMMON_WORD_MAX: usize = 40;
 /// Maximum number of template instructions in one rendering, which take at most a few tens of
 /// milliseconds. When the fuel runs out, rendering fails.
 pub(crate) const FUEL: u64 = 50_000;

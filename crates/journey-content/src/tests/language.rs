@@ -40,6 +40,14 @@ fn a_message_has_one_language() {
             "8 janvier 2027",
             Some("fr"),
         ),
+        (
+            None,
+            "Oferta de la noi este pentru tine",
+            "en",
+            "2027-01-08",
+            None,
+        ),
+        (None, "Oferta de", "en", "January 8, 2027", None),
         (None, "セールの終了日", "fr", "2027-01-08", None),
         (None, "", "fr", "8 janvier 2027", Some("fr")),
     ] {
