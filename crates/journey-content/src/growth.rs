@@ -9,7 +9,7 @@ use crate::limits::{BRANCH_DEPTH_MAX, VALUE_COPIES_MAX};
 use crate::tags::{Tag, Token, TokenKind};
 
 /// The words that are not values.
-const KEYWORDS: [&str; 8] = ["and", "elif", "else", "if", "in", "is", "not", "or"];
+pub(crate) const KEYWORDS: [&str; 8] = ["and", "elif", "else", "if", "in", "is", "not", "or"];
 
 /// An open `if` or `for`.
 struct Block<'s> {

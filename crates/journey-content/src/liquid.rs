@@ -2,7 +2,7 @@
 
 mod commerce;
 mod numbers;
-mod times;
+pub(crate) mod times;
 
 use std::cmp::Ordering;
 use std::collections::BTreeSet;
@@ -11,7 +11,6 @@ use minijinja::value::{Rest, Value, ValueKind};
 use minijinja::{AutoEscape, Environment, Error, State};
 
 use self::numbers::Number;
-pub(crate) use self::times::zone_named;
 use crate::filters::{text_of, too_large};
 use crate::html::decode_entities;
 use crate::limits::{FILTER_ITEMS_MAX, RANGE_ITEMS_MAX, VALUE_SIZE_BYTES_MAX};

@@ -8,6 +8,7 @@ use minijinja::value::Value;
 use minijinja::{Error, ErrorKind, State};
 
 use crate::edits::Edits;
+use crate::growth::KEYWORDS;
 use crate::lists::fault;
 use crate::tags::{Tag, Token, TokenKind};
 
@@ -16,8 +17,8 @@ pub(crate) const MULTIPLIED: &str = "multiplied";
 
 /// The operators with the precedence of `*`.
 const PRODUCT_SIGNS: [&str; 3] = ["*", "/", "%"];
-/// The words that end an operand.
-const KEYWORDS: [&str; 8] = ["and", "elif", "else", "if", "in", "is", "not", "or"];
+const OPENING: [&str; 3] = ["(", "[", "{"];
+const CLOSING: [&str; 3] = [")", "]", "}"];
 
 pub(crate) fn products_as_filters(tag: &Tag<'_>, edits: &mut Edits) {
     let tokens = tag.inner_tokens();
@@ -25,18 +26,8 @@ pub(crate) fn products_as_filters(tag: &Tag<'_>, edits: &mut Edits) {
         if sign.text != "*" {
             continue;
         }
-        let left = operand(
-            (0..at).rev(),
-            tokens,
-            ([")", "]", "}"], ["(", "[", "{"]),
-            true,
-        );
-        let right = operand(
-            at + 1..tokens.len(),
-            tokens,
-            (["(", "[", "{"], [")", "]", "}"]),
-            false,
-        );
+        let left = operand((0..at).rev(), tokens, true);
+        let right = operand(at + 1..tokens.len(), tokens, false);
         edits.insert(left.map_or(sign.start, |first| first.start), "(");
         edits.replace(sign.range(), format!(") | {MULTIPLIED}("));
         edits.insert(right.unwrap_or(sign).range().end, ")");
@@ -48,9 +39,13 @@ pub(crate) fn products_as_filters(tag: &Tag<'_>, edits: &mut Edits) {
 fn operand<'t, 's>(
     indexes: impl Iterator<Item = usize>,
     tokens: &'t [Token<'s>],
-    (opening, closing): ([&str; 3], [&str; 3]),
     is_left: bool,
 ) -> Option<&'t Token<'s>> {
+    let (opening, closing) = if is_left {
+        (CLOSING, OPENING)
+    } else {
+        (OPENING, CLOSING)
+    };
     let (mut depth, mut farthest) = (0_usize, None);
     for idx in indexes {
         let token = &tokens[idx];
