@@ -1,10 +1,11 @@
 //! Messages and other effects: consent, addresses, the arbiter, delivery and receipts.
 //!
-//! Other areas may call these functions of a turn: `call`, `cancel_work`,
+//! Other areas may call these functions of a turn: `apply_address_status`, `call`, `cancel_work`,
 //! `catch_up_global_holdout`, `dissolve_digests`, `emit_scoring_call`, `exit_completed`,
-//! `joining_address`, `joining_address_id`, `is_identity_pending`, `match_receipt`, `reconsider_deferred`, `reconsider_excluded`, `recount_global_holdout`,
-//! `remove_addresses`, `request_message`, `resume_wait`, `select_ended_senders`, `sync_addresses`,
-//! `task`, `track`, `withdraw_all`, `withdraw_deleted`, `withdraw_ineligible`, `withdraw_launched`,
+//! `is_identity_pending`, `joining_address`, `joining_address_id`, `match_receipt`,
+//! `reconsider_deferred`, `reconsider_excluded`, `recount_global_holdout`, `remove_addresses`,
+//! `request_message`, `resume_wait`, `select_ended_senders`, `sync_addresses`, `task`, `track`,
+//! `withdraw_all`, `withdraw_deleted`, `withdraw_ineligible`, `withdraw_launched`,
 //! `withdraw_since`.
 
 mod address;

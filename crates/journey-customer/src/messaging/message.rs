@@ -12,7 +12,7 @@ mod operations;
 pub(crate) mod proofread;
 pub(crate) mod rulings;
 mod tones;
-mod visibility;
+pub(crate) mod visibility;
 mod withdrawal;
 
 use std::sync::Arc;

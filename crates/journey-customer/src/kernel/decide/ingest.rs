@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use journey_types::limits::DEDUPE_IDS_MAX;
-use journey_types::{CustomerEvent, CustomerId, EVENT_SUMMARIES, Fingerprint};
+use journey_types::{CustomerEvent, CustomerId, EVENT_SUMMARIES, Fingerprint, IDENTIFY};
 
 use crate::identity::{IdentityFact, by_address};
 use crate::kernel::browser;
@@ -12,6 +12,7 @@ use crate::kernel::limits::IDENTIFIERS_MAX;
 use crate::kernel::rejection::Rejection;
 use crate::kernel::relay::message::RelayBody;
 use crate::kernel::turn::{Incoming, Turn};
+use crate::messaging::message::visibility;
 use crate::messaging::{outbox, proof};
 use crate::profile::{IngestMode, read_summaries};
 
@@ -133,6 +134,9 @@ fn apply(
     incoming.event = turn.apply_device_event(event, sent);
     turn.apply_event(&incoming);
     by_address::register_new_profile(turn);
+    if incoming.event.name.as_str() == IDENTIFY {
+        visibility::skip_after_address_change(turn);
+    }
     if incoming.mode == IngestMode::Live {
         outbox::settle_message(turn, &incoming.event);
     }

@@ -262,6 +262,16 @@ fn a_change_of_address_undoes_an_unproved_join_at_any_time() {
 }
 
 #[test]
+fn a_queued_email_does_not_carry_unproved_data_to_the_next_address() {
+    let mut people = after("SUBSCRIBER; dan identify email=ann@x.org");
+    people.script("dan consent purpose=letter granted=true; dan issue");
+    assert_eq!(people.texts("dan"), ["Hello Annika"]);
+    people.line("dan identify email=dan@x.org").unwrap();
+    people.line("dan issue").unwrap();
+    assert_eq!(people.texts("dan"), ["Hello you"]);
+}
+
+#[test]
 fn a_proved_join_outlasts_a_change_of_address() {
     let mut people = after(
         "SUBSCRIBER; u1 identify email=ann@x.org email_verified=true; u1 identify email=new@x.org",
