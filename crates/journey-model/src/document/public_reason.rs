@@ -3,28 +3,16 @@
 //! A reason is the author's fixed text or a built-in sentence. It is never a template, so it cannot
 //! contain an id, an expression, a score or an inference that the author did not write.
 
+pub(crate) mod read;
+
 use journey_content::PUBLIC_REASON;
 use journey_types::Value;
 
-use crate::document::localized_text::{LocalizedField, LocalizedText};
+use crate::document::localized_text::LocalizedText;
 use crate::document::purpose::SERVICE_PURPOSE;
-use crate::reader::Reader;
-use crate::yaml::Node;
 
 /// A reason must fit in one timeline entry of 240 bytes, together with the entry's own fields.
 pub const PUBLIC_REASON_SIZE_BYTES_MAX: usize = 220;
-
-/// Reads a `public_reason`.
-pub(crate) fn read_public_reason(
-    reader: &mut Reader<'_, '_>,
-    node: &Node,
-) -> Option<LocalizedText> {
-    let field = LocalizedField {
-        name: PUBLIC_REASON,
-        size_bytes_max: PUBLIC_REASON_SIZE_BYTES_MAX,
-    };
-    field.read(reader, node)
-}
 
 /// The canonical field of an optional reason.
 pub(crate) fn canonical_field(reason: Option<&LocalizedText>) -> Option<(String, Value)> {

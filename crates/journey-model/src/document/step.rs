@@ -28,7 +28,8 @@ use journey_types::Value;
 
 pub(crate) use self::call::read_connector;
 use crate::document::canonical::optional_text;
-use crate::document::public_reason::{canonical_field, read_public_reason};
+use crate::document::public_reason::canonical_field;
+use crate::document::public_reason::read::read_public_reason;
 use crate::plan::{Step, StepKind, StepTimeout, Target};
 use crate::reader::{ExpressionSite, Fields, Reader};
 use crate::yaml::{Entry, Node};

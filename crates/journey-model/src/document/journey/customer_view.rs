@@ -5,7 +5,8 @@ use journey_expression::Position;
 use journey_types::{EventName, StepId, Value};
 
 use crate::document::event_match::read_event_match;
-use crate::document::public_reason::{canonical_field, read_public_reason};
+use crate::document::public_reason::canonical_field;
+use crate::document::public_reason::read::read_public_reason;
 use crate::plan::canonical::event_match;
 use crate::plan::{CustomerView, Eta, MILESTONES, Milestone};
 use crate::reader::{ExpressionSite, Fields, Reader};

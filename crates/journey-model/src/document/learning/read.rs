@@ -9,7 +9,7 @@ use journey_types::{Channel, JourneyId, TimeSpan};
 use super::{DecisionPoint, Features, InboundPoint, Learn, PredictionRule};
 use crate::document::policy::names::read_key;
 use crate::document::policy::purposes::read_purpose;
-use crate::document::public_reason::read_public_reason;
+use crate::document::public_reason::read::read_public_reason;
 use crate::document::share::share_of;
 use crate::limits::{DECISION_ARMS_MAX, EXPLORE_MAX, FEATURES_MAX};
 use crate::plan::{HOLDOUT_WHOLE, JourneyPolicy, Step};

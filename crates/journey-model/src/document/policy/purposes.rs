@@ -4,7 +4,7 @@ use journey_expression::nearest;
 
 use super::PurposeRule;
 use super::names::check_purpose;
-use crate::document::localized_text::LocalizedField;
+use crate::document::localized_text::read::LocalizedField;
 use crate::document::purpose::{SERVICE_PURPOSE, TRACKING_PURPOSE};
 use crate::limits::LINE_SIZE_BYTES_MAX;
 use crate::reader::{Fields, Reader};
