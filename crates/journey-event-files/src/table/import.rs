@@ -190,7 +190,7 @@ impl ImportTable {
                 .map(|id_idx| (layout, Some(id_idx)))
         };
         if let Some(name) = &self.options.id_column {
-            let missing = || LineProblem::new("bad_header", no_id_column(name));
+            let missing = || LineProblem::new("bad_header", no_id_column(&format!("`{name}`")));
             self.layout = Some(find(name).ok_or_else(missing)?);
             return Ok(());
         }
@@ -342,9 +342,9 @@ fn mixed_formats() -> LineProblem {
     LineProblem::new("not_a_table", message)
 }
 
-fn no_id_column(name: &str) -> String {
+fn no_id_column(missing: &str) -> String {
     format!(
-        "the header has no column `{name}`; name the column with the customer ids with --id-column"
+        "the header has no column {missing}; name the column with the customer ids with --id-column"
     )
 }
 
@@ -385,7 +385,7 @@ fn by_name(
     }
     let id_idx = id_idx
         .or(address_idx)
-        .ok_or_else(|| no_id_column(ID_COLUMNS[0]))?;
+        .ok_or_else(|| no_id_column("`customer_id` and none with email addresses"))?;
     Ok((columns, id_idx))
 }
 

@@ -331,6 +331,13 @@ impl ImportColumn {
             Some((name, None)) if is_date_name(name) && self.observed.is_unix_times() => {
                 ImportKind::Number
             }
+            // A spreadsheet's day numbers.
+            Some(_)
+                if self.role == ImportRole::ChangedAt
+                    && self.observed.kind() == ImportKind::Number =>
+            {
+                ImportKind::Date
+            }
             Some((name, None)) if !is_identifier(name) => self.observed.kind(),
             Some(_) | None => ImportKind::Text,
         }

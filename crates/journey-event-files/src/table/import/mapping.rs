@@ -14,7 +14,20 @@ use crate::table::find_address_column;
 use crate::table::layout::{Layout, Wanted, loose};
 
 /// Names that identify the header of a list without an id column.
-const EMAIL_COLUMNS: [&str; 4] = ["email", "e_mail", "email_address", "e_mail_address"];
+const EMAIL_COLUMNS: [&str; 12] = [
+    "email",
+    "e_mail",
+    "email_address",
+    "e_mail_address",
+    "adresse_e_mail",
+    "adresse_email",
+    "correo_electrónico",
+    "courriel",
+    "e_mail_adresse",
+    "e_mailadres",
+    "emailadresse",
+    "indirizzo_email",
+];
 /// The words that can stand beside `email` in the name of the customer's main address.
 const MAIN_ADDRESS_WORDS: &str = "account,addr,address,adres,adress,adresse,client,contact,\
     customer,de,dirección,do,e,email,endereço,id,indirizzo,kontakt,kunde,login,mail,main,member,\

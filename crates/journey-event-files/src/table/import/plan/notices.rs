@@ -66,12 +66,14 @@ impl ImportPlan {
             "add `--everyone consent.PURPOSE.email`",
             "set “Everyone in this file”",
         );
+        let file = &self.file_name;
         Some(match self.column_with(&ImportRole::OptedInAt) {
             Some(_) => format!(
-                "Rows with an opt-in time opt in to {scope}; for all rows or another purpose, {remedy}"
+                "{file} lists subscribers, so its rows with an opt-in time opt in to {scope}; for \
+                 all rows or another purpose, {remedy}"
             ),
             None => format!(
-                "No row has an opt-in time, so nobody opts in; if all have subscribed, {remedy}"
+                "{file} has no opt-in times, so nobody opts in; if all have subscribed, {remedy}"
             ),
         })
     }
@@ -129,18 +131,20 @@ impl ImportPlan {
     }
 
     fn time_notice(&self) -> Option<String> {
+        let file = &self.file_name;
         if let Some(column) = self.column_with(&ImportRole::ChangedAt) {
             let header = &column.header;
             return self.options.starts_journeys.then(|| {
                 format!(
-                    "A row whose `{header}` is more than 72 hours ago starts no journey that sends"
+                    "{file} dates its rows by `{header}`, so a row that is more than 72 hours old \
+                     starts no journey that sends"
                 )
             });
         }
         let remedy = self.remedy("add `--as-of`", "set “Exported on”");
         self.is_undated_export().then(|| {
             format!(
-                "The time of the export is unknown, so traits from other sources are kept; to \
+                "{file} has no time of export, so traits from other sources are kept; to \
                  replace those that are older than the export, {remedy}"
             )
         })

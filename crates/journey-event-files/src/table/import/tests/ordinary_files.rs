@@ -18,6 +18,8 @@ fn without_an_id_column_the_address_is_the_id_in_lower_case() {
             "{header}"
         );
     }
+    let grouped = "Kunde,Details\nE-Mail-Adresse,Status\na@x.example,abgemeldet";
+    assert!(read(grouped)[0].starts_with("email:a@x.example unsubscribed "));
     assert!(read("Email\nAnn <A@x.example>")[0].starts_with("email:a@x.example "));
     assert!(read("Courriel;Pays\na@x.example;ID")[0].starts_with("email:a@x.example "));
 }

@@ -38,6 +38,10 @@ fn traits_and_opt_outs_count_as_of_their_row() {
         days("id,updated_at:date\nann,2025-03-01"),
         "identify 2026-03-01"
     );
+    assert_eq!(
+        read_with("id,updated_at\nann,45730.5", options()),
+        [r#"ann identify 2025-03-14 {"updated_at":"2025-03-14T12:00:00"}"#]
+    );
     let bad = days("id,updated_at\nann,2025-03-01\nben,soon");
     assert!(
         bad.ends_with("it is not a valid date, such as 2026-01-05"),
