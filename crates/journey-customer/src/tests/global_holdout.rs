@@ -14,7 +14,7 @@ const TREATED: &str = "share: 0.01%";
 
 const SHOP: &str = r#"
 policy: house
-purposes: { marketing: { default: granted } }
+purposes: { marketing: { default: granted }, research: { default: denied } }
 caps: { news: { max: 1, per: 1d, journeys: [news], then: digest, content: weekly } }
 placements: { home: { arms: [a, b], purpose: marketing } }
 ---

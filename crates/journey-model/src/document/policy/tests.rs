@@ -274,7 +274,7 @@ fn a_retention_rule_needs_an_audience_a_long_period_and_a_condition_on_the_custo
 
 #[test]
 fn tracking_and_the_safety_brake_exclude_service_unless_it_is_listed() {
-    let yaml = "policy: p\ntracking: { consent: t, clicks: false }\n\
+    let yaml = "policy: p\ntracking: { consent: marketing, clicks: false }\n\
                 safety_brake: { purposes: [service], journeys: ['promo/*'] }";
     let policies = catalog(yaml).policies;
     let (promo, other) = ("promo/a".parse().unwrap(), "other".parse().unwrap());
@@ -305,17 +305,17 @@ fn the_safety_brake_trips_only_above_a_threshold() {
 fn invalid_tracking_and_brake_settings_are_rejected() {
     for (section, expected) in [
         ("tracking: { domains: [a.example] }", "`consent`"),
-        ("tracking: { consent: t }", "need `domains`"),
+        ("tracking: { consent: marketing }", "need `domains`"),
         (
-            "tracking: { consent: t, domains: ['*.a.example'] }",
+            "tracking: { consent: marketing, domains: ['*.a.example'] }",
             "not a domain",
         ),
         (
-            "tracking: { consent: t, domains: [a], except_links: [/reset] }",
+            "tracking: { consent: marketing, domains: [a], except_links: [/reset] }",
             "beginning of a URL",
         ),
         (
-            "tracking: { consent: t, domains: [a], utm: { term: '{customer}' } }",
+            "tracking: { consent: marketing, domains: [a], utm: { term: '{customer}' } }",
             "unknown placeholder",
         ),
         ("safety_brake: { bounce_rate: 101% }", "not a valid rate"),
