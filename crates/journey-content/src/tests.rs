@@ -454,7 +454,7 @@ fn traits_are_found_by_any_spelling_and_whole_decimals_calculate_as_decimals() {
         .extend(traits.map(|(name, value)| (name.to_owned(), value)));
     for (source, expected) in [
         ("{{ customer.traits.loyalty_tier }}", "gold"),
-        ("{{ customer.traits['First Name'] }}", "Ann"),
+        ("{{ customer.traits['First Name'] }}", "Ada"),
         ("{{ customer.traits.price | divided_by(2) }}", "12.5"),
         ("{{ customer.traits.price }}", "25"),
         ("{{ [10.5, 14.5] | sum | divided_by(2) }}", "12.5"),

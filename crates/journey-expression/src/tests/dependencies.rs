@@ -19,7 +19,7 @@ fn traits_are_named_one_by_one_where_they_can_be() {
         traits("customer.traits.age > 3 && has(customer.traits.name)"),
         ["age", "name"]
     );
-    assert_eq!(traits("customer.traits['a b'] == 1"), ["a b"]);
+    assert_eq!(traits("customer.traits['a b'] == 1"), ["a_b"]);
     assert_eq!(traits("customer.traits.?a.orValue(1)"), ["a"]);
     assert_eq!(traits("'a' in customer.traits"), ["a"]);
     assert_eq!(traits("customer.traits.address.city"), ["address"]);

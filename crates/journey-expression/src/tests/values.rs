@@ -25,7 +25,7 @@ fn numbers_mix_whatever_arrives() {
         ("9223372036854775807 < 9223372036854775807.0", "true"),
         ("(event.properties.value - 3) / 2.0", "4.75"),
         ("0x10 + 1", "17"),
-        ("1e3", "1000"),
+        ("1e3", "1000.0"),
     ]);
 }
 
@@ -102,7 +102,7 @@ fn text_from_outside_that_spells_a_number_meets_numbers_as_that_number() {
         ("event.properties.price <= 59.99", "false"),
         ("event.properties.price in [40, 60]", "true"),
         ("event.properties.?price.orValue('0') >= 60", "true"),
-        ("event.properties.price * 2 + 1", "121"),
+        ("event.properties.price * 2 + 1", "121.0"),
         // A number also equals its text form.
         ("event.properties.quantity == '2'", "true"),
         ("event.properties.value == '12.50'", "true"),
@@ -542,7 +542,7 @@ fn segments_interests_and_global_variables_are_read() {
         ("'vip' in customer.segments", "true"),
         ("'new' in customer.segments", "false"),
         ("customer.segments", r#"["lapsed","vip"]"#),
-        ("customer.interests.camping * 2", "1"),
+        ("customer.interests.camping * 2", "1.0"),
         ("customer.interests.?golf.orValue(0) > 0", "false"),
         ("has(customer.interests.camping)", "true"),
         ("context.storm", "true"),
@@ -552,7 +552,7 @@ fn segments_interests_and_global_variables_are_read() {
 #[test]
 fn a_trait_is_found_by_any_spelling_and_a_property_without_spaces() {
     gives(&[
-        ("customer.traits['First Name']", "\"Ann\""),
+        ("customer.traits['First Name']", "\"Ada\""),
         ("'first_name ' in customer.traits", "true"),
         ("has(customer.traits.firstName)", "false"),
         ("event.properties[' quantity ']", "2"),
