@@ -58,12 +58,20 @@ pub(crate) fn receive_status(turn: &mut Turn<'_>, status: &AddressStatus) -> Res
     Ok(())
 }
 
-/// Whether the customer was created after an erasure, and only from data that is older than it.
+/// Whether the customer was created after an erasure from older data: all events or all opt-ins
+/// predate it. An import dates an opt-in without a time to the earliest instant.
 fn is_copy_from_before(state: &CustomerState, erased_at: Timestamp) -> bool {
     let timeline = &state.timeline;
     let is_new = timeline.len() < TIMELINE_ENTRIES_MAX && timeline.first_stamp() >= Some(erased_at);
     let last_event = state.summaries.by_name.values().map(|summary| summary.last);
-    is_new && last_event.max().is_some_and(|at| at < erased_at)
+    let opt_ins = state
+        .contact
+        .consents
+        .values()
+        .filter(|answer| answer.is_granted);
+    let last_opt_in = opt_ins.map(|answer| answer.answered_at).max();
+    let latest = [last_event.max(), last_opt_in];
+    is_new && latest.into_iter().flatten().any(|at| at < erased_at)
 }
 
 /// The person has returned under a customer id, so the `email:` id must reach the person again.

@@ -3,6 +3,7 @@
 //! Such a member may be a stranger whose address the customer has typed. Its data appears only in
 //! messages to its own addresses and to staff, and it leaves when the customer's address changes.
 
+use journey_model::SERVICE_PURPOSE;
 use journey_types::{AddressId, CustomerId, Sequence};
 
 use super::holdings::Holdings;
@@ -10,7 +11,8 @@ use super::transfer::leave;
 use crate::identity::fact::{IdentityFact, set_holdings};
 use crate::identity::state::Member;
 use crate::kernel::{CustomerState, FactBody, RelayBody, Turn};
-use crate::messaging::AddressFact;
+use crate::messaging::owner::joining_address_id;
+use crate::messaging::{AddressFact, ContactFact};
 
 impl CustomerState {
     /// The members whose address the customer has not proved.
@@ -65,6 +67,34 @@ pub(crate) fn review(turn: &mut Turn<'_>) {
     for (id, link) in leaving {
         let may_rejoin = true;
         turn.send(&id, RelayBody::Detach { link, may_rejoin });
+    }
+}
+
+/// Copies an unproved member's opt-outs to the customer, when the customer leaves the address with
+/// which the customer began. That address was most likely the customer's own, unlike one that the
+/// customer has changed to. Call it before the address book has followed the change.
+pub(crate) fn keep_opt_outs(turn: &mut Turn<'_>) {
+    let (state, mut opt_outs) = (&turn.state, Vec::new());
+    let book = &state.addresses.book;
+    for (_, member) in state.unproved_members() {
+        let is_left = member.unproved_address.is_some_and(|id| {
+            book.current.contains_key(&id)
+                && !book.replacements.contains(&id)
+                && joining_address_id(turn) != Some(id)
+        });
+        let answers = member
+            .share
+            .iter()
+            .flat_map(|share| &share.contact.consents);
+        let refused = answers.filter(|(scope, answer)| {
+            is_left && !answer.is_granted && scope.purpose.as_deref() != Some(SERVICE_PURPOSE)
+        });
+        opt_outs.extend(refused.map(|(scope, answer)| (scope.clone(), *answer)));
+    }
+    for (scope, answer) in opt_outs {
+        if turn.state.contact.consents.get(&scope) == Some(&answer) {
+            turn.record(ContactFact::AnswerKeptForSplit { scope, answer });
+        }
     }
 }
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use journey_types::limits::DEDUPE_IDS_MAX;
 use journey_types::{CustomerEvent, CustomerId, EVENT_SUMMARIES, Fingerprint, IDENTIFY};
 
-use crate::identity::{IdentityFact, by_address};
+use crate::identity::{IdentityFact, by_address, unproved};
 use crate::kernel::browser;
 use crate::kernel::command::Reply;
 use crate::kernel::limits::IDENTIFIERS_MAX;
@@ -135,6 +135,7 @@ fn apply(
     turn.apply_event(&incoming);
     by_address::register_new_profile(turn);
     if incoming.event.name.as_str() == IDENTIFY {
+        unproved::keep_opt_outs(turn);
         visibility::skip_after_address_change(turn);
     }
     if incoming.mode == IngestMode::Live {

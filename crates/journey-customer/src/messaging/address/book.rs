@@ -278,10 +278,16 @@ impl Turn<'_> {
         };
         for id in proven.union(&own) {
             let may_be_foreign = self.state.addresses.book.replacements.contains(id) || is_page;
+            let unless_shared = may_be_foreign && !proven.contains(id);
+            // The record does not list a profile that has joined this customer.
+            let mut members = self.state.identity.merges.members.values();
+            if unless_shared && members.any(|member| member.unproved_address == Some(*id)) {
+                continue;
+            }
             let change = AddressChange::OptOut {
                 scopes: scopes.clone(),
                 at,
-                unless_shared: may_be_foreign && !proven.contains(id),
+                unless_shared,
             };
             self.change_address(*id, None, change);
         }

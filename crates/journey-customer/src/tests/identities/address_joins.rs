@@ -272,6 +272,34 @@ fn a_queued_email_does_not_carry_unproved_data_to_the_next_address() {
 }
 
 #[test]
+fn a_refusal_follows_the_customer_only_from_the_first_address() {
+    let refusal = "email:ann@x.org unsubscribed";
+    let people = after(&format!(
+        "{refusal}; u1 identify email=ann@x.org; u1 identify email=new@x.org"
+    ));
+    assert_eq!(people.profiles(), "email:ann@x.org, u1");
+    for id in ["u1", "email:ann@x.org"] {
+        let answer = people.states[id].contact.answer("letter", None);
+        assert!(!answer.unwrap().is_granted, "{id}");
+    }
+
+    let people = after(&format!(
+        "{refusal}; dan identify email=dan@x.org; dan identify email=ann@x.org; \
+         dan identify email=dan@x.org"
+    ));
+    assert!(people.states["dan"].contact.consents.is_empty());
+}
+
+#[test]
+fn an_opt_out_under_a_typed_address_does_not_stay_with_its_subscriber() {
+    let people = after(
+        "SUBSCRIBER; dan identify email=dan@x.org; dan identify email=ann@x.org; \
+         dan unsubscribed; dan identify email=dan@x.org; email:ann@x.org issue",
+    );
+    assert_eq!(people.texts("email:ann@x.org"), ["Hello Annika"]);
+}
+
+#[test]
 fn a_proved_join_outlasts_a_change_of_address() {
     let mut people = after(
         "SUBSCRIBER; u1 identify email=ann@x.org email_verified=true; u1 identify email=new@x.org",
@@ -300,6 +328,8 @@ fn data_from_before_an_erasure_does_not_return_under_another_id() {
     people.script("u1 erase; x seen");
     people.import("crm-7 identify email=ann@x.org name=Annika @ago=1h");
     people.import("email:ANN@x.org external_send @ago=1h");
+    people.import("crm-8 consent purpose=letter granted=true @ago=1h");
+    people.import("crm-8 identify email=ann@x.org");
     assert_eq!(people.profiles(), "old, x");
 
     // A customer with other data is never erased by a row.
