@@ -21,6 +21,7 @@ use journey_proto::v1::identity_service_server::IdentityService;
 use journey_types::CustomerKey;
 use tonic::{Request, Response, Status};
 
+pub(crate) use self::by_address::join_if_new;
 pub use self::deletion::erase_customer;
 pub(crate) use self::privacy_page::PrivacyPageApi;
 use crate::access::caller_of;

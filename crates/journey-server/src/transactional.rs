@@ -29,6 +29,7 @@ use tonic::Status;
 pub(crate) use self::reports::transactional_ids;
 use self::status::{MessageId, describe, hex};
 pub(crate) use self::status::{redact, status};
+use crate::identity::join_if_new;
 
 /// How long a call waits for the suppression lookup of a new address. The lookup takes two commits,
 /// so only an outage reaches this limit. The call then returns the status `queued`.
@@ -54,6 +55,9 @@ pub async fn send(
     key.customer = request.identifier.clone();
     if scope.is_forwarded && !asked.merged_into.is_empty() {
         key = requested_customer(&asked.workspace, &asked.merged_into)?;
+    }
+    if !scope.is_forwarded && asked.to.is_empty() {
+        Box::pin(join_if_new(node, &key)).await?;
     }
     // Terminates because every link leads to a stronger identifier.
     loop {

@@ -85,6 +85,30 @@ fn address_id(node: &Node, state: &CustomerState) -> Option<AddressId> {
     Some(address.id(node.cluster_key(), &state.key.workspace))
 }
 
+/// Joins an unknown `email:` id to the person who has its address, and waits for the result. A call
+/// that cannot be held like an event then finds the person's data.
+pub(crate) async fn join_if_new(node: &Node, key: &CustomerKey) -> Result<(), Status> {
+    let Some(address) = Address::of_identifier(&key.customer).filter(|_| can_join(node)) else {
+        return Ok(());
+    };
+    if node.find_identifier(key).await?.is_some() {
+        return Ok(());
+    }
+    let record = address.id(node.cluster_key(), &key.workspace).record_key();
+    let record = node.find_identifier(&record).await?;
+    if record.is_none_or(|record| record.addresses.current_holders().next().is_none()) {
+        return Ok(());
+    }
+    node.ask(key, RelayBody::FindOwner).await?;
+    until("the join by address", || async {
+        let identity = &node.identifier(key).await?.state.identity;
+        let mut awaited = identity.merges.awaited.values();
+        let is_done = identity.outgoing.is_empty() && awaited.all(|merge| merge.until < node.now());
+        Ok(is_done.then_some(()))
+    })
+    .await
+}
+
 /// The request that splits an identifier off. A join by an unproved address has no time limit.
 pub(super) fn split_request(person: &CustomerState, id: &CustomerId) -> RelayBody {
     match person.unproved_members().find(|(member, _)| *member == id) {

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use futures::future::join_all;
 use journey_customer::kernel::{CustomerState, RelayBody};
+use journey_customer::messaging::Address;
 use journey_node::archive::moved;
 use journey_node::error::{ServerError, internal};
 use journey_node::identity::backup_erasure::erase_from_place;
@@ -18,7 +19,7 @@ use journey_node::routes::Leader;
 use journey_proto::v1 as wire;
 use journey_proto::v1::identity_service_client::IdentityServiceClient;
 use journey_transport::CallChannel;
-use journey_types::CustomerKey;
+use journey_types::{CustomerId, CustomerKey};
 use tonic::Status;
 
 use super::{by_address, person_to_wire};
@@ -31,10 +32,7 @@ pub(super) async fn erase(node: &Node, key: &CustomerKey) -> Result<wire::Person
         Err(status) if status.code() == tonic::Code::NotFound => status,
         erased => return erased,
     };
-    let catalog = node.catalog();
-    let identity = &catalog.within(&key.workspace).identity;
-    let normalized = identity.normalized(&key.customer);
-    let key = &normalized.map_or_else(|| key.clone(), |id| key.beside(&id));
+    let key = &normalized(node, key).map_or_else(|| key.clone(), |id| key.beside(&id));
     if !rejected::names_customer(node, key).await? {
         return Err(unknown);
     }
@@ -42,15 +40,18 @@ pub(super) async fn erase(node: &Node, key: &CustomerKey) -> Result<wire::Person
     erase_person(node, key).await
 }
 
+/// The normalized spelling of an `email:` or `phone:` id, if that is another one.
+fn normalized(node: &Node, key: &CustomerKey) -> Option<CustomerId> {
+    let (catalog, id) = (node.catalog(), &key.customer);
+    let by_rule = catalog.within(&key.workspace).identity.normalized(id);
+    let normalized = by_rule.or_else(|| Address::of_identifier(id)?.identifier());
+    normalized.filter(|normalized| normalized != id)
+}
+
 /// An e-mail address or a phone number is erased both as typed and in its normalized spelling.
 async fn erase_known(node: &Node, key: &CustomerKey) -> Result<wire::Person, Status> {
-    let normalized = node
-        .catalog()
-        .within(&key.workspace)
-        .identity
-        .normalized(&key.customer);
     let typed = erase_with_addresses(node, key).await;
-    let Some(normalized) = normalized else {
+    let Some(normalized) = normalized(node, key) else {
         return typed;
     };
     match (

@@ -6,7 +6,7 @@ use tests::{Ctl, NodeProcess, wait_until};
 
 use super::Shop;
 use crate::identities::{said, tell};
-use crate::world::programs;
+use crate::world::{programs, publish};
 
 const ADDRESS: &str = "ann@mail.example";
 const SUBSCRIBER: &str = "email:ann@mail.example";
@@ -134,6 +134,32 @@ async fn only_a_new_sign_up_brings_an_erased_person_back() -> anyhow::Result<()>
     assert!(shop.confirms(&new_link)?);
     assert!(shop.profile(SUBSCRIBER)?.1);
     assert!(!shop.confirms(&old_link)?);
+    Ok(())
+}
+
+#[tokio::test]
+async fn commands_find_the_person_by_any_spelling_of_the_address() -> anyhow::Result<()> {
+    let shop = Shop::start().await?;
+    let (client, ctl) = (&shop.world.client, &shop.world.ctl);
+    let reset = "content: reset\nvariants: [ { channel: email, subject: Reset, body: Hi } ]";
+    publish(client, reset).await?;
+    tell(client, "u1", "identify", ACCOUNT).await?;
+    wait_until("the holder", || async {
+        let found = ctl.run(&["customer", "find", ADDRESS]).ok()?.stdout;
+        found.contains("u1").then_some(())
+    })
+    .await?;
+    let request = wire::SendMessageRequest {
+        customer_id: SUBSCRIBER.to_owned(),
+        content: "reset".to_owned(),
+        idempotency_key: "1".to_owned(),
+        ..Default::default()
+    };
+    client.send_message(request).await?;
+    wait_until("the email", || async { shop.server.received().pop() }).await?;
+
+    let erased = ctl.run(&["customer", "erase", "email:ANN@mail.example", "--yes"])?;
+    assert!(erased.stdout.starts_with("u1 "), "{erased:?}");
     Ok(())
 }
 
