@@ -157,7 +157,7 @@ async fn a_subscriber_is_welcomed_once_in_the_language_of_the_browser() -> anyho
     let http = shop.world.node.http();
     publish(&shop.world.client, WELCOME).await?;
     let sign_up = async || {
-        let body = format!("email={address}&field.name=Spam&timezone=Europe/Vienna");
+        let body = format!("email={address}&field.name=Ann&timezone=Europe/Vienna");
         let headers = [("Accept-Language", "de-AT,de;q=0.9")];
         http_request(http, "POST /m/f/double", &headers, body.as_bytes())?;
         anyhow::Ok(shop.links(customer, address).await?.pop().unwrap())
