@@ -222,6 +222,7 @@ fn of_time(time: Operand, name: &str, arguments: &[Operand], scope: &mut Scope) 
         Some("now" | "today") => Operand::data("now"),
         // Liquid would print such a text unchanged.
         Some(text) if !text.contains(|letter: char| letter.is_ascii_digit()) => return None,
+        Some(text) if text.starts_with('-') => return None,
         _ => time,
     };
     let in_zone = |time: Operand, zone: &Operand| {
