@@ -100,7 +100,7 @@ async fn templates_write_what_the_page_says() -> anyhow::Result<()> {
         .collect();
     let body = serde_json::to_string(&templates.join("\n"))?;
     let world = World::with_journeys(&format!(
-        "journey: example\npolicy: {{ purpose: service }}\nentry: [ {{ event: signed_up, max_age: 3650d }} ]\nsteps: {{ say: {{ message: {{ content: all, channels: [push] }} }} }}\n---\ncontent: all\nvariants: [ {{ channel: push, body: {body} }} ]\n"
+        "journey: example\npolicy: {{ purpose: service }}\nentry: [ {{ event: signed_up, max_age: 3650d }} ]\nsteps: {{ say: {{ message: {{ content: all, channels: [push] }} }} }}\n---\ncontent: all\nvariants: [ {{ channel: push, locale: de, body: {body} }} ]\n"
     ))
     .await?;
     let events = world.file("events.jsonl", &events()?)?;
