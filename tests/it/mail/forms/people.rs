@@ -16,7 +16,7 @@ const ACCOUNT: &str = r#"{"email": "Ann@Mail.example"}"#;
 async fn expect_leads_to(ctl: &Ctl, identifier: &str, customer: &str) -> anyhow::Result<()> {
     wait_until(&format!("{identifier} leads to {customer}"), || async {
         let shown = ctl.json(&["customer", "show", identifier]).ok()?;
-        (shown["customer"]["customer_id"] == customer).then_some(())
+        (shown["customer"]["customerId"] == customer).then_some(())
     })
     .await
 }
