@@ -70,7 +70,8 @@ pub(crate) async fn run(prefix: &[OsString], customers: u64, n_each: u64) -> any
         measure(&estate, "erasure with a backup", number_of(erasure_idx)).await?;
     }
     let n_erased = wait_until_erased(&estate.client).await?;
-    holds("erased customers", n_erased, n_erasures)?;
+    // Each erasure covers the customer id and the `email:` id.
+    holds("erased identifiers", n_erased, 2 * n_erasures)?;
     say("all consistency checks passed")
 }
 
@@ -91,7 +92,7 @@ async fn measure(estate: &Estate, name: &str, number: u64) -> anyhow::Result<()>
     ))
 }
 
-/// Polls until no erasure is pending. Returns the number of erased customers.
+/// Polls until no erasure is pending. Returns the number of erased identifiers.
 async fn wait_until_erased(client: &Client) -> anyhow::Result<u64> {
     let began = Instant::now();
     loop {

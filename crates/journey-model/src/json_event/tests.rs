@@ -42,7 +42,7 @@ fn a_whole_event_is_read() {
     assert_eq!(event.source.as_str(), "s");
     assert_eq!(event.occurred_at.to_string(), "2026-01-05T08:00:00.25Z");
     assert_eq!(event.channel.as_deref(), Some("web"));
-    assert_eq!(event.properties["n"], Value::Int(2));
+    assert_eq!(event.properties["n"], Value::Double(2.0));
     assert_eq!(event.properties["x"], Value::Double(2.5));
     assert_eq!(event.properties["big"], Value::text("18446744073709551615"));
     assert_eq!(
@@ -167,7 +167,7 @@ fn cloud_events_are_read() {
     let properties = Value::Map(event.properties);
     assert_eq!(
         properties.to_string(),
-        r#"{"traceparent":"00-1","value":2}"#
+        r#"{"traceparent":"00-1","value":2.0}"#
     );
 }
 

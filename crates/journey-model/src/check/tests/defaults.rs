@@ -138,7 +138,9 @@ fn naming_service_creates_a_version_that_no_default_changes() {
 #[test]
 fn a_default_purpose_is_declared_and_set_once() {
     let undeclared = check_text("policy: a\ndefault_purpose: marketting\n");
-    assert!(messages(&undeclared)[0].starts_with("no policy declares the purpose `marketting`"));
+    assert!(!undeclared.is_publishable());
+    let message = &undeclared.diagnostics[0].message;
+    assert!(message.starts_with("no policy declares the purpose `marketting`"));
     let twice = format!("{MARKETING_BY_DEFAULT}---\npolicy: b\ndefault_purpose: service\n");
     assert!(!check_text(&twice).is_publishable());
 }

@@ -677,6 +677,20 @@ logo: https://shop.example/logo.png
 color: "#0f766e"
 # The postal address, for the footer of emails.
 address: 1 High Street, London
+# Tells recipients why they get the emails.
+description: You get this email because you signed up at our shop.
+# The phone number for customers.
+phone: "+44 20 7946 0000"
+# The ISO 4217 code of the currency of prices.
+currency: GBP
+# The URL of the website.
+website: https://shop.example
+# The URL of the Facebook page.
+facebook: https://facebook.com/corner-shop
+# The URL of the Instagram profile.
+instagram: https://instagram.com/corner-shop
+# The URL of the profile on X.
+twitter: https://x.com/corner-shop
 # The sender of emails that name none: a name, an address or both.
 sender: Corner shop <hello@shop.example>
 # The reply address of emails that name none.

@@ -8,7 +8,8 @@ use crate::{Catalog, CheckReport, Source, check};
 const GOALS: &str = "goals: [ { id: bought, event: order, value: event.properties.total } ]";
 
 fn checked(settings: &str, published: &Catalog) -> CheckReport {
-    let text = format!("policy: house\nglobal_holdout: {{ {settings} }}\n");
+    let purposes = "purposes: { offers: { default: denied } }";
+    let text = format!("policy: house\nglobal_holdout: {{ {settings} }}\n{purposes}\n");
     check(&[Source::new("policy.yaml", text)], published)
 }
 
