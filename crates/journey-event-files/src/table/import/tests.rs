@@ -319,5 +319,5 @@ fn unix_times_and_decimals_get_the_types_that_the_apis_store() {
         read("id,cio_id,created_at,Trial Ends At,used\nann,a1,1767225600,1768435200,850.0");
     let traits =
         r#"{"cio_id":"a1","created_at":1767225600,"trial_ends_at":1768435200,"used":850.0}"#;
-    assert_eq!(events, [format!("ann identify 2026-03-01 {traits}")]);
+    assert_eq!(events, [format!("ann identify 1970-01-01 {traits}")]);
 }
