@@ -51,14 +51,14 @@ mod tests {
                 weight.to_string()
             })
         };
-        assert_eq!(after(0, 0).as_deref(), Some("3"));
-        assert_eq!(after(0, 86_399_999).as_deref(), Some("3"));
+        assert_eq!(after(0, 0).as_deref(), Some("3.0"));
+        assert_eq!(after(0, 86_399_999).as_deref(), Some("3.0"));
         assert_eq!(after(1, 0).as_deref(), Some("2.93148"));
         assert_eq!(after(30, 5).as_deref(), Some("1.5"));
         assert_eq!(after(60, 0).as_deref(), Some("0.75"));
         assert!(after(299, 0).is_some());
         assert_eq!(after(300, 0), None);
         // The interest was set by a node whose clock is ahead.
-        assert_eq!(after(-1, 86_399_000).as_deref(), Some("3"));
+        assert_eq!(after(-1, 86_399_000).as_deref(), Some("3.0"));
     }
 }
