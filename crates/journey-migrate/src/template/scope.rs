@@ -149,6 +149,8 @@ impl Scope {
             (own_name(root), 0)
         } else if root == "forloop" {
             return self.loop_field(first.filter(|_| keys.len() == 1));
+        } else if self.dialect == Dialect::Shopify && shopify::is_postal_address(root, keys) {
+            (brand_field("address", &mut |note| self.notes.push(note)), 2)
         } else {
             self.global(root, first)?
         };

@@ -57,6 +57,12 @@ pub(super) fn without_assets(source: &str, notes: &mut Vec<&'static str>) -> Str
     })
 }
 
+/// Whether the path is the shop's address in one line, which is how the brand stores it.
+pub(super) fn is_postal_address(root: &str, keys: &[Operand]) -> bool {
+    let names = keys.iter().map(Operand::as_text);
+    root == "shop" && names.eq([Some("address"), Some("summary")])
+}
+
 /// The equivalent of a variable, and whether it includes the first key (1) or not.
 pub(super) fn variable(
     root: &str,
