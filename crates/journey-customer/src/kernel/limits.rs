@@ -159,7 +159,7 @@ pub const SHARE_KEPT_FOR: TimeSpan = TimeSpan::from_days(31);
 /// partition stays without a leader.
 pub const MERGE_AWAITED_FOR: TimeSpan = TimeSpan::from_hours(1);
 
-/// How long an `email:` profile holds its events for the customer whom it has asked to join. It
+/// How long an `email:` profile holds its events while its join request is unanswered. The wait
 /// outlasts an election. Afterwards, the profile processes them itself.
 pub const ADDRESS_JOIN_AWAITED_FOR: TimeSpan = TimeSpan::from_secs(60);
 

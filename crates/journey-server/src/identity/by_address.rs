@@ -51,7 +51,7 @@ pub(super) async fn join(
     })
 }
 
-/// The customer whom an `email:` profile would join.
+/// The customer that an `email:` profile would join.
 async fn counterpart(node: &Node, key: &CustomerKey) -> Result<Option<CustomerId>, Status> {
     let profile = node.find_identifier(key).await?;
     let profile = profile.filter(|_| key.customer.kind() == IdentifierKind::Email);

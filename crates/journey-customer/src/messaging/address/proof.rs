@@ -15,7 +15,7 @@ const VERIFIED_TRAIT: &str = "email_verified";
 
 /// Call it before the event changes the traits. `sent` names the identifier that it was sent for.
 pub(crate) fn record_evidence(turn: &mut Turn<'_>, event: &CustomerEvent, sent: &CustomerEvent) {
-    // The events of an `email:` profile show nothing about the customer whom it has joined.
+    // The events of an `email:` profile prove nothing for the joined customer.
     if sent.customer.customer.kind() != IdentifierKind::Customer
         || turn.context.stored_format < StoredFormat::ADDRESS_JOINS
     {

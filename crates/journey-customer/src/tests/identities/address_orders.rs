@@ -88,7 +88,7 @@ impl Person {
         }
     }
 
-    /// The customer whom a form subscribes.
+    /// The customer that a form subscribes.
     fn owner(&self) -> String {
         let workspace = WorkspaceId::default_workspace();
         let id = Address::new(self.address).unwrap().id(&KEY, &workspace);

@@ -1,4 +1,4 @@
-//! Finds the customer whom an address belongs to, and lets an erased person sign up again.
+//! Resolves an address to its customer, and lets an erased person sign up again.
 
 use std::sync::Arc;
 
