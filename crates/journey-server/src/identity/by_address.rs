@@ -148,10 +148,11 @@ pub(super) async fn erase_addresses(
     person: &CustomerState,
 ) -> Result<Vec<CustomerKey>, Status> {
     let book = &person.addresses.book;
-    for id in &book.former {
+    // Any other former address may be a stranger's, whose import must not be erased.
+    if let Some(id) = book.proved.filter(|id| book.former.contains(id)) {
         let record = node.find_identifier(&id.record_key()).await?;
         if record.is_some_and(|record| record.addresses.current_holders().next().is_none()) {
-            mark_erased(node, person, *id).await?;
+            mark_erased(node, person, id).await?;
         }
     }
     let id = address_id(node, person).filter(|id| book.from_browser != Some(*id));

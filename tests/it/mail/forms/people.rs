@@ -164,6 +164,34 @@ async fn commands_find_the_person_by_any_spelling_of_the_address() -> anyhow::Re
 }
 
 #[tokio::test]
+async fn an_erasure_covers_a_former_address_only_if_it_was_proved() -> anyhow::Result<()> {
+    let shop = Shop::start().await?;
+    let (client, ctl) = (&shop.world.client, &shop.world.ctl);
+    for traits in [
+        r#"{"email": "proved@mail.example", "email_verified": true}"#,
+        r#"{"email": "typo@mail.example"}"#,
+        r#"{"email": "own@mail.example"}"#,
+    ] {
+        tell(client, "u1", "identify", traits).await?;
+    }
+    wait_until("the lookups", || async {
+        let found = ctl.run(&["customer", "find", "own@mail.example"]).ok()?;
+        found.stdout.contains("u1").then_some(())
+    })
+    .await?;
+    said(ctl, &["customer", "erase", "u1", "--yes"]).await?;
+    let rows = "id,email\nstranger,typo@mail.example\ncopy,proved@mail.example\n";
+    shop.import(rows, &["--as-of", "2020-01-01"])?;
+    wait_until("the erasure of the copy", || async {
+        let shown = ctl.run(&["customer", "show", "copy"]).ok()?;
+        shown.stderr.contains("erased").then_some(())
+    })
+    .await?;
+    tell(client, "email:typo@mail.example", "seen", "").await?;
+    expect_leads_to(ctl, "email:typo@mail.example", "stranger").await
+}
+
+#[tokio::test]
 async fn an_erasure_leaves_an_address_that_another_customer_has() -> anyhow::Result<()> {
     let shop = Shop::start().await?;
     let (client, ctl) = (&shop.world.client, &shop.world.ctl);
