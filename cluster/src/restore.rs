@@ -308,6 +308,9 @@ impl Restoring {
         if records.is_erased_from() {
             receiver.recount();
         }
+        if self.backup.is_erased_from() {
+            receiver.recount_messages();
+        }
         let mut next = Some(first);
         while let Some(record) = next {
             let is_end = matches!(record, SnapshotRecord::End(_));

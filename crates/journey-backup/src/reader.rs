@@ -149,6 +149,13 @@ impl BackupReader {
         Ok(PartitionReader::new(cluster_key, files, tombstones))
     }
 
+    /// Whether a customer was erased from any partition of the backup.
+    #[must_use]
+    pub fn is_erased_from(&self) -> bool {
+        let mut chain = self.chain.iter();
+        chain.any(|backup| backup.keys.tombstones().next().is_some())
+    }
+
     fn newest(&self) -> &OpenBackup {
         &self.chain[0]
     }

@@ -5,9 +5,9 @@
 
 use std::collections::BTreeMap;
 
-use journey_types::{DefinitionVersion, JourneyId};
+use journey_types::{DefinitionVersion, JourneyId, MessageStatus};
 
-use super::{JourneyCounts, add_one};
+use super::{JourneyCounts, StatusKey, add_one, statuses};
 use crate::journeys::Ending;
 use crate::kernel::{CustomerState, TransferCount};
 
@@ -62,6 +62,38 @@ impl JourneyCounts {
         self.exited.retain(|_, n| *n > 0);
     }
 
+    /// Counts a customer's queued and dispatched messages.
+    pub fn count_open_messages(
+        counts: &mut BTreeMap<(JourneyId, DefinitionVersion), Self>,
+        state: &CustomerState,
+    ) {
+        let messages = state.contact.messages.values();
+        for message in messages.filter(|message| message.status <= MessageStatus::Dispatched) {
+            let version = counts.entry((message.journey.clone(), message.version));
+            statuses::count(&mut version.or_default().statuses, None, message);
+        }
+    }
+
+    /// Withdraws the open messages of customers who were erased from a backup, as a live erasure
+    /// does. `remaining` has the [open messages](Self::count_open_messages) of the partition.
+    ///
+    /// Call this for every partition. A merge or a resize moves a message without its count, and
+    /// these differences cancel out only in the sum.
+    pub fn withdraw_erased_messages(&mut self, remaining: &Self) {
+        let open = self
+            .statuses
+            .extract_if(.., |key, _| key.status <= MessageStatus::Dispatched);
+        let mut differences: Vec<_> = open.collect();
+        for (key, n) in &remaining.statuses {
+            statuses::add(&mut self.statuses, key.clone(), *n);
+            differences.push((key.clone(), -n));
+        }
+        for (key, n) in differences {
+            let status = MessageStatus::Withdrawn;
+            statuses::add(&mut self.statuses, StatusKey { status, ..key }, n);
+        }
+    }
+
     /// Ends the instances of customers who were erased from a backup, as a live erasure does.
     /// `remaining` is the [arrival](Self::count_arrival) of all other customers of the partition.
     pub fn end_erased_instances(&mut self, remaining: &Self) {
@@ -77,5 +109,36 @@ impl JourneyCounts {
             let n_remaining = remaining.steps.get(id).map_or(0, |it| it.entered);
             step.left += step.now().saturating_sub(n_remaining);
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use journey_types::MessageStatus::{self, Dispatched, Queued, Sent, Withdrawn};
+
+    use super::{JourneyCounts, StatusKey};
+
+    fn counts(statuses: &[(MessageStatus, i64)]) -> JourneyCounts {
+        let key = |status| StatusKey {
+            content: "news".parse().unwrap(),
+            channel: None,
+            status,
+        };
+        let statuses = statuses.iter().map(|(status, n)| (key(*status), *n));
+        JourneyCounts {
+            statuses: statuses.collect(),
+            ..JourneyCounts::default()
+        }
+    }
+
+    #[test]
+    fn only_the_open_messages_of_erased_customers_become_withdrawn() {
+        // Of five messages, two moved to the other partition, which has sent one. One was erased.
+        let mut first = counts(&[(Queued, 4), (Dispatched, 1)]);
+        let mut second = counts(&[(Queued, -1), (Sent, 1)]);
+        first.withdraw_erased_messages(&counts(&[(Queued, 2)]));
+        second.withdraw_erased_messages(&counts(&[(Queued, 1)]));
+        first.add(&second);
+        assert_eq!(first, counts(&[(Queued, 3), (Sent, 1), (Withdrawn, 1)]));
     }
 }

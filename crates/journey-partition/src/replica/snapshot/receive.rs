@@ -1,9 +1,11 @@
 //! Receives a snapshot into a new tree, and activates the tree once it is complete, verified and
 //! durable. A crash at any point leaves either the old or the new state intact.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use journey_codec::{HASH_VERSION, decode_counts, decode_series_day};
+use journey_customer::reporting::JourneyCounts;
 use journey_types::{Lsn, Timestamp};
 
 use super::generation::{self, partition_tree};
@@ -11,6 +13,7 @@ use super::wire::{Header, Record, RecordReader, SnapshotChunk, Trailer};
 use crate::body::Body;
 use crate::error::PartitionError;
 use crate::limits::{SNAPSHOT_ROWS_MAX, TIMER_HORIZON_AHEAD_MIN};
+use crate::replica::counts::CountsKey;
 use crate::replica::moves::Tally;
 use crate::replica::place::Place;
 use crate::replica::rows::{CheckpointPosition, Rows, Taken, Tidying};
@@ -34,6 +37,10 @@ pub struct SnapshotReceiver {
     trailer: Option<Trailer>,
     /// Set by [`Self::recount`].
     tally: Option<Box<Tally>>,
+    /// Set by [`Self::recount_messages`]: the open messages whose counts are still to come.
+    open_messages: Option<BTreeMap<CountsKey, JourneyCounts>>,
+    /// The counts as they were before their messages were recounted, for the state hash.
+    received_counts: BTreeMap<CountsKey, JourneyCounts>,
     /// Whether the tree is verified and durable, and can be activated.
     is_finished: bool,
     /// Lets the replica detect whether this receiver still exists.
@@ -67,6 +74,8 @@ impl SnapshotReceiver {
             puts: Vec::new(),
             trailer: None,
             tally: None,
+            open_messages: None,
+            received_counts: BTreeMap::new(),
             is_finished: false,
             liveness: Arc::new(()),
         })
@@ -86,6 +95,12 @@ impl SnapshotReceiver {
     /// customers were erased. Call this before the first chunk. It changes the state hash.
     pub fn recount(&mut self) {
         self.tally = Some(Box::new(Tally::new(self.options.cluster_key)));
+    }
+
+    /// Counts the open messages of erased customers as withdrawn. Call this before the first chunk,
+    /// for every partition of a backup from which customers were erased.
+    pub fn recount_messages(&mut self) {
+        self.open_messages = Some(BTreeMap::new());
     }
 
     /// Processes the next chunk.
@@ -135,12 +150,23 @@ impl SnapshotReceiver {
         self.rows.put(&puts)?;
         self.rows.flush()?;
         // Hash the stored rows, to verify the data that will be served.
-        let found = Replica::open(self.options.clone())?.state_hash()?;
+        let mut replica = Replica::open(self.options.clone())?;
+        for (key, counts) in std::mem::take(&mut self.received_counts) {
+            replica.counts.restore(key, at, counts);
+        }
+        let found = replica.state_hash()?;
         if trailer.hash_version == HASH_VERSION && found != trailer.state_hash {
             return Err(self.refused(format!(
                 "its state hash is {:032x}, but the received data hashes to {found:032x}",
                 trailer.state_hash
             )));
+        }
+        // A merge or a resize can bring messages of a journey that has no counts here.
+        for (key, remaining) in self.open_messages.take().into_iter().flatten() {
+            let mut counts = JourneyCounts::default();
+            counts.withdraw_erased_messages(&remaining);
+            self.rows.put(self.rows.write_counts(&key, at, &counts)?)?;
+            self.rows.flush()?;
         }
         self.is_finished = true;
         Ok(())
@@ -230,6 +256,10 @@ impl SnapshotReceiver {
                 if let Some(tally) = &self.tally {
                     counts.end_erased_instances(&tally.counts_of(&key));
                 }
+                if let Some(open) = &mut self.open_messages {
+                    self.received_counts.insert(key.clone(), counts.clone());
+                    counts.withdraw_erased_messages(&open.remove(&key).unwrap_or_default());
+                }
                 let puts = self.rows.write_counts(&key, self.at(), &counts)?;
                 self.puts.extend(puts);
                 self.n_counts += 1;
@@ -260,6 +290,9 @@ impl SnapshotReceiver {
         }
         if let Some(tally) = &mut self.tally {
             tally.count(place.slot, &read.state);
+        }
+        if let Some(open) = &mut self.open_messages {
+            JourneyCounts::count_open_messages(open, &read.state);
         }
         let taken = Taken {
             place: place.clone(),
