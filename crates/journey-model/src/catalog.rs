@@ -75,6 +75,8 @@ pub struct Catalog {
     pub transactional: Arc<TransactionalPlans>,
     /// The retained earlier versions of contents, newest first.
     pub earlier_contents: Arc<BTreeMap<ContentId, Vec<EarlierContent>>>,
+    /// Every replaced version of contents that is still published, to show what was sent.
+    pub replaced_contents: Arc<Vec<Arc<Content>>>,
     /// Journeys whose newest version is triggered by an event, in id order. Like the other indexes,
     /// this one is per workspace; see [`Catalog::within`].
     pub entries: BTreeMap<EventName, Vec<JourneyId>>,

@@ -291,6 +291,9 @@ pub(crate) const SESSIONS_PER_USER_MAX: usize = 5;
 pub(crate) const LINKS_PER_USER_MAX: usize = 2;
 /// Number of earlier versions of a form whose confirmation links still work: a week's edits.
 pub(crate) const EARLIER_FORM_VERSIONS_MAX: u32 = 20;
+/// Replaced versions of one content that show sent messages. Every node compiles them with each
+/// catalog.
+pub(crate) const SENT_CONTENT_VERSIONS_MAX: usize = 20;
 
 /// Maximum number of keys in the budget of the audit log: several for each token and user.
 pub(crate) const AUDIT_BUDGET_KEYS_MAX: usize = 10_000;

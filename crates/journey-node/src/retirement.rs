@@ -1,8 +1,8 @@
 //! Retires unused document versions as part of each publish.
 //!
 //! Schemas, maps and journey controls need only their newest version. Content also keeps the
-//! earlier versions that the catalog retains for waiting instances, and a form keeps some for its
-//! confirmation links.
+//! earlier versions that the catalog retains for waiting instances, and those that messages in the
+//! message history may have. A form keeps some versions for its confirmation links.
 //!
 //! Instances stay on their journey version until migrated, so a superseded version is retired only
 //! when every partition reports it as unused. It then stays unused, because no customer can enter
@@ -15,14 +15,15 @@ use journey_model::{Catalog, DocumentKind, TOMBSTONE_HASH};
 use journey_partition::PartitionHandle;
 use journey_proto::v1 as wire;
 use journey_proto::v1::journey_service_client::JourneyServiceClient;
+use journey_types::report::REPORT_RETENTION_DEFAULT;
 use journey_types::{DefinitionVersion, JourneyId};
 use tokio::task::spawn_blocking;
 use tokio::time::Instant;
 use tonic::Status;
 
 use crate::error::{ServerError, internal};
-use crate::limits::EARLIER_FORM_VERSIONS_MAX;
 use crate::limits::{ADOPTION_TIMEOUT, CUSTOMERS_READ_AT_ONCE, UNUSED_ASK_MAX, UNUSED_LOOK_MAX};
+use crate::limits::{EARLIER_FORM_VERSIONS_MAX, SENT_CONTENT_VERSIONS_MAX};
 use crate::node::Node;
 use crate::router::scope::RequestScope;
 use crate::work_budget::WorkKind;
@@ -93,6 +94,16 @@ pub(crate) fn replaced(
                 .chain(catalog.contents.get(id))
             {
                 versions.remove(&content.version.get());
+            }
+            // The newest version's time stands in for a clock, so a version is never retired early.
+            let retention = catalog.policies.report_retention;
+            let kept_since =
+                newest.published_at_ms - retention.unwrap_or(REPORT_RETENTION_DEFAULT).ms();
+            let successions = metadata.versions(kind, id).windows(2).rev();
+            for pair in successions.take(SENT_CONTENT_VERSIONS_MAX) {
+                if pair[1].published_at_ms >= kept_since {
+                    versions.remove(&pair[0].version);
+                }
             }
         } else if kind == DocumentKind::Form.word() && !is_deleted(kind, id) {
             versions.retain(|it| newest.version - it >= EARLIER_FORM_VERSIONS_MAX);

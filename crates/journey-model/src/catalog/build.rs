@@ -152,6 +152,7 @@ impl Catalog {
             journeys: Arc::new(found.journeys),
             contents: Arc::new(found.contents),
             earlier_contents: Arc::new(found.earlier_contents),
+            replaced_contents: Arc::new(found.replaced_contents),
             segments: Arc::new(found.segments),
             maps: Arc::new(found.maps),
             inbound_webhooks: Arc::new(found.inbound_webhooks),
@@ -192,6 +193,7 @@ struct Documents {
     journeys: BTreeMap<JourneyId, JourneyVersions>,
     contents: BTreeMap<ContentId, Arc<Content>>,
     earlier_contents: BTreeMap<ContentId, Vec<EarlierContent>>,
+    replaced_contents: Vec<Arc<Content>>,
     removed: RemovedDocuments,
     segments: BTreeMap<SegmentId, Segment>,
     maps: BTreeMap<MapId, Arc<MapDocument>>,
@@ -306,6 +308,7 @@ impl Documents {
 
     fn add_content(&mut self, content: Content, published_at: Timestamp) {
         if let Some(replaced) = self.contents.remove(&content.id) {
+            self.replaced_contents.push(Arc::clone(&replaced));
             let replaced = EarlierContent {
                 content: replaced,
                 replaced_at: published_at,

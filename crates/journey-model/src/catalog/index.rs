@@ -6,7 +6,9 @@ use std::sync::Arc;
 
 use journey_content::Content;
 use journey_expression::AggregateNeed;
-use journey_types::{AggregateId, Channel, ContentId, EventName, SchemaId, WorkspaceId};
+use journey_types::{
+    AggregateId, Channel, ContentId, ContentVersion, EventName, SchemaId, WorkspaceId,
+};
 
 use super::{AggregateSpec, Catalog, ConditionOwner, EarlierContent, JourneyVersions};
 use crate::document::kind::DocumentKind;
@@ -131,6 +133,19 @@ impl Catalog {
             changed_in,
             |content| content.with_kinds(&|channel| policies.is_email(channel)),
         );
+    }
+
+    /// One version of a content, while the cluster keeps it.
+    #[must_use]
+    pub fn content_version(&self, id: &ContentId, version: ContentVersion) -> Option<Arc<Content>> {
+        let newest = self.contents.get(id)?;
+        if newest.version == version {
+            return Some(Arc::clone(newest));
+        }
+        let mut replaced = self.replaced_contents.iter();
+        let content = replaced.find(|old| old.id == *id && old.version == version)?;
+        let content = content.with_kinds(&|channel| self.policies.is_email(channel));
+        Some(Arc::new(content.with_brand(&self.brand)))
     }
 
     /// Passes the brand on to the contents that read it.
