@@ -134,6 +134,7 @@ fn turn(state: &CustomerState, name: &str, key: i64) -> Decision {
         unsubscribe_source: journey_customer::messaging::UnsubscribeSource::Worker,
         has_incident_room: true,
         rows_of_ids: journey_customer::profile::RowsOfIds::NotAsked,
+        stored_messages: None,
         may_be_behind: false,
         n_sweeps: 0,
         waves: &[],

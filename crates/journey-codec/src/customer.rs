@@ -32,7 +32,10 @@ pub use self::hashed::encode_and_hash_customer;
 pub use self::ids::{decode_id_segment, encode_id_segment};
 pub use self::packed::{Outline, PackedCustomer};
 pub use self::part::{PART_ID_SIZE_BYTES, PartId};
-pub use self::timeline::{decode_timeline_segment, encode_timeline_segment};
+pub use self::timeline::{
+    decode_message_segment, decode_timeline_segment, encode_message_segment,
+    encode_timeline_segment,
+};
 
 use self::ids::IdList;
 use crate::error::CodecError;

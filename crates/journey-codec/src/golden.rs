@@ -20,6 +20,7 @@ mod identity;
 mod inbox;
 mod learning;
 mod merges;
+mod message_history;
 mod messaging;
 mod old_events;
 mod packed;
@@ -260,11 +261,10 @@ fn every_kind_of_fact_has_its_golden_bytes() {
         T::kinds().into_iter().collect()
     }
     let facts = facts::facts().into_iter().chain(pauses::facts());
-    let facts = facts
-        .chain(skip_reasons::facts())
-        .chain(experiments::facts());
-    let facts = facts.map(|(_, body)| body);
     let facts: Vec<FactBody> = facts
+        .chain(skip_reasons::facts())
+        .chain(experiments::facts())
+        .map(|(_, body)| body)
         .chain(added::dated_traits())
         .chain([
             added::forgotten(),
@@ -291,6 +291,7 @@ fn every_kind_of_fact_has_its_golden_bytes() {
         .chain(summaries::backfill_facts())
         .chain(reservations::facts())
         .chain(parallel_runs::facts())
+        .chain(message_history::facts())
         .chain(contact::facts().into_iter().map(|(_, body)| body))
         .collect();
     let departures = facts.iter().filter_map(|fact| match fact {

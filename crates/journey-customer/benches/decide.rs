@@ -246,6 +246,7 @@ impl Customer {
             unsubscribe_source: journey_customer::messaging::UnsubscribeSource::Worker,
             has_incident_room: true,
             rows_of_ids: journey_customer::profile::RowsOfIds::NotAsked,
+            stored_messages: None,
             may_be_behind: false,
             n_sweeps: 0,
             waves: &[],

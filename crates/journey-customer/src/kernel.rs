@@ -23,6 +23,7 @@ mod relay;
 mod skip_reason;
 mod state;
 pub mod stored_constants;
+mod timeline_segment;
 mod traces;
 mod turn;
 
@@ -49,6 +50,7 @@ pub use self::skip_reason::{
     JourneyPlace, SkipReason, UnmetCondition, absent_path, describe_cause, describe_reason,
 };
 pub use self::state::CustomerState;
+pub use self::timeline_segment::TimelineSegment;
 pub use self::traces::FactMeta;
 pub use self::turn::EMITTED_SOURCE;
 

@@ -2,10 +2,10 @@
 //!
 //! Other areas may call these functions of a turn: `apply_address_status`, `call`, `cancel_work`,
 //! `catch_up_global_holdout`, `dissolve_digests`, `emit_scoring_call`, `exit_completed`,
-//! `is_identity_pending`, `joining_address`, `joining_address_id`, `match_receipt`,
-//! `reconsider_deferred`, `reconsider_excluded`, `recount_global_holdout`, `remove_addresses`,
-//! `request_message`, `resume_wait`, `select_ended_senders`, `sync_addresses`, `task`, `track`,
-//! `withdraw_all`, `withdraw_deleted`, `withdraw_ineligible`, `withdraw_launched`,
+//! `include_stored`, `is_identity_pending`, `joining_address`, `joining_address_id`,
+//! `match_receipt`, `reconsider_deferred`, `reconsider_excluded`, `recount_global_holdout`,
+//! `remove_addresses`, `request_message`, `resume_wait`, `select_ended_senders`, `sync_addresses`,
+//! `task`, `track`, `withdraw_all`, `withdraw_deleted`, `withdraw_ineligible`, `withdraw_launched`,
 //! `withdraw_since`.
 
 mod address;
@@ -38,12 +38,14 @@ pub use self::contact::call::{
 pub use self::contact::consent_status::{ConsentReader, ConsentSource, ConsentStatus};
 pub use self::contact::device_event::DeviceReader;
 pub use self::contact::fact::ContactFact;
+pub use self::contact::history::{MessageBlock, MessageHistory, Messages};
 pub use self::contact::reservation::{
     EXTERNAL_SENDER_PREFIX, Reservation, ReservationId, ReservationStatus,
 };
 pub use self::contact::{
     ALL_JOURNEYS, ConsentAnswer, ConsentScope, ConsentStatement, ConsentWarning, Contact,
-    CountedMessage, DeviceEntry, Digest, LogEntry, SendRecord, Suppression, TrackedMessage,
+    CountedMessage, DeviceEntry, Digest, LogEntry, MessageDetails, SendRecord, Suppression,
+    TrackedMessage,
 };
 pub use self::effect::fact::{EffectFact, MessageGranted, WorkEmitted};
 pub use self::effect::link_wait::UnsubscribeSource;
@@ -67,6 +69,7 @@ pub(crate) use self::address::{owner, proof, record};
 pub(crate) use self::arbiter::{claimed_address, reach};
 #[cfg(test)]
 pub(crate) use self::contact::DEVICES_MAX;
+pub(crate) use self::contact::history::recall;
 pub(crate) use self::contact::reservation::sender_name;
 pub(crate) use self::contact::{CONSENT_EVENTS, external, reservation};
 pub(crate) use self::effect::apply::extend_deadlines;

@@ -18,7 +18,7 @@ pub use self::counts::{
 pub use self::series::{Series, SeriesDay, SeriesUpdate};
 pub use self::stored_reports::{remembers_reports, stored_reports};
 pub use self::timeline::items::{TimelineItem, is_effect_withdrawal, timeline_kinds};
-pub use self::timeline::{Timeline, TimelineEntry, TimelineForm, TimelineMarks, TimelineSegment};
+pub use self::timeline::{Timeline, TimelineEntry, TimelineForm, TimelineMarks};
 
 // For the kernel.
 pub(crate) use self::tally::Tally;

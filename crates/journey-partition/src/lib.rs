@@ -60,8 +60,8 @@ pub use replica::{
     Repair, Replica, ReplicaOptions, ReplicaStats, ScannedCustomer, Scrub, SharedReplica,
     Shredding, SlotExport, SnapshotAssembler, SnapshotCheck, SnapshotChunk, SnapshotEnd,
     SnapshotPlace, SnapshotReceiver, SnapshotRecord, SnapshotRecords, SnapshotSender,
-    SnapshotStart, TimerPage, Usage, Usages, index_approaching_timers, partition_tree,
-    remove_partition, salvage,
+    SnapshotStart, StoredMessages, TimerPage, Usage, Usages, index_approaching_timers,
+    partition_tree, remove_partition, salvage,
 };
 pub use report::ReportError;
 pub use solo::{

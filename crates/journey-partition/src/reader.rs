@@ -16,7 +16,7 @@ use journey_types::{
 
 use crate::error::PartitionError;
 use crate::prefetch::{Upcoming, fetch_bodies};
-use crate::replica::{CustomerScan, SharedReplica, TimerPage};
+use crate::replica::{CustomerScan, SharedReplica, StoredMessages, TimerPage};
 
 /// The partition-level state, as of the last applied entry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -100,6 +100,11 @@ pub trait CommittedReader: Send {
     /// `None` if the replica is locked. Sharing a state with the replica uses no extra memory.
     fn room_size_bytes(&self) -> Option<usize> {
         Some(0)
+    }
+
+    /// The rows of the customers' message histories.
+    fn stored_messages(&self) -> StoredMessages {
+        StoredMessages::default()
     }
 
     /// Hints that these customers are about to be loaded.
@@ -239,6 +244,10 @@ impl CommittedReader for SharedReplica {
 
     fn index_timers(&self, until: Timestamp) -> Result<bool, PartitionError> {
         self.lock().index_timers(until)
+    }
+
+    fn stored_messages(&self) -> StoredMessages {
+        StoredMessages::of(self)
     }
 
     fn is_crowded(&self) -> bool {

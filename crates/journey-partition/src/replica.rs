@@ -39,6 +39,7 @@ mod series;
 mod shredding;
 mod snapshot;
 mod state_hash;
+mod stored_messages;
 mod timers;
 mod tombstones;
 mod unused_versions;
@@ -86,6 +87,7 @@ pub use self::snapshot::{
     SnapshotRecord, SnapshotRecords, SnapshotSender, SnapshotStart, partition_tree,
     remove_partition,
 };
+pub use self::stored_messages::StoredMessages;
 pub use self::timers::{TimerPage, index_approaching_timers};
 use self::unused_versions::UnusedVersions;
 use self::usage::UsageLook;
@@ -321,7 +323,7 @@ impl Replica {
         self.rows.accepted_at(&place, fingerprint, places)
     }
 
-    /// Returns a customer with its stored timeline segments, or `None` if it does not exist.
+    /// Returns a customer with its timeline and message history, or `None` if it does not exist.
     ///
     /// # Errors
     /// As [`Self::customer`].
@@ -330,11 +332,15 @@ impl Replica {
         customer: &CustomerKey,
         now: Timestamp,
     ) -> Result<Option<Remembered>, PartitionError> {
-        let Some(state) = self.customer(customer)? else {
+        let Some(mut state) = self.customer(customer)? else {
             return Ok(None);
         };
         let place = Place::of(&self.cluster_key, customer);
         let (segments, is_cut) = self.rows.read_timeline(&place, &state, now)?;
+        if !state.contact.message_segments().is_empty() {
+            let messages = self.rows.message_segments(&place, &state)?;
+            Arc::make_mut(&mut state).include_messages(&messages);
+        }
         Ok(Some(Remembered {
             state,
             segments,

@@ -36,6 +36,8 @@ impl StoredFormat {
     pub const LINK_RECHECKS: Self = Self(6);
     /// From this format on, the records of a finished parallel run expire.
     pub const RUN_RECORD_EXPIRY: Self = Self(6);
+    /// From this format on, a customer has a message history, and a message has its subject.
+    pub const MESSAGE_HISTORY: Self = Self(6);
     /// From this format on, links are signed with a private key in the metadata.
     pub const LINK_KEY: Self = Self(6);
     /// From this format on, data of format 4 or earlier gets its missing suppressions and event

@@ -95,6 +95,7 @@ pub(crate) fn contact() -> BoxedStrategy<Contact> {
             digests,
             messages: Default::default(),
             reservations: Vec::new(),
+            history: None,
             run_records: Vec::new(),
             inbox: Default::default(),
             devices: Default::default(),

@@ -11,9 +11,9 @@
 use std::cell::Cell;
 use std::sync::Arc;
 
-use journey_customer::kernel::CustomerState;
+use journey_customer::kernel::{CustomerState, TimelineSegment};
 use journey_customer::profile::IdSegment;
-use journey_customer::reporting::{Timeline, TimelineMarks, TimelineSegment};
+use journey_customer::reporting::{Timeline, TimelineMarks};
 use journey_types::{
     CustomerId, CustomerKey, Fingerprint, Generation, InstanceNumber, Sequence, Timestamp,
     WorkspaceId, take_varint, unzigzag, zigzag,

@@ -43,7 +43,7 @@ macro_rules! parts {
             /// Event IDs for deduplication, by segment number. No head refers to them: they are
             /// stored in their own table, and are included when the whole customer is transferred.
             IdSegment(u64),
-            /// Decisions of the timeline, by number of their segment, likewise.
+            /// Decisions of the timeline or earlier messages, by number of their segment, likewise.
             TimelineSegment(u64),
         }
 

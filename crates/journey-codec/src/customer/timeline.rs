@@ -1,12 +1,14 @@
 //! Encodes the timeline: its packed lines, the metadata of its decision segments, and the segments.
 
 use bytes::Bytes;
+use journey_customer::messaging::MessageBlock;
 use journey_customer::reporting::{Timeline, TimelineForm, TimelineMarks};
 
 use super::part::OneRow;
 use crate::error::CodecError;
 use crate::stored;
 use crate::wire::field::{Field, Plain};
+use crate::wire::message::{Message as _, message};
 use crate::wire::{Fault, Fields, Wire, Writer};
 
 const NAME: &str = "Timeline";
@@ -27,6 +29,32 @@ pub fn decode_timeline_segment(bytes: &[u8]) -> Result<Timeline, CodecError> {
     let mut lines = Timeline::default();
     lines.read_row(stored::fields(bytes, NAME, None)?)?;
     Ok(lines)
+}
+
+/// The row of a segment of the message history.
+struct MessageSegment {
+    block: MessageBlock,
+}
+
+message! {
+    MessageSegment as "MessageSegment" {
+        1 => block,
+    }
+}
+
+/// The bytes of a row of the message history.
+#[must_use]
+pub fn encode_message_segment(block: MessageBlock) -> Bytes {
+    stored::encode(None, |out| MessageSegment { block }.write_fields(out))
+}
+
+/// Reads what [`encode_message_segment`] wrote.
+///
+/// # Errors
+/// [`CodecError`] when the bytes are damaged or of a newer release.
+pub fn decode_message_segment(bytes: &[u8]) -> Result<MessageBlock, CodecError> {
+    let fields = stored::fields(bytes, MessageSegment::NAME, None)?;
+    MessageSegment::read_fields(fields).map(|segment| segment.block)
 }
 
 impl OneRow for Timeline {

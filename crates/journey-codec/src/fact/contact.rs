@@ -3,7 +3,8 @@
 use journey_customer::messaging::inbox::InboxMessage;
 use journey_customer::messaging::{
     BatchedMessage, ConsentAnswer, ConsentScope, Contact, ContactFact, CountedMessage, Digest,
-    DigestItems, LogEntry, SendRecord, Suppression, TrackedMessage,
+    DigestItems, LogEntry, MessageBlock, MessageDetails, MessageHistory, SendRecord, Suppression,
+    TrackedMessage,
 };
 use journey_types::MessageStatus;
 
@@ -57,6 +58,15 @@ kinds! {
                 3 => message,
                 4 => is_complaint,
                 20 => new_metrics,
+                21 => keep_days,
+            },
+            238 => MessageRecalled as "MessageRecalled" {
+                1 => effect,
+                2 => message,
+                3 => keep_days,
+            },
+            239 => MessagesBackfilled as "MessagesBackfilled" {
+                1 => aggregates,
             },
             139 => AnswerKeptForSplit as "ConsentAnswered" {
                 1 => scope,
@@ -153,8 +163,43 @@ message! {
         21 => arms,
         22 => metrics,
         23 => clicked_links,
+        24 => details,
         220 => send,
         350 => tone,
+    }
+}
+
+shared!(MessageDetails, MessageHistory);
+message! {
+    MessageDetails as "MessageDetails" {
+        1 => content_version,
+        2 => subject,
+        3 => address,
+        4 => has_other_recipients,
+        5 => sent_at,
+        6 => delivered_at,
+        7 => opened_at,
+        8 => clicked_at,
+    }
+}
+
+message! {
+    MessageHistory as "MessageHistory" {
+        1 => first_segment,
+        2 => next_segment,
+        3 => blocks,
+        4 => keep_days,
+        5 => backfilled,
+    }
+}
+
+impl Plain for MessageBlock {
+    fn put(&self, number: u32, out: &mut Writer<'_>) {
+        out.length_led(number, &self.0);
+    }
+
+    fn take(wire: Wire<'_>) -> Result<Self, Fault> {
+        Ok(Self(wire.bytes()?.to_vec()))
     }
 }
 
@@ -244,6 +289,7 @@ message! {
         3 => counted,
         4 => digests,
         5 => messages,
+        6 => history,
         230 => reservations,
         210 => inbox,
         200 => devices,

@@ -165,6 +165,7 @@ fn contact() -> Contact {
         digests: BTreeMap::from([(id("news"), digest)]),
         messages: BTreeMap::new(),
         reservations: Vec::new(),
+        history: None,
         run_records: Vec::new(),
         inbox: BTreeMap::new(),
         devices: BTreeMap::new(),

@@ -195,6 +195,7 @@ pub(super) fn tracked(status: MessageStatus) -> Arc<TrackedMessage> {
         log: None,
         send: None,
         tone: None,
+        details: None,
     })
 }
 
@@ -246,6 +247,7 @@ pub(super) fn facts() -> Vec<FactBody> {
         .into(),
         ContactFact::StatusChanged {
             new_metrics: 0,
+            keep_days: 0,
             effect,
             from: Some(MessageStatus::Dispatched),
             message: tracked(MessageStatus::Sent),
@@ -409,6 +411,7 @@ fn safety_brake_and_log_fields_are_read_through_the_generated_code() {
 
     let fact = ContactFact::StatusChanged {
         new_metrics: 0,
+        keep_days: 0,
         effect,
         from: Some(MessageStatus::Bounced),
         message,

@@ -51,6 +51,7 @@ fn a_send_record_keeps_its_bytes_and_is_read_through_the_generated_code() {
         }),
         is_complaint: false,
         new_metrics: 0,
+        keep_days: 0,
     };
     let turn = turn_of(vec![fact(), status.into()]);
     let bytes = encode_entry(&turn);

@@ -20,6 +20,7 @@ use crate::journeys::Ending;
 use crate::kernel::{Rejection, RelayBody, RelayMessage, Turn};
 use crate::messaging::{
     AddressChange, AddressRequest, Closing, EffectFact, IncidentFact, IncidentRef, Incidents,
+    recall,
 };
 
 impl Turn<'_> {
@@ -134,6 +135,8 @@ impl Turn<'_> {
         let stretch = identity.merge_period(&named);
         let shared = self.state.filter_incidents(&named, true);
         let mut holdings = Holdings::of(&self.state);
+        recall::include_stored(self, &mut holdings.contact);
+        let identity = &self.state.identity;
         holdings.redact_erased(&named, stretch);
         // This terminates: links lead to stronger identifiers, and each drops the ids only once.
         let mut others = if holdings.merges == identity.merges {

@@ -215,7 +215,9 @@ impl IdentityFact {
                 next_instance,
             } => {
                 state.next_instance = *next_instance;
+                let segments = state.contact.message_segments();
                 set_holdings(state, Holdings::clone(holdings));
+                state.store_message_history(&segments);
             }
             Self::IdsRemembered { ids } => {
                 ids.iter().for_each(|id| state.dedupe.remember(*id, stamp))
@@ -301,7 +303,7 @@ fn forget(state: &mut CustomerState) {
     identity.moved_effects.clear();
     identity.hosted.clear();
     identity.disowned.clear();
-    state.timeline = Default::default();
+    state.timeline.clear();
 }
 
 fn reduce_to(state: &mut CustomerState, remains: &TombstoneData, is_pseudonymized: bool) {

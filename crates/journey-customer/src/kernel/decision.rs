@@ -3,6 +3,8 @@
 pub(crate) mod canary_places;
 pub(crate) mod expected_value;
 
+use std::sync::Arc;
+
 use journey_model::Catalog;
 use journey_types::{
     ClusterKey, FormerIncarnation, Generation, JourneyId, StoredFormat, Timestamp,
@@ -13,6 +15,7 @@ use self::expected_value::ExpectedValues;
 use super::command::Reply;
 use super::fact::Fact;
 use super::state::CustomerState;
+use super::timeline_segment::TimelineSegment;
 use crate::insight::{DwellTimes, Learned};
 use crate::messaging::{DeliverySettings, UnsubscribeSource};
 use crate::profile::RowsOfIds;
@@ -39,6 +42,9 @@ pub struct DecideContext<'a> {
     pub has_incident_room: bool,
     /// The lookup result for the command's event id, if [`crate::kernel::look_up_id`] returns one.
     pub rows_of_ids: RowsOfIds,
+    /// The segments of the customer's message history, if the host has read them. See
+    /// [`Decision::needs_stored_messages`].
+    pub stored_messages: Option<&'a [Arc<TimelineSegment>]>,
     /// Whether the latest sweep may not have reached the customer yet.
     pub may_be_behind: bool,
     /// The number of the catalog's sweeps that have reached every customer.
@@ -94,4 +100,7 @@ pub struct Decision {
     pub state: CustomerState,
     /// The reply, which must be withheld until the facts are applied.
     pub reply: Reply,
+    /// Whether a host that stores segments must discard this decision, and decide again with
+    /// [`DecideContext::stored_messages`].
+    pub needs_stored_messages: bool,
 }

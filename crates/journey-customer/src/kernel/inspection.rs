@@ -116,6 +116,7 @@ impl CustomerState {
             unsubscribe_source: crate::messaging::UnsubscribeSource::Worker,
             has_incident_room: true,
             rows_of_ids: RowsOfIds::NotAsked,
+            stored_messages: None,
             may_be_behind: false,
             n_sweeps: 0,
             expected_values: &ExpectedValues::default(),

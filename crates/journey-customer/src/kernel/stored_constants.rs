@@ -65,9 +65,23 @@ pub const CLOSED_CASES_MAX: usize = 64;
 /// evicted first.
 pub const MODELS_MAX: usize = 1_024;
 
-/// Finished messages whose status a customer keeps, so that a late receipt can change it. Most
-/// receipts come before the next message does.
+/// Finished messages that a customer keeps in the state, so that a receipt reads no further rows.
+/// Most receipts come before the next message does. Older messages move to the message history.
 pub const FINISHED_MESSAGES_MAX: usize = 10;
+
+/// Size at which a block of the message history is closed: about twelve broadcasts. The open block
+/// is written with each change of the customer, and a row must also fit the largest message.
+pub const MESSAGE_BLOCK_SIZE_BYTES: usize = 1_024;
+
+/// Segments of a customer's message history: 3,000 messages or more. A merge moves all of them in
+/// one journal entry. The oldest are deleted first.
+pub const MESSAGE_SEGMENTS_MAX: u64 = 256;
+
+/// Size of a message's stored subject or address. Mail clients show much less of a subject.
+pub const MESSAGE_DETAIL_SIZE_BYTES_MAX: usize = 200;
+
+/// Experiment arms of a message in the history, so that the largest message fits a row.
+pub const MESSAGE_ARMS_MAX: usize = 4;
 
 /// Messages in a customer's message log: three months of daily messages.
 pub const LOG_ENTRIES_MAX: usize = 100;

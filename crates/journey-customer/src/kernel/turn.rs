@@ -156,6 +156,7 @@ impl<'a> Turn<'a> {
             events,
             state,
             reply,
+            needs_stored_messages: self.messaging.needs_stored_messages,
         }
     }
 

@@ -3,11 +3,13 @@
 pub(crate) mod call;
 mod consent;
 pub(crate) mod consent_status;
+mod details;
 pub(crate) mod device_event;
 mod device_registry;
 mod events;
 pub(crate) mod external;
 pub(crate) mod fact;
+pub(crate) mod history;
 pub(crate) mod reservation;
 pub(crate) mod spelling;
 mod statement;
@@ -23,6 +25,8 @@ use journey_types::{
 };
 
 pub use self::consent::{ALL_JOURNEYS, ConsentAnswer, ConsentScope};
+pub use self::details::MessageDetails;
+use self::history::{MessageHistory, Messages};
 use self::reservation::Reservation;
 pub(crate) use self::statement::CONSENT_EVENTS;
 pub(super) use self::statement::category_preferences;
@@ -52,7 +56,9 @@ pub struct Contact {
     /// The pending digest of each cap.
     pub digests: BTreeMap<CapId, Digest>,
     /// The status of every open message and of the most recent finished ones.
-    pub messages: BTreeMap<EffectKey, Arc<TrackedMessage>>,
+    pub messages: Messages,
+    /// The finished messages before those.
+    pub history: Option<Arc<MessageHistory>>,
     /// The open and the recently ended reservations of external tools.
     pub reservations: Vec<Reservation>,
     /// The in-app inbox.
@@ -96,6 +102,7 @@ impl Empty for Contact {
         counted: BTreeMap::new(),
         digests: BTreeMap::new(),
         messages: BTreeMap::new(),
+        history: None,
         reservations: Vec::new(),
         inbox: BTreeMap::new(),
         devices: BTreeMap::new(),
@@ -165,6 +172,7 @@ impl Measure for Contact {
             + digests.sum::<usize>()
             + self.reservations.size_bytes()
             + self.run_records.size_bytes()
+            + self.history.size_bytes()
             + self.inbox.values().map(Measure::size_bytes).sum::<usize>()
             + self
                 .messages

@@ -23,9 +23,10 @@ use journey_types::{
     unzigzag, zigzag,
 };
 
-pub use self::segment::{TimelineMarks, TimelineSegment};
+pub use self::segment::TimelineMarks;
 use super::phrases::{self, Phrase, Phrases};
 use crate::identity::MergePeriod;
+use crate::kernel::TimelineSegment;
 use crate::kernel::limits::{TIMELINE_ENTRIES_MAX, TIMELINE_LINE_SIZE_BYTES_MAX};
 
 /// A line of the customer's timeline.
@@ -220,7 +221,8 @@ impl Timeline {
                 self.marks.n_closed -= u8::from(line_idx < n_closed);
             }
         }
-        for segment in &mut self.unwritten {
+        let segments = self.unwritten.iter_mut();
+        for segment in segments.filter(|segment| !TimelineSegment::is_of_messages(segment.number)) {
             let kept = sift(&segment.packed, stretch).filter(|(stays, _)| *stays);
             let kept: Vec<u8> = kept.flat_map(|(_, line)| line).copied().collect();
             if kept.len() < segment.packed.len() {

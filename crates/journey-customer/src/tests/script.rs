@@ -489,6 +489,7 @@ impl World {
             unsubscribe_source: self.unsubscribe_source,
             has_incident_room: self.has_incident_room,
             rows_of_ids: crate::profile::RowsOfIds::NotAsked,
+            stored_messages: None,
             may_be_behind: self.may_be_behind,
             n_sweeps: self.n_sweeps,
             waves: &[],

@@ -14,7 +14,7 @@ use super::handle::Shared;
 use crate::error::PartitionError;
 use crate::prefetch::Upcoming;
 use crate::reader::{CommittedControl, CommittedReader, CustomerPages, Loaded};
-use crate::replica::TimerPage;
+use crate::replica::{StoredMessages, TimerPage};
 
 /// Reads the replica and times the activations that read rows, including the wait for the replica's
 /// lock.
@@ -92,6 +92,10 @@ impl CommittedReader for TimedReader {
         places: &[IdPlace],
     ) -> Result<Option<Timestamp>, PartitionError> {
         CommittedReader::accepted_at(&self.0.options.replica, key, fingerprint, places)
+    }
+
+    fn stored_messages(&self) -> StoredMessages {
+        StoredMessages::of(&self.0.options.replica)
     }
 
     fn index_timers(&self, until: Timestamp) -> Result<bool, PartitionError> {

@@ -1,5 +1,6 @@
 //! Builds the [`DecideContext`] for the leader's turns and for previews of operations.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -18,6 +19,7 @@ use journey_types::{Channel, ClusterKey, JourneyId, StoredFormat, Timestamp};
 
 use crate::core::{CoreOptions, MemoryBounds, PartitionCore};
 use crate::reader::CommittedReader;
+use crate::replica::StoredMessages;
 
 /// The time zone of all workspaces. It is not configurable.
 const WORKSPACE_ZONE: &str = "UTC";
@@ -56,6 +58,7 @@ impl DecideInputs {
             unsubscribe_source: journey_customer::messaging::UnsubscribeSource::Worker,
             has_incident_room: true,
             rows_of_ids: RowsOfIds::NotNeeded { is_known: false },
+            stored_messages: None,
             may_be_behind: true,
             n_sweeps: 0,
             waves: &[],
@@ -78,9 +81,21 @@ pub struct OperationPreview {
     catalog: Arc<Catalog>,
     stamp: Timestamp,
     n_sweeps: u64,
+    messages: StoredMessages,
 }
 
 impl OperationPreview {
+    /// The customer with the message history, if a new condition is still to be filled from it.
+    fn with_messages<'s>(&self, state: &'s CustomerState) -> Cow<'s, CustomerState> {
+        if !state.awaits_message_backfill(self.catalog.within(&state.key.workspace)) {
+            return Cow::Borrowed(state);
+        }
+        self.messages.include(state).unwrap_or_else(|error| {
+            tracing::warn!(%error, "a preview could not read a message history");
+            Cow::Borrowed(state)
+        })
+    }
+
     pub(crate) const fn stamp(&self) -> Timestamp {
         self.stamp
     }
@@ -124,7 +139,7 @@ impl OperationPreview {
                 .inputs
                 .context(&self.options, &self.catalog, state, self.stamp)
         };
-        let facts = preview_operation(state, command, &context, counts);
+        let facts = preview_operation(&self.with_messages(state), command, &context, counts);
         self.inputs.canary_places.take(&facts);
     }
 
@@ -147,7 +162,7 @@ impl OperationPreview {
                 .inputs
                 .context(&self.options, &self.catalog, state, stamp)
         };
-        journey_customer::kernel::decide(state, command, &context).ok()
+        journey_customer::kernel::decide(&self.with_messages(state), command, &context).ok()
     }
 
     /// Evaluates a condition on the customer.
@@ -165,7 +180,7 @@ impl OperationPreview {
                 .inputs
                 .context(&self.options, &self.catalog, state, self.stamp)
         };
-        state.satisfies(condition, &context)
+        self.with_messages(state).satisfies(condition, &context)
     }
 
     /// Whether a message with this purpose would reach the customer on one of the channels.
@@ -221,6 +236,7 @@ impl PartitionCore {
             catalog,
             stamp: self.clock.peek(now),
             n_sweeps: control.n_sweeps,
+            messages: self.reader.stored_messages(),
         }
     }
 }

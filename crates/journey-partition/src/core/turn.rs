@@ -41,7 +41,7 @@ impl PartitionCore {
     /// head and returns the turn.
     ///
     /// # Errors
-    /// If the event ID lookup in storage fails. The command's caller has then already been
+    /// If reading event IDs or earlier messages fails. The command's caller has then already been
     /// answered.
     #[tracing::instrument(
         level = "debug",
@@ -65,11 +65,7 @@ impl PartitionCore {
         let turn_stamp = stamp_of_turn(&state, stamp);
         let rows_of_ids = match self.rows_of_ids(&state, &command, turn_stamp) {
             Ok(rows) => rows,
-            Err(error) => {
-                let reason = with_sources(&error);
-                self.answer_now(origin, Refusal::Stopped { reason });
-                return Err(error);
-            }
+            Err(error) => return Err(self.refuse_unread(origin, error)),
         };
         let has_incident_room = self.has_room_for(&command, &state, stamp);
         let context = DecideContext {
@@ -86,12 +82,11 @@ impl PartitionCore {
         };
         self.counters.n_turns += 1;
         tracing::debug!(stamp_ms = turn_stamp.unix_ms(), "turn begun");
+        let decided = match self.decide(&state, &command, context) {
+            Ok(decided) => decided,
+            Err(error) => return Err(self.refuse_unread(origin, error)),
+        };
         let active = self.customers.get_mut(idx);
-        let decided = catch_unwind(AssertUnwindSafe(|| {
-            let decided = (self.options.decide)(&state, &command, &context);
-            assert_goes_on(&command, &decided);
-            decided
-        }));
         let failed = match &decided {
             Err(panic) => Some(panic_text(panic.as_ref())),
             Ok(Ok(decision)) => too_large(&active.key, &decision.events),
@@ -122,6 +117,38 @@ impl PartitionCore {
             }
             Ok(Ok(decision)) => Some(self.turn_decided(idx, Mail { command, origin }, decision)),
         })
+    }
+
+    /// Decides the command, and again with the rows of the message history if it needs them.
+    fn decide(
+        &self,
+        state: &CustomerState,
+        command: &Command,
+        context: DecideContext<'_>,
+    ) -> Result<std::thread::Result<Result<Decision, Rejection>>, PartitionError> {
+        let attempt = |context: &DecideContext<'_>| {
+            catch_unwind(AssertUnwindSafe(|| {
+                let decided = (self.options.decide)(state, command, context);
+                assert_goes_on(command, &decided);
+                decided
+            }))
+        };
+        let decided = attempt(&context);
+        if !matches!(&decided, Ok(Ok(decision)) if decision.needs_stored_messages) {
+            return Ok(decided);
+        }
+        let segments = self.reader.stored_messages().segments(state)?;
+        Ok(attempt(&DecideContext {
+            stored_messages: Some(&segments),
+            ..context
+        }))
+    }
+
+    /// Answers the caller of a command whose rows cannot be read.
+    fn refuse_unread(&mut self, origin: Origin, error: PartitionError) -> PartitionError {
+        let reason = with_sources(&error);
+        self.answer_now(origin, Refusal::Stopped { reason });
+        error
     }
 
     /// Looks up the command's event ID in storage, if the state alone cannot show whether it is a
@@ -240,6 +267,7 @@ impl PartitionCore {
             events,
             state,
             reply,
+            needs_stored_messages: _,
         } = decision;
         self.inputs.canary_places.take(&events);
         self.inputs.dwell_norms.take(&state.key.workspace, &events);

@@ -9,7 +9,7 @@ use journey_types::Timestamp;
 /// A customer with the timeline segments that are stored separately from its state.
 #[derive(Debug, Clone)]
 pub struct Remembered {
-    /// The customer.
+    /// The customer, with the whole message history.
     pub state: Arc<CustomerState>,
     /// The segments before the timeline entries in `state`, oldest first.
     pub segments: Vec<Timeline>,

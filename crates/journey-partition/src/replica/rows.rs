@@ -11,11 +11,13 @@
 //!   s, r, t, o                customers: see `customer.rs`         each with its own mark
 //!   d                         event IDs: see `ids.rs`              written once
 //!   h                         timelines: see `timeline.rs`         written once
+//!   h                         earlier messages: see `messages.rs`  written once
 //! ```
 
 mod customer;
 mod head;
 mod ids;
+mod messages;
 mod passed;
 mod reach;
 mod series;

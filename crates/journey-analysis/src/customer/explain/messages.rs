@@ -103,6 +103,7 @@ fn untracked(row: &OutboxRow) -> Option<TrackedMessage> {
         log: None,
         send: None,
         tone: None,
+        details: None,
     })
 }
 

@@ -122,6 +122,8 @@ impl CustomerState {
         let named = self.erased_among(key, &pseudonyms);
         let mut leaving = named.clone();
         leaving.retain(|_, pseudonym| erased[pseudonym] > self.last_sequence);
+        let segments = self.contact.message_segments();
+        self.include_messages(&[]);
         let mut holdings = Holdings::of(self);
         holdings.split_off_all(&leaving);
         set_holdings(self, holdings.clone());
@@ -147,6 +149,7 @@ impl CustomerState {
             }
         }
         redact_ids(self, &named);
+        self.store_message_history(&segments);
     }
 }
 
@@ -192,16 +195,20 @@ impl Holdings {
             was_shared(created_at, emitter, named, stretch, brought)
         };
         (self.contact.inbox).retain(|effect, it| !is_shared(effect, it.created_at));
-        // A reason or a logged text may quote an address, and a fallback holds the event of an
-        // entry.
+        // A reason, a subject or a logged text may quote an address, and a fallback holds the event
+        // of an entry.
         for (effect, message) in &mut self.contact.messages {
             let message = Arc::make_mut(message);
-            message.reason.clear();
+            message.redact();
             message
                 .fallback
                 .take_if(|it| is_shared(effect, it.created_at));
-            message.log = None;
         }
+        self.contact.rewrite_history(|earlier| {
+            for message in earlier.values_mut() {
+                Arc::make_mut(message).redact();
+            }
+        });
         self.pseudonymize_ids(named);
         let merges = &mut self.merges;
         merges.split_from.retain(|id| !named.contains_key(id));

@@ -181,6 +181,7 @@ impl Holdings {
         records.retain(|it| {
             left.journeys.contains(&it.journey) || !taken.journeys.contains(&it.journey)
         });
+        self.move_earlier_messages(&leaving, &mut gone);
         self.move_instances(&taken.instances, &mut gone);
         for journey in &taken.journeys {
             let memory = if left.journeys.contains(journey) {
@@ -219,6 +220,15 @@ impl Holdings {
             (left.contact.consents, left.contact.suppressed);
         self.repair_instances();
         gone
+    }
+
+    /// Must precede the move of the recent messages, which supersede their copies in the history.
+    fn move_earlier_messages(&mut self, leaving: &BTreeSet<CustomerId>, to: &mut Self) {
+        let emitters = &self.merges.emitters;
+        self.contact.split_history(&mut to.contact, |effect| {
+            let emitter = emitters.get(&effect.origin);
+            emitter.is_some_and(|emitter| leaving.contains(emitter))
+        });
     }
 
     fn move_instances(&mut self, numbers: &BTreeSet<InstanceNumber>, to: &mut Self) {

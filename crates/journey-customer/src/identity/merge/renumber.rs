@@ -120,6 +120,13 @@ impl Holdings {
         rekey(&mut self.outbox, &mut new);
         rekey(&mut self.dead_letters, &mut new);
         rekey(&mut self.contact.counted, &mut new);
+        self.contact.rewrite_history(|earlier| {
+            rekey(earlier, &mut new);
+            // Their instances have no number at the new owner.
+            for message in earlier.values_mut() {
+                Arc::make_mut(message).instance = InstanceNumber::new(0);
+            }
+        });
         rekey(&mut self.contact.messages, &mut new);
         rekey(&mut self.contact.inbox, &mut new);
     }

@@ -19,6 +19,7 @@ use crate::kernel::limits::SPLIT_WITHIN;
 use crate::kernel::{Changes, CustomerState, FactBody, Rejection, RelayBody, Transfer, Turn};
 use crate::messaging::{
     AddressBook, AddressFact, Closing, Contact, FallbackScope, IncidentFact, IncidentRef, Outbox,
+    recall,
 };
 use crate::profile::{History, Profile, RecentEvent};
 
@@ -42,7 +43,7 @@ impl Turn<'_> {
     /// Removes and returns all holdings of a customer that is being merged.
     pub(super) fn take_holdings(&mut self) -> Box<Transfer> {
         self.trait_handler().date_traits();
-        let mut holdings = self.holdings_with_dead_letters();
+        let mut holdings = self.whole_holdings();
         let hosted = self.state.identity.hosted.clone();
         holdings.merges.split_off.extend(hosted);
         let was_split = !self.state.identity.merges.split_from.is_empty();
@@ -57,8 +58,10 @@ impl Turn<'_> {
         transfer
     }
 
-    fn holdings_with_dead_letters(&self) -> Holdings {
+    /// The holdings with everything that is stored outside them: dead letters and earlier messages.
+    fn whole_holdings(&mut self) -> Holdings {
         let mut holdings = Holdings::of(&self.state);
+        recall::include_stored(self, &mut holdings.contact);
         for (effect, letter) in &self.state.incidents.dead_letters {
             holdings
                 .outbox
@@ -287,7 +290,7 @@ impl Turn<'_> {
         }
         self.record_change(IdentityChange::Split, member.as_str());
         self.dissolve_digests();
-        let mut left = self.holdings_with_dead_letters();
+        let mut left = self.whole_holdings();
         left.merges.record_split(self.stamp);
         let mut gone = left.split_off(member);
         let key = self.context.cluster_key;

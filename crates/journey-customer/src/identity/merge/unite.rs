@@ -130,6 +130,9 @@ fn merge_contacts(own: &mut Contact, other: Contact) {
     merge_max(&mut own.counted, other.counted, |it| it.at);
     merge_max(&mut own.devices, other.devices, DeviceEntry::rank);
     own.messages.extend(other.messages);
+    if let Some(history) = &other.history {
+        own.merge_history(history);
+    }
     inbox::merge_from(&mut own.inbox, other.inbox);
     reservation::merge_from(&mut own.reservations, other.reservations);
     run_record::merge_from(&mut own.run_records, other.run_records);

@@ -13,7 +13,7 @@ use crate::kernel::rejection::Rejection;
 use crate::kernel::relay::message::RelayBody;
 use crate::kernel::turn::{Incoming, Turn};
 use crate::messaging::message::visibility;
-use crate::messaging::{outbox, proof};
+use crate::messaging::{outbox, proof, recall};
 use crate::profile::{IngestMode, read_summaries};
 
 /// The number of event ids up to which a customer accepts opt-outs. It still bounds a producer that
@@ -46,6 +46,7 @@ pub(crate) fn take(
 ) -> Result<Reply, Rejection> {
     turn.reject_erased(event.occurred_at)?;
     let is_forwarded = !Arc::ptr_eq(event, sent);
+    recall::named_message(turn, event);
     let Some(event) = &turn.screen_engagement(event) else {
         // Like a duplicate, an open or click without consent changes nothing and is not retried.
         return Ok(Reply::Duplicate);

@@ -37,6 +37,7 @@ fn decide_for(state: &CustomerState, command: &Command) -> Result<(usize, Reply)
         unsubscribe_source: crate::messaging::UnsubscribeSource::Worker,
         has_incident_room: true,
         rows_of_ids: crate::profile::RowsOfIds::NotAsked,
+        stored_messages: None,
         may_be_behind: false,
         n_sweeps: 0,
         waves: &[],

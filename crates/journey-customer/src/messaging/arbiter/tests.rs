@@ -68,9 +68,8 @@ fn ruling(
     let mut catalog = catalog();
     change(&mut catalog);
     let mut state = CustomerState::new(customer());
-    let traits = traits
-        .iter()
-        .map(|(name, value)| ((*name).to_owned(), value.clone()));
+    let traits = traits.iter();
+    let traits = traits.map(|(name, value)| ((*name).to_owned(), value.clone()));
     state.profile.traits = traits.collect();
     let plan = catalog.journeys.values().next().unwrap();
     let plan = &plan.versions[&plan.newest];
@@ -123,6 +122,7 @@ fn ruling(
         unsubscribe_source: crate::messaging::UnsubscribeSource::Worker,
         has_incident_room: true,
         rows_of_ids: crate::profile::RowsOfIds::NotAsked,
+        stored_messages: None,
         may_be_behind: false,
         n_sweeps: 0,
         waves: &[],

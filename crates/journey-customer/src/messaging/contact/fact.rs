@@ -9,8 +9,8 @@ use journey_types::{
 
 use super::reservation::{self, Reservation};
 use super::{
-    ConsentAnswer, ConsentScope, CountedMessage, DeviceEntry, SendRecord, Suppression,
-    TrackedMessage, mark_reached,
+    ConsentAnswer, ConsentScope, CountedMessage, DeviceEntry, MessageDetails, SendRecord,
+    Suppression, TrackedMessage, mark_reached,
 };
 use crate::kernel::stored_constants::{FINISHED_MESSAGES_MAX, SENDS_KEPT_MAX};
 use crate::kernel::{Change, Count, CustomerState, FactMeta};
@@ -109,6 +109,22 @@ pub enum ContactFact {
         /// The bits of the report metrics that this fact adds the message to. An open, a click and
         /// an opt-out leave the status unchanged.
         new_metrics: u32,
+        /// The retention of the message history; 0 in a stored format that has none.
+        keep_days: u32,
+    },
+    /// A message of the history became a recent one again, because an event names it.
+    MessageRecalled {
+        /// The message.
+        effect: EffectKey,
+        /// The message as the history has it.
+        message: Arc<TrackedMessage>,
+        /// The retention of the message history.
+        keep_days: u32,
+    },
+    /// The published aggregates of messages were filled from the message history.
+    MessagesBackfilled {
+        /// Identifies the set of these aggregates.
+        aggregates: u64,
     },
     /// A push device was registered, removed or forgotten.
     DeviceSet {
@@ -216,13 +232,16 @@ impl ContactFact {
                 let traces = FactMeta::new().counting(&message.journey, message.version, count);
                 traces.payload(message)
             }
+            Self::MessageRecalled { message, .. } => FactMeta::new().payload(message),
             Self::DeviceSet { entry, note, .. } => match note {
                 Some(note) => FactMeta::new().shown().payload(entry).and_payload(note),
                 None => FactMeta::new().payload(entry),
             },
             Self::DeviceReached { tag, .. } => FactMeta::new().payload(tag),
             Self::InboxChanged { message, .. } => FactMeta::new().payload(message),
-            Self::SendAccepted { .. } | Self::RunRecordsExpired { .. } => FactMeta::new(),
+            Self::SendAccepted { .. }
+            | Self::RunRecordsExpired { .. }
+            | Self::MessagesBackfilled { .. } => FactMeta::new(),
             Self::ReservationSet { reservation, .. } => {
                 FactMeta::new().shown().payload(reservation)
             }
@@ -289,9 +308,9 @@ impl ContactFact {
                 created_since,
                 ..
             } => withdraw_everywhere(state, *instance, steps, *created_since),
-            Self::StatusChanged {
-                effect, message, ..
-            } => track(state, *effect, message),
+            Self::StatusChanged { .. }
+            | Self::MessageRecalled { .. }
+            | Self::MessagesBackfilled { .. } => self.apply_to_messages(state),
             Self::SendAccepted { instance, record } => accept_send(state, *instance, record),
             Self::DeviceSet { id, entry, .. } => set(&mut contact.devices, *id, entry.clone()),
             Self::DeviceReached { id, tag } => mark_reached(&mut contact.devices, *id, tag),
@@ -307,6 +326,38 @@ impl ContactFact {
             Self::OptOutWidened { .. }
             | Self::AnswerKeptForSplit { .. }
             | Self::ReservationDenied { .. } => {}
+        }
+    }
+
+    fn apply_to_messages(&self, state: &mut CustomerState) {
+        if let Self::StatusChanged {
+            effect,
+            message,
+            new_metrics,
+            keep_days,
+            ..
+        } = self
+        {
+            let details = (*keep_days > 0).then(|| {
+                let known = state.contact.messages.get(effect);
+                let known = known.map_or(MessageDetails::NONE, |known| known.details());
+                let row = state.outbox.get(effect).map(Arc::as_ref);
+                known.after(message, row, *new_metrics, state.stamp)
+            });
+            track(state, *effect, message, details.flatten());
+            evict(state, *effect, *keep_days);
+        } else if let Self::MessageRecalled {
+            effect,
+            message,
+            keep_days,
+        } = self
+        {
+            state.contact.messages.insert(*effect, Arc::clone(message));
+            evict(state, *effect, *keep_days);
+        } else if let Self::MessagesBackfilled { aggregates } = self
+            && let Some(history) = &mut state.contact.history
+        {
+            Arc::make_mut(history).backfilled = *aggregates;
         }
     }
 }
@@ -382,18 +433,38 @@ fn accept_send(state: &mut CustomerState, instance: InstanceNumber, record: &Arc
     }
 }
 
-/// Stores a status, and evicts the oldest finished message beyond the limit. Part of `apply`.
-fn track(state: &mut CustomerState, effect: EffectKey, message: &Arc<TrackedMessage>) {
-    let (now, outbox, letters) = (state.stamp, &state.outbox, &state.incidents.dead_letters);
-    let is_finished = |key: &EffectKey| !outbox.contains_key(key) && !letters.contains_key(key);
+/// Stores a status. Part of `apply`.
+fn track(
+    state: &mut CustomerState,
+    effect: EffectKey,
+    message: &Arc<TrackedMessage>,
+    details: Option<Arc<MessageDetails>>,
+) {
+    let (outbox, letters) = (&state.outbox, &state.incidents.dead_letters);
+    let is_finished = !outbox.contains_key(&effect) && !letters.contains_key(&effect);
     let contact = &mut *state.contact;
     let from = contact.messages.get(&effect).map(|it| it.status);
     let is_dropped = message.status == MessageStatus::Failed
         && matches!(from, Some(MessageStatus::Sent | MessageStatus::Delivered));
-    if (message.status == MessageStatus::Bounced || is_dropped) && is_finished(&effect) {
+    if (message.status == MessageStatus::Bounced || is_dropped) && is_finished {
         contact.counted.remove(&effect);
     }
     contact.store_status(effect, message, outbox.get(&effect).map(Arc::as_ref));
+    if let Some(stored) = contact
+        .messages
+        .get_mut(&effect)
+        .filter(|_| details.is_some())
+    {
+        Arc::make_mut(stored).details = details;
+    }
+}
+
+/// Moves the oldest finished messages beyond the limit to the history, except `effect`. Part of
+/// `apply`.
+fn evict(state: &mut CustomerState, effect: EffectKey, keep_days: u32) {
+    let (now, outbox, letters) = (state.stamp, &state.outbox, &state.incidents.dead_letters);
+    let is_finished = |key: &EffectKey| !outbox.contains_key(key) && !letters.contains_key(key);
+    let (contact, mut evicted) = (&mut *state.contact, Vec::new());
     let (messages, inbox) = (&mut contact.messages, &contact.inbox);
     for message in messages.values_mut() {
         if message.fallback.is_some() && message.fallback_at(now).is_none() {
@@ -416,6 +487,12 @@ fn track(state: &mut CustomerState, effect: EffectKey, message: &Arc<TrackedMess
         let finished = finished.filter(|(key, _)| Some(*key) != last_sent);
         let oldest = finished.min_by_key(|(_, it)| (it.awaits_report(now), it.since));
         let Some((&oldest, _)) = oldest else { break };
-        messages.remove(&oldest);
+        evicted.extend(messages.remove_entry(&oldest));
+    }
+    if keep_days > 0 {
+        for (effect, message) in evicted {
+            contact.archive(effect, message, keep_days, now);
+        }
+        state.close_message_blocks();
     }
 }

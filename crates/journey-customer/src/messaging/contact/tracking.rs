@@ -18,7 +18,7 @@ use journey_types::{
     InstanceNumber, JourneyId, MessageStatus, StepId, Timestamp,
 };
 
-use super::Contact;
+use super::{Contact, MessageDetails};
 use crate::journeys::ArmRef;
 use crate::kernel::stored_constants::{
     LARGE_LOG_ENTRY_SIZE_BYTES, LATE_FALLBACK_WITHIN, LOG_ENTRIES_MAX, LOG_SIZE_BYTES_MAX,
@@ -75,6 +75,8 @@ pub struct TrackedMessage {
     pub send: Option<Arc<SendRecord>>,
     /// The tone, if tone learning chose the variant. Opens and clicks count for this tone.
     pub tone: Option<String>,
+    /// The version, subject, address and times. A status fact does not carry them.
+    pub details: Option<Arc<MessageDetails>>,
 }
 
 impl TrackedMessage {
@@ -131,7 +133,10 @@ impl Measure for TrackedMessage {
         });
         let texts = self.reason.len() + self.fallback.size_bytes() + self.log.size_bytes();
         let links: usize = self.clicked_links.iter().map(String::len).sum();
-        RECORD_SIZE_BYTES + texts + links + send + self.tone.as_ref().map_or(0, String::len)
+        let details = self.details.as_ref().map_or(0, |details| {
+            RECORD_SIZE_BYTES + details.subject.len() + details.address.len()
+        });
+        RECORD_SIZE_BYTES + texts + links + send + details + self.tone.size_bytes()
     }
 }
 

@@ -2,7 +2,7 @@
 //! a report counts them.
 //!
 //! A send raises no event, so the archive cannot backfill these aggregates. A new aggregate starts
-//! from the statuses of the customer's recent messages instead.
+//! from the customer's recent messages and message history instead.
 
 use std::ops::Bound;
 
@@ -11,8 +11,10 @@ use journey_types::report::Metric;
 use journey_types::{CustomerEvent, EventId, EventName, SourceName, StepId, Timestamp, Value};
 
 use super::{METRIC_PREFIX, SOURCE, metric_named};
-use crate::kernel::Turn;
+use crate::kernel::{CustomerState, Turn};
 use crate::messaging::contact::TrackedMessage;
+use crate::messaging::contact::fact::ContactFact;
+use crate::messaging::contact::history::{Messages, recall};
 use crate::profile::{Feed, HistoryFact};
 
 /// The published aggregates of messages, with their name and metric.
@@ -23,6 +25,27 @@ fn message_aggregates(
     let all = catalog.aggregates.range::<str, _>(from_prefix);
     all.take_while(|(name, _)| name.as_str().starts_with(METRIC_PREFIX))
         .filter_map(|(name, specs)| Some((name, metric_named(name.as_str())?, specs.as_slice())))
+}
+
+/// Identifies these aggregates and their windows; 0 if there are none.
+fn fingerprint(catalog: &Catalog) -> u64 {
+    let specs = message_aggregates(catalog).flat_map(|(_, _, specs)| specs);
+    specs.fold(0, |sum, spec| {
+        let window_ms = spec
+            .window_max
+            .map_or(0, |window| window.ms().unsigned_abs());
+        sum.wrapping_add(spec.id.get() ^ window_ms)
+    })
+}
+
+impl CustomerState {
+    /// Whether the aggregates of messages have changed since they were filled from the message
+    /// history. An aggregate that matches no message stays absent, so its absence does not tell.
+    #[must_use]
+    pub fn awaits_message_backfill(&self, catalog: &Catalog) -> bool {
+        let history = self.contact.history.as_ref();
+        history.is_some_and(|history| history.backfilled != fingerprint(catalog))
+    }
 }
 
 impl Turn<'_> {
@@ -45,19 +68,35 @@ impl Turn<'_> {
 
     /// Fills the aggregates and windows that were published after a message was sent.
     pub(crate) fn backfill_sent_messages(&mut self) {
-        for (name, metric, specs) in message_aggregates(self.context.catalog) {
-            self.backfill_metric(name, metric, specs);
+        let (catalog, mut earlier) = (self.context.catalog, Messages::new());
+        if self.state.awaits_message_backfill(catalog) {
+            let mut specs = message_aggregates(catalog).flat_map(|(_, _, specs)| specs);
+            let is_missing = |spec: &AggregateSpec| self.state.history.get(&spec.id).is_none();
+            if specs.any(|spec| spec.window_max.is_some() || is_missing(spec)) {
+                earlier = recall::earlier_messages(self);
+            }
+            let aggregates = fingerprint(catalog);
+            self.record(ContactFact::MessagesBackfilled { aggregates });
+        }
+        for (name, metric, specs) in message_aggregates(catalog) {
+            self.backfill_metric(name, metric, specs, &earlier);
         }
     }
 
-    fn backfill_metric(&mut self, name: &EventName, metric: Metric, specs: &[AggregateSpec]) {
+    fn backfill_metric(
+        &mut self,
+        name: &EventName,
+        metric: Metric,
+        specs: &[AggregateSpec],
+        earlier: &Messages,
+    ) {
         let mut missing = Vec::new();
         for spec in specs {
             let Some(aggregate) = self.state.history.get(&spec.id) else {
                 missing.push(spec.id);
                 continue;
             };
-            // A new or longer window gets the newest message, which is enough for "in the last".
+            // The newest message is enough for "in the last", also if its time is not stored.
             let feed = Feed {
                 aggregate: spec.id,
                 window_max: spec.window_max,
@@ -71,11 +110,12 @@ impl Turn<'_> {
             {
                 self.record_feeds(last, vec![feed]);
             }
+            backfill_window(self, name, metric, spec, earlier);
         }
         if missing.is_empty() {
             return;
         }
-        let messages = self.state.contact.messages.values();
+        let messages = earlier.values().chain(self.state.contact.messages.values());
         let counted = messages.filter(|it| it.metrics & metric.bit() != 0);
         let events = counted.flat_map(|it| self.message_events(name, metric, it));
         for event in events.collect::<Vec<_>>() {
@@ -112,7 +152,7 @@ impl Turn<'_> {
             source: SourceName::new(SOURCE).expect("a short text"),
             id: EventId::new(metric.as_str()).expect("a short text"),
             name: name.clone(),
-            occurred_at: message.since,
+            occurred_at: message.counted_at(metric).unwrap_or(message.since),
             channel: message.channel.as_ref().map(ToString::to_string),
             device: None,
             properties: properties.map(|(key, it)| (key.to_owned(), it)).into(),
@@ -126,5 +166,50 @@ impl Turn<'_> {
             event
         };
         message.clicked_links.iter().map(of_link).collect()
+    }
+}
+
+/// Adds the messages that a new or longer window of an existing aggregate lacks.
+fn backfill_window(
+    turn: &mut Turn<'_>,
+    name: &EventName,
+    metric: Metric,
+    spec: &AggregateSpec,
+    earlier: &Messages,
+) {
+    let (Some(window), Some(aggregate)) = (spec.window_max, turn.state.history.get(&spec.id))
+    else {
+        return;
+    };
+    if aggregate.n_events <= aggregate.recent.len() as u64 {
+        return;
+    }
+    let messages = earlier.values().chain(turn.state.contact.messages.values());
+    let in_window = messages.filter(|message| {
+        let counted_at = message.counted_at(metric);
+        counted_at.is_some_and(|at| at.plus(window) > turn.stamp)
+    });
+    let events = in_window.flat_map(|message| turn.message_events(name, metric, message));
+    let mut events: Vec<_> = events.collect();
+    events.sort_by_key(|event| event.occurred_at);
+    for simultaneous in events.chunk_by(|one, other| one.occurred_at == other.occurred_at) {
+        let feeds = simultaneous
+            .iter()
+            .flat_map(|event| turn.feed_handler().feeds(event));
+        let feeds: Vec<_> = feeds.filter(|feed| feed.aggregate == spec.id).collect();
+        for (rank, feed) in (1..).zip(feeds) {
+            let feed = Feed {
+                since: None,
+                window_rank: Some(rank),
+                ..feed
+            };
+            let (at, aggregate) = (
+                simultaneous[0].occurred_at,
+                turn.state.history.get(&spec.id),
+            );
+            if aggregate.is_some_and(|aggregate| aggregate.window_lacks(at, &feed)) {
+                turn.record_feeds(at, vec![feed]);
+            }
+        }
     }
 }

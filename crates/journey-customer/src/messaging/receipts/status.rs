@@ -15,6 +15,7 @@ use super::feedback::Feedback;
 use crate::kernel::limits::{BROWSER_COPY_KEPT_FOR, STATUS_REASON_SIZE_BYTES_MAX};
 use crate::kernel::{InstanceRef, Turn};
 use crate::messaging::contact::fact::ContactFact;
+use crate::messaging::contact::history::recall;
 use crate::messaging::contact::{FreedCapSlot, LogEntry, TrackedMessage};
 use crate::messaging::effect::{EffectBody, OutboxRow};
 use crate::messaging::engagement::is_email;
@@ -88,6 +89,7 @@ impl Turn<'_> {
             metrics: 0,
             clicked_links: Vec::new(),
             send: None,
+            details: None,
             tone: known.and_then(|it| it.tone.clone()),
             log: match known.filter(|_| status != MessageStatus::Dispatched) {
                 Some(known) => known.log.clone(),
@@ -199,6 +201,7 @@ impl Turn<'_> {
             clicked_links: Vec::new(),
             send: None,
             tone: None,
+            details: None,
             log: plan.and_then(|it| self.new_log_entry(&it.policy.purpose, &instance.journey)),
         };
         self.set_status(effect, message);
@@ -302,6 +305,7 @@ impl Turn<'_> {
         }
         let new_metrics = self.update_metrics(effect, &mut message);
         self.feed_message_aggregates(&message, new_metrics);
+        message.details = None;
         let message = Arc::new(message);
         self.record(ContactFact::StatusChanged {
             effect,
@@ -309,6 +313,7 @@ impl Turn<'_> {
             message,
             is_complaint,
             new_metrics,
+            keep_days: recall::keep_days(self),
         });
     }
 

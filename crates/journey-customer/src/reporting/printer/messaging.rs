@@ -24,9 +24,7 @@ pub(super) fn contact(fact: &ContactFact, out: &mut Phrases) {
             channel,
             address,
             cause,
-        } => {
-            suppressed(channel.as_str(), cause, address.as_deref(), out);
-        }
+        } => suppressed(channel.as_str(), cause, address.as_deref(), out),
         ContactFact::SuppressionLifted { channel } => {
             out.push(Phrase::SuppressionLifted, &[channel.as_str().into()]);
         }
@@ -72,6 +70,8 @@ pub(super) fn contact(fact: &ContactFact, out: &mut Phrases) {
             out.push(Phrase::ReservationDenied, &parts.map(PhraseValue::Text));
         }
         ContactFact::RunRecorded { record, .. } => run_record(record, out),
+        ContactFact::MessageRecalled { .. } => out.push(Phrase::Text, &["message recalled".into()]),
+        ContactFact::MessagesBackfilled { .. } => out.push(Phrase::Text, &["backfilled".into()]),
         ContactFact::RunRecordsExpired { .. } => out.push(Phrase::Text, &["run expired".into()]),
         ContactFact::SendAccepted { .. } => {
             out.push(Phrase::Text, &["transactional message accepted".into()]);

@@ -4,26 +4,18 @@
 //! ```text
 //!   latest lines (32, in the state) ──every 16──► decisions among them ──► segment ──► row
 //! ```
+//!
+//! The segments of the message history take the same way to rows, snapshots and backups. Their
+//! numbers have [`TimelineSegment::MESSAGES_BIT`].
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 
 use journey_types::Timestamp;
 
 use super::{Timeline, take_line};
+use crate::kernel::TimelineSegment;
 use crate::kernel::limits::{TIMELINE_SEGMENT_LINES, TIMELINE_SEGMENT_SIZE_BYTES_MAX};
 use crate::reporting::phrases::{self, Retention};
-
-/// The decisions stored in one row. A segment is immutable, so it is safe to write its row again,
-/// including during replay.
-#[derive(Debug)]
-pub struct TimelineSegment {
-    /// Its number, which names its row.
-    pub number: u64,
-    /// Its lines, packed as those of a [`Timeline`].
-    pub packed: Vec<u8>,
-    is_written: AtomicBool,
-}
 
 /// A timeline's segment metadata.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -34,29 +26,6 @@ pub struct TimelineMarks {
     pub next_segment: u64,
     /// The time since which every decision is in a segment or a line.
     pub complete_since: Timestamp,
-}
-
-impl TimelineSegment {
-    /// Creates a segment that is not marked as written.
-    #[must_use]
-    pub const fn new(number: u64, packed: Vec<u8>) -> Self {
-        Self {
-            number,
-            packed,
-            is_written: AtomicBool::new(false),
-        }
-    }
-
-    /// Marks the segment as stored in its row. A state drops it when the next line is added.
-    pub fn mark_written(&self) {
-        self.is_written.store(true, Ordering::Release);
-    }
-
-    /// Whether the segment is known to be stored in its row.
-    #[must_use]
-    pub fn is_written(&self) -> bool {
-        self.is_written.load(Ordering::Acquire)
-    }
 }
 
 impl Timeline {
@@ -82,6 +51,29 @@ impl Timeline {
     /// Restores segments that were transferred with their customer.
     pub fn restore_segments(&mut self, segments: Vec<Arc<TimelineSegment>>) {
         self.unwritten = segments;
+    }
+
+    /// Holds a segment of the message history until it is written.
+    pub(crate) fn attach(&mut self, segment: TimelineSegment) {
+        self.unwritten.push(Arc::new(segment));
+    }
+
+    /// Drops the segments of a message history that was replaced. An empty segment that no state
+    /// refers to makes the next checkpoint remove their rows.
+    pub(crate) fn discard_message_segments(&mut self) {
+        let segments = &mut self.unwritten;
+        segments.retain(|segment| !TimelineSegment::is_of_messages(segment.number));
+        self.attach(TimelineSegment::new(
+            TimelineSegment::MESSAGES_BIT,
+            Vec::new(),
+        ));
+    }
+
+    /// Removes all lines and decisions.
+    pub(crate) fn clear(&mut self) {
+        let mut unwritten = std::mem::take(self).unwritten;
+        unwritten.retain(|segment| TimelineSegment::is_of_messages(segment.number));
+        self.unwritten = unwritten;
     }
 
     /// Copies new decisions to segments once there are enough new lines. Call before adding a line.

@@ -6,7 +6,7 @@ use journey_types::{CustomerKey, Lsn, Slot};
 
 use super::PartitionHandle;
 use crate::error::PartitionError;
-use crate::replica::{ConsentChanges, CustomerScan};
+use crate::replica::{ConsentChanges, CustomerScan, StoredMessages};
 
 /// The progress of a sweep over all customers.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -29,6 +29,12 @@ impl PartitionHandle {
     #[must_use]
     pub fn scan_from(&self, slot: Slot) -> CustomerScan {
         CustomerScan::from_slot(&self.shared.options.replica, slot.get()).without_file_chunks()
+    }
+
+    /// The message histories of the committed customers.
+    #[must_use]
+    pub fn stored_messages(&self) -> StoredMessages {
+        StoredMessages::of(&self.shared.options.replica)
     }
 
     /// Returns the keys of one slot's committed customers. Blocks while it decrypts their rows.

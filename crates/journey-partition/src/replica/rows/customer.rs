@@ -282,6 +282,7 @@ impl Rows {
         let state = state.as_ref();
         self.put_segments(place, state, puts);
         self.put_timeline(place, state, puts)?;
+        self.put_messages(place, state, puts)?;
         if let Some(head) = head {
             return Ok((head, Vec::new()));
         }

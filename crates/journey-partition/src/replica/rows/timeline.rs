@@ -3,8 +3,10 @@
 //! A row is written once, before the head that closes the segment, and is read only on request.
 //! Retention is 90 days or 64 KiB per customer, whichever limit is reached first.
 
+use std::ops::Bound;
+
 use journey_codec::{decode_timeline_segment, encode_timeline_segment};
-use journey_customer::kernel::CustomerState;
+use journey_customer::kernel::{CustomerState, TimelineSegment};
 use journey_customer::reporting::Timeline;
 use journey_storage::{Put, Scan, Table};
 use journey_types::Timestamp;
@@ -28,7 +30,8 @@ impl Rows {
     ) -> Result<(), PartitionError> {
         let mut looks = false;
         let mut size_bytes = 0;
-        for segment in state.timeline.segments_to_write() {
+        let segments = state.timeline.segments_to_write();
+        for segment in segments.filter(|new| !TimelineSegment::is_of_messages(new.number)) {
             let row = encode_timeline_segment(&segment.packed);
             size_bytes += row.len();
             // Nothing is older than the first segment.
@@ -54,7 +57,7 @@ impl Rows {
         }
         // Listed before the scan, so that a concurrent checkpoint cannot hide a segment from both.
         let unwritten: Vec<_> = state.timeline.segments_to_write().collect();
-        for row in Scan::prefix(self.tree(), &prefix(place)) {
+        for row in self.scan_timeline(place) {
             let (key, row) = row.map_err(self.failed("scanning a timeline"))?;
             segments.insert(self.timeline_number(place, &key)?, row.into());
         }
@@ -96,13 +99,15 @@ impl Rows {
     }
 
     /// Removes erased data from the stored segments. An erased timeline restarts at segment 0, so
-    /// its old segments are deleted. Disowned entries are removed from the remaining segments.
+    /// its old segments are deleted. Disowned entries are removed from the remaining segments. The
+    /// rows of a replaced message history are deleted too.
     pub(in crate::replica) fn clear_timeline(
         &self,
         place: &Place,
         state: &CustomerState,
     ) -> Result<(), PartitionError> {
-        let (kept, mut puts) = (self.timeline_segments(place, state)?, Vec::new());
+        let (mut kept, mut puts) = (self.timeline_segments(place, state)?, Vec::new());
+        kept.extend(self.message_rows(place, state)?);
         for row in Scan::prefix(self.tree(), &prefix(place)) {
             let (key, _) = row.map_err(self.failed("scanning a timeline"))?;
             let value = kept.get(&self.timeline_number(place, &key)?);
@@ -120,8 +125,7 @@ impl Rows {
         puts: &mut Vec<Put>,
     ) -> Result<(), PartitionError> {
         let oldest = now.minus(TIMELINE_SPAN);
-        let rows = Scan::prefix(self.tree(), &prefix(place));
-        let rows: Result<Vec<_>, _> = rows.collect();
+        let rows: Result<Vec<_>, _> = self.scan_timeline(place).collect();
         let rows = rows.map_err(self.failed("scanning a timeline"))?;
         let mut size_bytes = new_size_bytes;
         for (key, row) in rows.into_iter().rev() {
@@ -135,7 +139,13 @@ impl Rows {
         Ok(())
     }
 
-    fn timeline_number(&self, place: &Place, key: &[u8]) -> Result<u64, PartitionError> {
+    /// Skips the rows of the message history.
+    fn scan_timeline(&self, place: &Place) -> Scan<'_> {
+        let end = Bound::Excluded(segment_key(place, TimelineSegment::MESSAGES_BIT));
+        Scan::new(self.tree(), Bound::Included(segment_key(place, 0)), end)
+    }
+
+    pub(super) fn timeline_number(&self, place: &Place, key: &[u8]) -> Result<u64, PartitionError> {
         let number = key.strip_prefix(&prefix(place)[..]);
         let number = number.and_then(|number| number.try_into().ok());
         number.map(u64::from_be_bytes).ok_or_else(|| {
@@ -154,7 +164,7 @@ fn prefix(place: &Place) -> Vec<u8> {
     key.finish()
 }
 
-fn segment_key(place: &Place, number: u64) -> Vec<u8> {
+pub(super) fn segment_key(place: &Place, number: u64) -> Vec<u8> {
     let key = Table::Timeline.customer_key(place.slot, &place.customer);
     key.u64(number).finish()
 }

@@ -8,9 +8,8 @@ use journey_codec::{
     CustomerRows, PartId, decode_head_key, decode_id_segment, decode_timeline_segment,
     encode_and_hash_customer, encode_customer,
 };
-use journey_customer::kernel::CustomerState;
+use journey_customer::kernel::{CustomerState, TimelineSegment};
 use journey_customer::profile::IdSegment;
-use journey_customer::reporting::TimelineSegment;
 use journey_types::{ClusterKey, CustomerKey, Lsn};
 
 use super::Rows;
@@ -33,7 +32,7 @@ pub(in crate::replica) fn customer_of_whole(bytes: Bytes) -> Result<CustomerKey,
 }
 
 impl Rows {
-    /// Encodes the whole customer as of the entry, including its event IDs and timeline.
+    /// Encodes the whole customer as of the entry, with its event IDs, timeline and messages.
     pub(in crate::replica) fn encode_whole(
         &self,
         place: &Place,
@@ -84,7 +83,8 @@ impl Rows {
     ) -> Result<Vec<u8>, PartitionError> {
         let (mut parts, head, mark) = (rows.parts, rows.head, rows.list.row_lsn);
         let decisions = self.timeline_segments(place, state)?.into_iter();
-        parts.extend(decisions.map(|(number, lines)| (PartId::TimelineSegment(number), lines)));
+        let segments = decisions.chain(self.message_rows(place, state)?);
+        parts.extend(segments.map(|(number, row)| (PartId::TimelineSegment(number), row)));
         Ok(inline_bytes(&HeadIndex::of(state, mark), &head, &parts))
     }
 
@@ -105,9 +105,13 @@ impl Rows {
                 let ids = ids.map_err(self.unreadable("snapshot's event ids"))?;
                 segments.push(Arc::new(IdSegment::new(number, ids)));
             } else if let PartId::TimelineSegment(number) = part {
-                let lines = decode_timeline_segment(bytes);
-                let lines = lines.map_err(self.unreadable("snapshot's timeline"))?;
-                let packed = lines.packed().to_vec();
+                let packed = if TimelineSegment::is_of_messages(number) {
+                    self.message_block(bytes)?.0
+                } else {
+                    let lines = decode_timeline_segment(bytes);
+                    let lines = lines.map_err(self.unreadable("snapshot's timeline"))?;
+                    lines.packed().to_vec()
+                };
                 decisions.push(Arc::new(TimelineSegment::new(number, packed)));
             }
         }
