@@ -7,6 +7,7 @@
 mod addresses;
 mod identities;
 mod inboxes;
+mod message_history;
 mod permissions;
 mod publishes;
 mod reports;
