@@ -54,7 +54,7 @@ impl CustomerApi {
         handle.map(|it| it.learned()).unwrap_or_default()
     }
 
-    /// The customer's state and retained timeline.
+    /// The customer's state, message history and retained timeline.
     fn remembered(
         &self,
         partition: PartitionId,
@@ -152,7 +152,9 @@ impl CustomerService for CustomerApi {
         request: Request<wire::GetTimelineRequest>,
     ) -> Result<Response<wire::GetTimelineResponse>, Status> {
         let answer = |request: &_, partition, state| {
-            timeline::answer(&self.remembered(partition, state)?, request)
+            let (remembered, catalog) = (self.remembered(partition, state)?, self.node.catalog());
+            let catalog = catalog.within(&remembered.state.key.workspace);
+            timeline::answer(&remembered, catalog, self.node.now(), request)
         };
         let ask =
             |mut service: Service, request| async move { service.get_timeline(request).await };
@@ -211,7 +213,8 @@ impl CustomerService for CustomerApi {
             let attempt = || message_log::of_journey(&self.node, &scope, request.get_ref());
             return self.node.read(&scope, attempt).await.map(Response::new);
         }
-        let answer = |request: &_, _, state: Arc<CustomerState>| {
+        let answer = |request: &_, partition, state| {
+            let state = self.remembered(partition, state)?.state;
             message_log::of_customer(&self.node, &state, request)
         };
         let ask =
@@ -234,7 +237,8 @@ impl CustomerService for CustomerApi {
         &self,
         request: Request<wire::GetMessageRequest>,
     ) -> Result<Response<wire::GetMessageResponse>, Status> {
-        let answer = |request: &wire::GetMessageRequest, _, state: Arc<CustomerState>| {
+        let answer = |request: &wire::GetMessageRequest, partition, state| {
+            let state = self.remembered(partition, state)?.state;
             message_log::get(&self.node, &state, &request.effect)
         };
         let ask = |mut service: Service, request| async move { service.get_message(request).await };

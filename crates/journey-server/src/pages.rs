@@ -48,6 +48,11 @@ pub(crate) trait Selection: Sync {
         false
     }
 
+    /// Whether [`Self::select`] reads the message history.
+    fn needs_messages(&self) -> bool {
+        false
+    }
+
     /// Whether the partition is known to have no match.
     fn is_empty_in(&self, _partition: &PartitionHandle) -> bool {
         false
@@ -150,7 +155,13 @@ impl<S: Selection> Listing<'_, S> {
             for scanned in batch.iter().filter(|it| it.key().workspace == *workspace) {
                 let state = scanned.state().map_err(internal)?;
                 let state = state.filter(|it| S::includes(it));
-                let item = state.and_then(|it| selection.select(&source, &it));
+                let item = match &state {
+                    Some(state) if selection.needs_messages() => {
+                        selection.select(&source, &*handle.stored_messages().include(state)?)
+                    }
+                    Some(state) => selection.select(&source, state),
+                    None => None,
+                };
                 self.take(scanned.key().customer.clone(), item);
                 if self.page.is_full() {
                     return Ok(None);

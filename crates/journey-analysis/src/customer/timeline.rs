@@ -1,21 +1,28 @@
 //! A customer's timeline: the latest entries, or pages of all retained entries filtered by journey,
 //! time and kind.
 
+use journey_customer::messaging::Messages;
 use journey_customer::reporting::{TimelineItem, timeline_kinds};
+use journey_model::Catalog;
 use journey_node::error::ServerError;
 use journey_node::paging::{Page, page_size, token_parts, token_text};
 use journey_partition::Remembered;
 use journey_proto::v1 as wire;
-use journey_types::{InstanceNumber, Timestamp};
+use journey_types::{EffectKey, InstanceNumber, Timestamp};
 use journey_wire::{timestamp_from_wire, timestamp_to_wire};
 
+use super::explain::messages::replaced_subject;
 use crate::limits::TIMELINE_LATEST;
 
 /// Builds the response from the customer's retained timeline.
 pub fn answer(
     remembered: &Remembered,
+    catalog: &Catalog,
+    now: Timestamp,
     request: &wire::GetTimelineRequest,
 ) -> Result<wire::GetTimelineResponse, ServerError> {
+    let messages = remembered.state.all_messages(catalog, now);
+    let to_wire = |item: &TimelineItem| with_sent_subjects(item, &messages, catalog);
     let items = remembered.timeline_items();
     let complete_since = Some(timestamp_to_wire(remembered.complete_since()));
     if is_plain(request) {
@@ -63,6 +70,47 @@ pub fn answer(
         next_page_token: next.unwrap_or_default(),
         complete_since,
     })
+}
+
+/// Adds the subjects that the entry's message and steps had, where their content has changed since.
+fn with_sent_subjects(
+    item: &TimelineItem,
+    messages: &Messages,
+    catalog: &Catalog,
+) -> wire::TimelineEntry {
+    let mut entry = to_wire(item);
+    // An effect has the number of the fact that decided on it.
+    let effect = match item.kind {
+        "sent" => item.sequence.to_string(),
+        _ => item.field("effect").to_owned(),
+    };
+    let of_instance = messages
+        .iter()
+        .filter(|(_, message)| Some(message.instance) == item.instance);
+    let of_step = |field: &str| {
+        let at_step = of_instance.clone().filter(|(_, message)| {
+            message
+                .step
+                .as_ref()
+                .is_some_and(|step| step.as_str() == item.field(field))
+        });
+        // A loop passes a step several times.
+        at_step.min_by_key(|(_, message)| message.created_at.since(item.stamp).ms().abs())
+    };
+    let named = effect.parse().ok().map(EffectKey::own);
+    for (name, found) in [
+        (
+            "sent_subject",
+            named.and_then(|key| messages.get_key_value(&key)),
+        ),
+        ("step_sent_subject", of_step("step")),
+        ("next_sent_subject", of_step("next")),
+    ] {
+        if let Some(subject) = found.and_then(|(_, message)| replaced_subject(catalog, message)) {
+            entry.fields.insert(name.to_owned(), subject);
+        }
+    }
+    entry
 }
 
 /// Whether the request asks only for the latest entries.

@@ -29,8 +29,8 @@ pub enum MessageCommand {
     },
     /// List the messages of a customer or a journey, with their status.
     ///
-    /// Each customer keeps the status of all unsent messages and of the last 10 finished ones. A
-    /// `message_log` policy keeps more messages, and their text. The log of a journey is a scan.
+    /// Messages are listed for as long as reports are kept. A `message_log` policy also keeps
+    /// their text. The log of a journey is a scan.
     #[command(
         visible_alias = "log",
         after_help = "Examples:

@@ -90,6 +90,11 @@ pub(super) async fn show(
     } else {
         output.print(&found, description(&found))?;
     }
+    if found.is_rendered_again {
+        remark(
+            "journeyctl: this is the version that was sent, with the customer's current profile",
+        );
+    }
     if found.layout_changed {
         remark(
             "journeyctl: a layout, partial or brand has changed since the dispatch; the current one is shown",
@@ -101,6 +106,7 @@ pub(super) async fn show(
 fn description(found: &wire::GetMessageResponse) -> String {
     let message = found.message.clone().unwrap_or_default();
     let since = instant(message.since.as_ref());
+    let version = Some(message.content_version).filter(|version| *version > 0);
     let facts = [
         (
             "status",
@@ -110,8 +116,16 @@ fn description(found: &wire::GetMessageResponse) -> String {
         ("customer", message.customer_id),
         ("journey", message.journey),
         ("content", message.content),
+        (
+            "version",
+            version.map(|number| number.to_string()).unwrap_or_default(),
+        ),
         ("channel", message.channel),
         ("address", message.address),
+        ("sent", instant(message.sent_at.as_ref())),
+        ("delivered", instant(message.delivered_at.as_ref())),
+        ("opened", instant(message.opened_at.as_ref())),
+        ("clicked", instant(message.clicked_at.as_ref())),
         ("kept until", instant(found.expires_at.as_ref())),
     ];
     let facts = facts.iter().filter(|(_, value)| !value.is_empty());
@@ -119,6 +133,9 @@ fn description(found: &wire::GetMessageResponse) -> String {
         .map(|(name, value)| format!("{name:<12}{}\n", terminal_line(value)))
         .collect();
     if found.rendered.is_empty() {
+        if !message.subject.is_empty() {
+            text.push_str(&format!("\nsubject:\n{}\n", message.subject));
+        }
         text.push_str(&format!("\n{NO_TEXT}"));
     }
     let mut fields: Vec<_> = found.rendered.iter().collect();

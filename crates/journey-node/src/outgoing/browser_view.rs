@@ -1,14 +1,14 @@
-//! The message behind a `browser_url`.
+//! The message behind a `browser_url`, and the text of a sent message that is not stored.
 //!
 //! A message that depends only on the customer's profile is rendered again, so that a newsletter is
 //! not stored once for each recipient. Any other message is read from the message log.
 
 use journey_content::{Composition, Rendered, SKIP_REASON};
 use journey_customer::kernel::CustomerState;
-use journey_customer::messaging::OutboxRow;
+use journey_customer::messaging::{OutboxRow, TrackedMessage};
 use journey_expression::{CustomerScope, Derived, NoHistory, Scope, resolve_zone, zone_of_traits};
 use journey_model::Catalog;
-use journey_types::{ContentId, EffectId, Link, Timestamp};
+use journey_types::{Channel, ContentId, ContentVersion, EffectId, Link, Timestamp};
 
 use super::LinkScope;
 use crate::node::Node;
@@ -58,11 +58,11 @@ impl Node {
             None => {
                 let original = OriginalMessage {
                     content: ContentId::new(content).ok()?,
-                    version,
+                    version: ContentVersion::new(version.parse().ok()?),
                     created_at,
                     journey,
                 };
-                render_again(catalog, state, &scope, &original)?
+                render_again(catalog, state, &scope.channel, &original)?
             }
         };
         let confirmed = LinkScope::new(&scope.channel, Some(confirmed).filter(|it| !it.is_empty()));
@@ -75,12 +75,31 @@ impl Node {
             needs_unsubscribe: !scope.purposes.is_empty(),
         }))
     }
+
+    /// The fields of the version that was sent, rendered with the customer's current profile. `None`
+    /// if that version is retired, or reads other data.
+    #[must_use]
+    pub fn render_sent(&self, state: &CustomerState, message: &TrackedMessage) -> Option<Rendered> {
+        let original = OriginalMessage {
+            content: message.content.clone(),
+            version: message.details().content_version,
+            created_at: message.created_at,
+            journey: message.journey.as_str(),
+        };
+        let (catalog, channel) = (self.catalog(), message.channel.as_ref()?);
+        render_again(
+            catalog.within(&state.key.workspace),
+            state,
+            channel,
+            &original,
+        )
+    }
 }
 
-/// The message that a link refers to.
+/// A message that was sent.
 struct OriginalMessage<'a> {
     content: ContentId,
-    version: &'a str,
+    version: ContentVersion,
     created_at: Timestamp,
     journey: &'a str,
 }
@@ -89,7 +108,7 @@ struct OriginalMessage<'a> {
 fn render_again(
     catalog: &Catalog,
     state: &CustomerState,
-    scope: &LinkScope,
+    channel: &Channel,
     original: &OriginalMessage<'_>,
 ) -> Option<Rendered> {
     let OriginalMessage {
@@ -98,8 +117,7 @@ fn render_again(
         created_at,
         journey,
     } = original;
-    let sent =
-        (catalog.contents_for(id, *created_at)).find(|it| it.version.to_string() == *version);
+    let sent = catalog.content_version(id, *version);
     let content = sent.filter(|it| it.is_reproducible())?;
     let plan = journey.parse().ok().and_then(|it| catalog.newest_plan(&it));
     let traits = &state.profile.traits;
@@ -114,7 +132,7 @@ fn render_again(
         ),
     };
     let rendered = content.render(
-        &scope.channel,
+        channel,
         &Scope {
             event: None,
             entry: None,

@@ -72,6 +72,10 @@ impl Selection for Members<'_> {
         &self.workspace
     }
 
+    fn needs_messages(&self) -> bool {
+        self.recipients.is_some()
+    }
+
     fn is_empty_in(&self, partition: &PartitionHandle) -> bool {
         self.place
             .as_ref()
@@ -82,7 +86,10 @@ impl Selection for Members<'_> {
         if self
             .segment
             .is_some_and(|it| !state.conditions.met.contains(&it))
-            || self.recipients.iter().any(|it| !it.contains(state))
+            || self
+                .recipients
+                .iter()
+                .any(|it| !it.contains(state, source.catalog))
         {
             return None;
         }

@@ -1,4 +1,5 @@
-//! `ListMessages` and `GetMessage`: the message log, read from the state of each customer.
+//! `ListMessages` and `GetMessage`: the message log, read from each customer's recent messages
+//! and message history.
 
 use futures::future::BoxFuture;
 use journey_analysis::customer::explain::messages::{MessageView, statuses};
@@ -85,14 +86,27 @@ pub(super) fn get(
 ) -> Result<wire::GetMessageResponse, ServerError> {
     let catalog = node.catalog();
     let view = view(node, &catalog, state);
-    let found = statuses(state).find(|(key, _)| key.to_string() == effect);
+    let found = statuses(view).find(|(key, _)| key.to_string() == effect);
     let (key, message) = found.ok_or_else(|| ServerError::NotFound {
         kind: "message",
         name: effect.to_owned(),
         hint: "it may have left the message log; `journeyctl message list` shows the log",
     })?;
     let text = Text::of(view, key, &message);
-    let rendered = text.zip(message.channel.as_ref()).map(|(text, channel)| {
+    let again = text
+        .is_none()
+        .then(|| node.render_sent(state, &message))
+        .flatten();
+    let shown = text.or_else(|| {
+        let plan = view.catalog.newest_plan(&message.journey);
+        Some(Text {
+            rendered: again.as_ref()?,
+            address: None,
+            needs_unsubscribe: plan.is_some_and(|plan| plan.policy.purpose != SERVICE_PURPOSE),
+            entry: None,
+        })
+    });
+    let rendered = shown.zip(message.channel.as_ref()).map(|(text, channel)| {
         let links = node.public_url().map(|_| MessageLinks::sample());
         view.catalog.compose(Composition {
             channel,
@@ -111,6 +125,7 @@ pub(super) fn get(
         rendered: rendered.unwrap_or_default(),
         expires_at: entry.map(|it| timestamp_to_wire(it.until)),
         layout_changed: is_email && entry.is_some_and(|it| has_newer_layout(node, view, it)),
+        is_rendered_again: again.is_some(),
     })
 }
 
@@ -164,7 +179,7 @@ fn matching(
         (request.journey.is_empty() || selects(&request.journey, &message.journey))
             && (request.statuses.is_empty() || request.statuses.contains(&status))
     };
-    let messages = statuses(view.state).filter(|(_, it)| is_match(it));
+    let messages = statuses(view).filter(|(_, it)| is_match(it));
     let mut messages: Vec<_> = messages.map(|(key, it)| to_wire(view, key, &it)).collect();
     messages.sort_by(|one, other| place(other).cmp(&place(one)));
     messages
@@ -188,16 +203,23 @@ fn to_wire(
     key: EffectKey,
     message: &TrackedMessage,
 ) -> wire::CustomerMessage {
-    let text = Text::of(view, key, message);
+    let (text, details) = (Text::of(view, key, message), message.details());
     wire::CustomerMessage {
         customer_id: view.state.key.customer.to_string(),
         journey: message.journey.to_string(),
         address: text
             .and_then(|it| it.address)
-            .unwrap_or_default()
+            .unwrap_or(&details.address)
             .to_owned(),
-        subject: text.and_then(Text::subject).unwrap_or_default(),
+        subject: text
+            .and_then(Text::subject)
+            .unwrap_or_else(|| message.subject()),
         has_text: text.is_some(),
+        content_version: details.content_version.get(),
+        sent_at: details.sent_at.map(timestamp_to_wire),
+        delivered_at: details.delivered_at.map(timestamp_to_wire),
+        opened_at: details.opened_at.map(timestamp_to_wire),
+        clicked_at: details.clicked_at.map(timestamp_to_wire),
         ..view.to_wire(key, message)
     }
 }
@@ -280,6 +302,10 @@ impl Selection for JourneyLog<'_> {
 
     fn workspace(&self) -> &WorkspaceId {
         &self.workspace
+    }
+
+    fn needs_messages(&self) -> bool {
+        true
     }
 
     fn select(&self, source: &Source<'_>, state: &CustomerState) -> Option<Self::Item> {

@@ -5,11 +5,12 @@ use std::collections::BTreeMap;
 use journey_analysis::reports::invalid;
 use journey_analysis::requests::selects;
 use journey_customer::kernel::CustomerState;
+use journey_model::Catalog;
 use journey_node::error::ServerError;
 use journey_node::node::Node;
 use journey_proto::v1 as wire;
-use journey_types::WorkspaceId;
 use journey_types::report::{Dimension, Metric};
+use journey_types::{Timestamp, WorkspaceId};
 use journey_wire::labels_from_wire;
 
 use super::message_log::check_journey;
@@ -19,6 +20,7 @@ pub(super) struct Recipients<'r> {
     journey: &'r str,
     metric: Metric,
     filter: BTreeMap<Dimension, String>,
+    now: Timestamp,
 }
 
 impl<'r> Recipients<'r> {
@@ -43,12 +45,13 @@ impl<'r> Recipients<'r> {
             journey: &asked.journey,
             metric,
             filter,
+            now: node.now(),
         })
     }
 
-    pub(super) fn contains(&self, state: &CustomerState) -> bool {
-        let mut messages = state.contact.messages.values();
-        messages.any(|it| {
+    pub(super) fn contains(&self, state: &CustomerState, catalog: &Catalog) -> bool {
+        let messages = state.all_messages(catalog, self.now);
+        messages.values().any(|it| {
             selects(self.journey, &it.journey) && it.is_counted(self.metric, &self.filter)
         })
     }

@@ -2,6 +2,7 @@
 //! with sorted names and without whitespace, so it does not depend on the file's layout.
 
 mod inferences;
+mod messages;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -70,6 +71,7 @@ pub(super) async fn export(
         ("reservations", reservations(state)),
         ("parallel_runs", run_records(state)),
         ("transactional_messages", transactional_messages(state)),
+        ("message_history", messages::history(node, state)),
         ("format", text(FORMAT)),
         ("exported_at", text(node.now())),
         ("timeline", Value::List(timeline.collect())),

@@ -1,7 +1,8 @@
-//! The status of a customer's open and recent messages, and the reason for it.
+//! The status of a customer's messages, and the reason for it.
 
 use std::sync::Arc;
 
+use journey_customer::kernel::stored_constants::FINISHED_MESSAGES_MAX;
 use journey_customer::kernel::{CustomerState, describe_reason};
 use journey_customer::messaging::{Digest, EffectStatus, OutboxRow, TrackedMessage};
 use journey_customer::reporting::TimelineItem;
@@ -27,7 +28,7 @@ pub struct MessageView<'v> {
     pub now: Timestamp,
 }
 
-/// The messages of the journey, oldest status first.
+/// The open and the latest messages of the journey, oldest status first.
 pub(super) fn list(explained: &ExplainInput<'_>) -> Vec<wire::CustomerMessage> {
     let view = MessageView {
         state: explained.state,
@@ -50,27 +51,48 @@ pub(super) fn transactional(view: MessageView<'_>, id: &JourneyId) -> wire::Jour
 }
 
 fn of_journey(view: MessageView<'_>, journey: &JourneyId) -> Vec<wire::CustomerMessage> {
-    let messages = statuses(view.state).filter(|(_, it)| it.journey == *journey);
+    let messages = statuses(view).filter(|(_, it)| it.journey == *journey);
     let mut messages: Vec<_> = messages.collect();
     messages.sort_by_key(|(_, it)| it.since);
-    messages
-        .iter()
-        .map(|(effect, it)| view.to_wire(*effect, it))
+    let n_older = messages.len().saturating_sub(FINISHED_MESSAGES_MAX);
+    let is_listed = |idx: usize, effect: &EffectKey| {
+        idx >= n_older
+            || view.state.contact.messages.contains_key(effect)
+            || view.state.outbox.contains_key(effect)
+    };
+    let listed = messages.iter().enumerate();
+    listed
+        .filter(|(idx, (effect, _))| is_listed(*idx, effect))
+        .map(|(_, (effect, message))| wire::CustomerMessage {
+            subject: replaced_subject(view.catalog, message).unwrap_or_default(),
+            ..view.to_wire(*effect, message)
+        })
         .collect()
 }
 
+/// The subject that a message had, if its content has changed since.
+pub(in crate::customer) fn replaced_subject(
+    catalog: &Catalog,
+    message: &TrackedMessage,
+) -> Option<String> {
+    let newest = catalog.contents.get(&message.content);
+    let is_newest =
+        newest.is_some_and(|newest| newest.version == message.details().content_version);
+    (!is_newest)
+        .then(|| message.subject())
+        .filter(|subject| !subject.is_empty())
+}
+
 /// Every message whose status the customer stores.
-pub fn statuses(state: &CustomerState) -> impl Iterator<Item = (EffectKey, Arc<TrackedMessage>)> {
-    let tracked = &state.contact.messages;
+pub fn statuses(view: MessageView<'_>) -> impl Iterator<Item = (EffectKey, Arc<TrackedMessage>)> {
+    let (state, tracked) = (view.state, &view.state.contact.messages);
     let rows = state
         .outbox
         .values()
         .filter(|row| !tracked.contains_key(&row.effect));
     let older = rows.filter_map(|row| Some((row.effect, Arc::new(untracked(row)?))));
-    tracked
-        .iter()
-        .map(|(effect, it)| (*effect, Arc::clone(it)))
-        .chain(older)
+    let all = state.all_messages(view.catalog, view.now);
+    all.into_iter().chain(older)
 }
 
 /// The status of an open message from before stored format 4, which recorded none.
@@ -171,6 +193,13 @@ fn wait_of(view: MessageView<'_>, row: &OutboxRow) -> Option<(Wait, Option<Times
 /// The status of one message as a sentence.
 pub(super) fn sentence(message: &wire::CustomerMessage) -> String {
     let mut text = format!("Message `{}`", message.content);
+    if !message.subject.is_empty() {
+        // Backticks mark ids.
+        text.push_str(&format!(
+            " (sent as “{}”)",
+            message.subject.replace('`', "'")
+        ));
+    }
     if !message.channel.is_empty() {
         text.push_str(&format!(" on {}", message.channel));
     }
