@@ -6,6 +6,7 @@ mod images;
 mod inbox;
 mod tabs;
 mod transactional;
+pub(crate) mod versions;
 
 use axum::Router;
 use axum::extract::State;

@@ -97,6 +97,11 @@ async fn the_log_shows_what_was_sent_without_working_links() -> anyhow::Result<(
         ("News for Ann <b>", "ann@example.org")
     );
 
+    assert_eq!(reset.subject, "News for Ann <b>");
+    let again = ["message", "show", "ann", &reset.effect, "--field", "html"];
+    let again = world.ctl.run(&again)?.stdout;
+    assert!(again.contains("Hello Zoe"), "{again}");
+
     let show = ["message", "show", "ann", &letter.effect];
     let shown = world.ctl.json(&show)?;
     let html = shown["rendered"]["html"].as_str().unwrap();
@@ -143,6 +148,9 @@ async fn the_log_shows_what_was_sent_without_working_links() -> anyhow::Result<(
         one.contains("News for Ann &lt;b&gt;") && one.contains("sandbox="),
         "{one}"
     );
+
+    let sent = page("/console/messages/note?version=1")?;
+    assert!(sent.contains("Version 1 of 2"), "{sent}");
 
     let export = world.ctl.run(&["customer", "export", "ann"])?.stdout;
     assert!(export.contains("News for Ann"), "{export}");

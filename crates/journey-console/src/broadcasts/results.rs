@@ -51,7 +51,7 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
                 h2 { "Details" }
                 (facts(&settings, &names))
                 div.actions {
-                    a.button href=(path(&["console", "messages", id])) { "View message" }
+                    a.button href=(crate::messages::versions::address_of(id, if has_results { "sent" } else { "" })) { "View message" }
                     @if visit.may_change() && matches!(state, State::Scheduled | State::Paused) {
                         (drafts::edit_button("content", id))
                     }

@@ -62,10 +62,22 @@ fn changed_trait(entry: &TimelineEntry) -> String {
     }
 }
 
+/// The subject that the entry's message was sent with, or else the current one.
+fn message_name(entry: &TimelineEntry, content: &str, names: &Names) -> String {
+    match field(entry, "sent_subject") {
+        "" => names.message(content),
+        subject => subject.to_owned(),
+    }
+}
+
 /// The most common decisions. `None` for all others.
 fn decision(entry: &TimelineEntry, names: &Names) -> Option<String> {
     let field = |name| field(entry, name);
-    let step = |name| names.step(&entry.journey, field(name));
+    let step = |name: &'static str| {
+        let sent_subject =
+            super::timeline_table::field(entry, &format!("{name}_sent_subject")).to_owned();
+        names.step_as_sent(&entry.journey, field(name), &sent_subject)
+    };
     Some(match entry.kind.as_str() {
         "entered" if field("until").is_empty() && !field("step").is_empty() => {
             format!("Entered the journey at “{}”", step("step"))
@@ -75,7 +87,7 @@ fn decision(entry: &TimelineEntry, names: &Names) -> Option<String> {
         }
         "sent" => format!(
             "Message “{}” was queued ({})",
-            names.message(field("content")),
+            message_name(entry, field("content"), names),
             channel_label(field("channel"))
         ),
         "step" => {
@@ -101,7 +113,7 @@ fn named(entry: &TimelineEntry, entries: &[TimelineEntry], names: &Names) -> Str
     let field_of = |name| field(entry, name);
     let [effect, attempt, content, id] =
         ["effect", "attempt", "content", "identifier"].map(field_of);
-    let message = |content| format!("message “{}”", names.message(content));
+    let message = |content| format!("message “{}”", message_name(entry, content, names));
     // An effect has the number of the fact that decided on it.
     let mut sent = entries.iter().filter(|it| it.kind == "sent");
     let sent = sent.find(|it| it.sequence.to_string() == effect);

@@ -18,6 +18,7 @@ use crate::fault::Fault;
 use crate::format::{channel_label, instant, message_status};
 use crate::limits::{CUSTOMERS_PER_PAGE, SEARCH_FOR_MAX};
 use crate::links;
+use crate::messages::versions;
 use crate::operations::Names;
 use crate::page::{Page, Section};
 use crate::visit::Visit;
@@ -86,8 +87,8 @@ pub(super) async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
             (table(workspace, page, &with_query(LOG, &filters), &names))
         } @else { p { "Select a journey or enter a customer." } }
         p.quiet {
-            "Each customer keeps the last 10 finished messages. A policy with " code { "message_log" }
-            " keeps more messages, and their text."
+            "Messages are listed for as long as reports are kept. A policy with " code { "message_log" }
+            " also keeps their text."
         }
     };
     Ok(Page::new(Section::Messages, "Message log", main)
@@ -145,7 +146,7 @@ fn row(workspace: &str, message: &CustomerMessage, names: &Names) -> Html {
     } }
 }
 
-fn title(message: &CustomerMessage, names: &Names) -> String {
+pub(super) fn title(message: &CustomerMessage, names: &Names) -> String {
     match message.subject.as_str() {
         "" => names.message(&message.content),
         subject => subject.to_owned(),
@@ -167,6 +168,12 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
         .published
         .kind_of(&app.client, workspace, &message.channel)
         .await;
+    let times = [
+        ("Sent", &message.sent_at),
+        ("Delivered", &message.delivered_at),
+        ("Opened", &message.opened_at),
+        ("Clicked", &message.clicked_at),
+    ];
     let main = html! {
         p { a href=(address_of(workspace, &message.customer_id)) { "Message log" } }
         h1 { (title(&message, &names)) }
@@ -178,6 +185,13 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
             @if !message.address.is_empty() { dt { "To" } dd { (message.address) } }
             dt { "Journey" } dd { (names.journey_link(&message.journey)) }
             @if !message.channel.is_empty() { dt { "Channel" } dd { (channel_label(&message.channel)) } }
+            @if message.content_version > 0 {
+                @let version = message.content_version.to_string();
+                dt { "Content" } dd { a href=(versions::address_of(&message.content, &version)) { "Version " (version) } }
+            }
+            @for (label, at) in times {
+                @if at.is_some() { dt { (label) } dd { (instant(at.as_ref())) } }
+            }
             @if found.expires_at.is_some() { dt { "Kept until" } dd { (instant(found.expires_at.as_ref())) } }
         }
         (text(&found, &message, kind, &app.frames))
@@ -193,7 +207,10 @@ fn text(
     frames: &Frames,
 ) -> Html {
     html! {
-        @if !message.has_text {
+        @if found.is_rendered_again {
+            p.quiet { "This is the version that was sent, with the customer’s current profile." }
+        }
+        @if !message.has_text && !found.is_rendered_again {
             p { "The text is not stored. A policy with " code { "message_log" } " stores the text of sent messages." }
         } @else if kind == ChannelKind::Email {
             (email::composed(&found.rendered, frames, "message"))

@@ -8,7 +8,7 @@ use journey_customer::kernel::describe_reason;
 use journey_types::Timestamp;
 use maud::{Html, html};
 
-use super::message_log::address_of;
+use super::message_log::{address_of, title};
 use super::timeline_table::field;
 use crate::format::{channel_label, count, instant, message_status};
 use crate::limits::CUSTOMER_MESSAGES_MAX;
@@ -53,7 +53,7 @@ pub(super) fn section(
 fn message_row(journey: &str, message: &CustomerMessage, names: &Names) -> Html {
     html! { tr {
         th scope="row" {
-            (names.message(&message.content))
+            (title(message, names))
             @if !message.channel.is_empty() { " (" (channel_label(&message.channel)) ")" }
             br; span.quiet { (names.journey_link(journey)) }
         }

@@ -1,14 +1,16 @@
 //! The published content documents, each with its previews for a chosen customer.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use journey_content::Content;
-use journey_dry_run::{Preview, PreviewReader};
+use journey_dry_run::{Compiled, Preview, PreviewReader};
 use maud::{Html, html};
 use tokio::task::spawn_blocking;
 
 use super::headline::headline;
 use super::tabs::{MESSAGES, head};
+use super::versions::Version;
 use crate::address::{path, with_query};
 use crate::app::App;
 use crate::fault::Fault;
@@ -79,11 +81,13 @@ fn row(content: &Content, may_change: bool) -> Html {
 pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     let (id, example) = (visit.part("id"), Example::read(|name| visit.asked(name)));
     let (reader, problem) = example.reader(&app.client).await;
-    let (title, previews) = previews(&app, id, reader).await?;
+    let version = Version::asked(&app, &visit).await?;
+    let (title, previews) = previews(&app, &version.compiled, id, reader).await?;
+    let may_test = visit.may_change() && version.is_newest();
     let action = format!("{}/test", address_of(id));
     let cards = Cards {
         frames: &app.frames,
-        test_action: visit.may_change().then_some(action.as_str()),
+        test_action: may_test.then_some(action.as_str()),
     };
     let actions = html! {
         @if visit.may_change() { (drafts::edit_button("content", id)) }
@@ -97,10 +101,11 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
         (heading(&title, id, &actions))
         form.previews action=(address_of(id)) {
             div {
+                (version.navigation(id))
                 h2 { "Preview as customer" }
                 (example.fields())
                 p { button { "Preview" } }
-                @if visit.may_change() { (TestSend::recipient_field(visit.asked("to"))) }
+                @if may_test { (TestSend::recipient_field(visit.asked("to"))) }
             }
             div {
                 @if let Some(problem) = problem { p.bad role="alert" { (prose(&problem)) } }
@@ -122,7 +127,8 @@ pub(super) async fn send_test(app: App, sent: Sent) -> Result<Done, Fault> {
     let (reader, None) = example.reader(&app.client).await else {
         return Ok(Done::badly(next, "No test message was sent."));
     };
-    let (_, previews) = previews(&app, id, reader).await?;
+    let compiled = app.published.compiled(&app.client).await?;
+    let (_, previews) = previews(&app, &compiled, id, reader).await?;
     Ok(match test.send(&app.client, &previews).await {
         Ok(text) => Done::well(next, text),
         Err(reason) => Done::badly(next, reason),
@@ -132,11 +138,12 @@ pub(super) async fn send_test(app: App, sent: Sent) -> Result<Done, Fault> {
 /// The headline of a content, and its variants.
 async fn previews(
     app: &App,
+    compiled: &Compiled,
     id: &str,
     mut reader: PreviewReader,
 ) -> Result<(String, Vec<Preview>), Fault> {
     reader.public_url.clone_from(&app.public_url);
-    let catalog = app.published.compiled(&app.client).await?.catalog;
+    let catalog = Arc::clone(&compiled.catalog);
     let content = catalog.contents.values().find(|it| it.id.as_str() == id);
     let missing = || Fault::not_found(format!("No content named {id} is published."));
     let content = content.ok_or_else(missing)?.clone();

@@ -100,6 +100,16 @@ impl Names {
         found.map_or_else(|| id.to_owned(), |(_, name)| name)
     }
 
+    /// The name of a step when it sent a message with this subject. A title takes precedence.
+    pub(crate) fn step_as_sent(&self, journey: &str, id: &str, subject: &str) -> String {
+        let mut steps = self.plan(journey).into_iter().flat_map(|plan| &plan.steps);
+        if subject.is_empty() || steps.any(|step| step.id.as_str() == id && step.title.is_some()) {
+            self.step(journey, id)
+        } else {
+            subject.to_owned()
+        }
+    }
+
     pub(crate) fn step_link(&self, journey: &str, id: &str) -> Html {
         links::titled_step(journey, id, &self.step(journey, id))
     }
