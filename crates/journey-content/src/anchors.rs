@@ -8,27 +8,52 @@ use crate::html::{HtmlTag, Piece, decode_attribute, pieces};
 /// The attribute that exempts a link from tracking.
 pub(crate) const NO_TRACK: &str = "data-no-track";
 
-/// Replaces the `href` of each link with the result of `rewrite`, which gets the decoded URL and
-/// whether the link is exempt from tracking. All other bytes stay.
+/// Gets the decoded URL of a link and whether the link is exempt from tracking, and returns the new
+/// URL if the link has one.
+pub type RewriteLink<'r> = &'r mut dyn FnMut(&str, bool) -> Option<String>;
+
+/// The `href` of a link.
+pub(crate) struct Anchor {
+    is_exempt: bool,
+    is_quoted: bool,
+}
+
+impl Anchor {
+    /// The replacement of the attribute's value.
+    pub(crate) fn rewrite(&self, href: &str, rewrite: RewriteLink<'_>) -> Option<String> {
+        // Browsers ignore the line breaks in a URL.
+        let url = decode_attribute(href.trim()).replace(['\t', '\n', '\r'], "");
+        let url = rewrite(&url, self.is_exempt)?;
+        let url = url.replace('&', "&amp;").replace('"', "&quot;");
+        let quote = if self.is_quoted { "" } else { "\"" };
+        Some([quote, &url.replace('\'', "&#39;"), quote].concat())
+    }
+}
+
+/// The links of a document, each with the range of its `href`.
+pub(crate) fn anchors(html: &str) -> impl Iterator<Item = (Range<usize>, Anchor)> {
+    // Outlook's buttons are VML shapes.
+    let links = rendered_tags(html)
+        .filter(|tag| tag.is_one_of(&["a", "area"]) || tag.name.starts_with("v:"));
+    links.filter_map(|tag| {
+        let range: Range<usize> = html.substr_range(tag.attribute("href")?)?.into();
+        let anchor = Anchor {
+            is_exempt: tag.attribute(NO_TRACK).is_some(),
+            is_quoted: html[..range.start].ends_with(['"', '\'']),
+        };
+        Some((range, anchor))
+    })
+}
+
+/// Replaces the `href` of each link as a [`RewriteLink`] decides. All other bytes stay.
 pub fn rewrite_anchors(
     html: &str,
     mut rewrite: impl FnMut(&str, bool) -> Option<String>,
 ) -> String {
     let mut edits = Edits::default();
-    for tag in rendered_tags(html) {
-        // Outlook's buttons are VML shapes.
-        if (tag.is_one_of(&["a", "area"]) || tag.name.starts_with("v:"))
-            && let Some(href) = tag.attribute("href")
-            && let Some(range) = html.substr_range(href)
-            // Browsers ignore the line breaks in a URL.
-            && let url = decode_attribute(href.trim()).replace(['\t', '\n', '\r'], "")
-            && let Some(url) = rewrite(&url, tag.attribute(NO_TRACK).is_some())
-        {
-            let is_quoted = html[..range.start].ends_with(['"', '\'']);
-            let quote = if is_quoted { "" } else { "\"" };
-            let url = url.replace('&', "&amp;").replace('"', "&quot;");
-            let url = url.replace('\'', "&#39;");
-            edits.replace(range.into(), [quote, &url, quote].concat());
+    for (range, anchor) in anchors(html) {
+        if let Some(href) = anchor.rewrite(&html[range.clone()], &mut rewrite) {
+            edits.replace(range, href);
         }
     }
     edits.apply(html)

@@ -10,7 +10,8 @@ use crate::plain_text::plain_text;
 /// The language that a right-to-left script suggests, if most letters of the HTML are in one.
 pub(crate) fn right_to_left_language(html: &str) -> Option<&'static str> {
     // The first bytes of U+05C0 to U+06FF. Most emails have none.
-    html.bytes().find(|it| (0xD7..=0xDB).contains(it))?;
+    let bytes = html.as_bytes();
+    memchr::memchr3(0xD7, 0xD8, 0xD9, bytes).or_else(|| memchr::memchr2(0xDA, 0xDB, bytes))?;
     let text = plain_text(html);
     let words = text
         .split_whitespace()

@@ -1,9 +1,10 @@
 //! The wording of the unsubscribe footer, and the footer for emails that have no such link.
 
+use crate::html::last_position;
 use crate::marks::LINKS;
 
 /// The link labels in one language.
-#[derive(Debug)]
+#[derive(Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Labels {
     pub(crate) language: &'static str,
     pub(crate) unsubscribe: &'static str,
@@ -95,11 +96,7 @@ impl Labels {
              <a href=\"{}\" style=\"color:#767676\">{}</a></p>",
             LINKS[0], self.unsubscribe
         );
-        let last = |tag: &str| {
-            let mut windows = html.as_bytes().windows(tag.len());
-            windows.rposition(|it| it.eq_ignore_ascii_case(tag.as_bytes()))
-        };
-        let end = last("</body").or_else(|| last("</html"));
+        let end = last_position(html, "</body").or_else(|| last_position(html, "</html"));
         html.insert_str(end.unwrap_or(html.len()), &footer);
     }
 }

@@ -4,7 +4,10 @@ use std::ops::Range;
 
 use htmlize::Context;
 
-use crate::marks::{HTML_START, TEXT_START, VALUE_END, is_mark, may_have_marks, without_marks};
+use crate::holes::Compiled;
+use crate::marks::{
+    HOLE, HTML_START, TEXT_START, VALUE_END, is_mark, may_have_marks, without_marks,
+};
 
 /// The endings of attribute names that hold a URL, such as `href` and MJML's `background-url`.
 const URL_ATTRIBUTES: [&str; 7] = [
@@ -116,6 +119,12 @@ pub(crate) fn pieces(html: &str) -> impl Iterator<Item = Piece<'_>> {
     })
 }
 
+/// Where the start of a tag, such as `</body`, last appears in any case.
+pub(crate) fn last_position(html: &str, tag: &str) -> Option<usize> {
+    let mut windows = html.as_bytes().windows(tag.len());
+    windows.rposition(|window| window.eq_ignore_ascii_case(tag.as_bytes()))
+}
+
 /// Covers the cases in which escaping does not keep a marked value from becoming markup: a value
 /// after `<`, a value outside quotes in a tag, and a value that makes a URL run a script.
 ///
@@ -143,6 +152,24 @@ pub(crate) fn guard(marked: &str) -> String {
         }
     }
     guarded + rest
+}
+
+/// Guards a shape. The tags with holes depend on the values, so they are left to [`guard`].
+pub(crate) fn guard_shape(shape: &str) -> Compiled<()> {
+    let (mut text, mut tags) = (String::with_capacity(shape.len()), Vec::new());
+    let (mut copied, mut scanned) = (0, 0);
+    while let Some(offset) = shape[scanned..].find('<') {
+        let start = scanned + offset;
+        let tag = HtmlTag::read(&shape[start..]).map_or("<", |tag| tag.source);
+        scanned = start + tag.len();
+        if tag.contains(HOLE) {
+            text.push_str(&guard(&shape[copied..start]));
+            tags.push((text.len()..text.len() + tag.len(), ()));
+            text.push_str(tag);
+            copied = scanned;
+        }
+    }
+    Compiled::new(text + &guard(&shape[copied..]), tags)
 }
 
 /// Escapes the characters with which a value outside quotes could add an attribute.

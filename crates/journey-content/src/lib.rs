@@ -20,6 +20,7 @@ mod anchors;
 mod bare_reads;
 mod bounded;
 mod brand;
+mod cache;
 mod check;
 mod check_tag;
 mod compile;
@@ -38,6 +39,7 @@ mod foreign_syntax;
 mod foreign_tags;
 mod formats;
 mod growth;
+mod holes;
 mod html;
 mod language;
 mod layout;
@@ -85,14 +87,14 @@ use self::escaping::{BODY, is_html, protect_text_body, unescape};
 use self::filters::{HTML_SUFFIX, Skipped};
 use self::footer::Labels;
 use self::limits::{MESSAGE_SIZE_BYTES_MAX, UNDERLINE_SIZE_BYTES_MAX, VALUE_SIZE_BYTES_MAX};
-use self::marks::{Slotted, without_value_marks};
+use self::marks::without_value_marks;
 use self::mjml::MjmlCache;
 use self::plain_text::plain_text;
 use self::request::render_request;
 use self::typed_values::REQUEST_SUFFIX;
 use self::values::Reads;
 
-pub use anchors::{rewrite_anchors, urls_in};
+pub use anchors::{RewriteLink, rewrite_anchors, urls_in};
 pub use bare_reads::BareRead;
 pub use brand::Brand;
 pub use check::{ContentProblem, ContentSite, check_partial};
@@ -444,7 +446,7 @@ impl Content {
             MJML => {
                 let marked = html::guard(&text);
                 // A branch that leaves an element open must fail here, not at dispatch.
-                let compiled = self.templates.mjml.compiled(&Slotted::of(&marked).markup);
+                let compiled = self.templates.mjml.to_html(&marked);
                 compiled.map_err(|found| EvaluationError {
                     reason: format!("content `{}`, email `mjml`: {}", self.id, found.message),
                 })?;

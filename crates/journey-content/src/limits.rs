@@ -32,8 +32,8 @@ pub(crate) const RANGE_ITEMS_MAX: usize = 1_000;
 /// Maximum size of a string that a filter produces, and of a rendered HTTP request. With a larger
 /// result, rendering fails.
 pub(crate) const VALUE_SIZE_BYTES_MAX: usize = 64 * 1024;
-/// Maximum total size of a message's rendered fields, which are journaled in the turn that grants
-/// the message: the largest template, its values and a text part. With more, rendering fails.
+/// Maximum total size of a message's rendered fields, which the turn that claims the message can
+/// journal: the largest template, its values and a text part. With more, rendering fails.
 pub(crate) const MESSAGE_SIZE_BYTES_MAX: usize = 384 * 1024;
 /// Maximum total size of everything that the `set` statements of one rendering store, with their
 /// repetitions in loops: four times the state of a customer. With more, rendering fails.
@@ -73,8 +73,14 @@ pub(crate) const REPEATED_VALUES_SIZE_BYTES_MAX: usize = 512 * 1024;
 /// Maximum number of table cells in Markdown, including the empty cells that complete short rows.
 /// With more, the tables are rendered as text.
 pub(crate) const MARKDOWN_CELLS_MAX: usize = 100_000;
-/// Maximum size of one cache of compiled MJML: about a hundred typical emails. A full cache is emptied.
-pub(crate) const MJML_CACHE_SIZE_BYTES_MAX: usize = 2 * 1024 * 1024;
+/// Maximum size of one cache of compiled MJML or emails: dozens of designed emails. A full cache is
+/// emptied.
+pub(crate) const CACHE_SIZE_BYTES_MAX: usize = 4 * 1024 * 1024;
+/// Minimum size of a template's text that a draft refers to. A shorter text is copied.
+pub(crate) const REFERENCE_SIZE_BYTES_MIN: usize = 16;
+/// Minimum size of a fixed part of an email that is encoded only once. Finding a shorter part takes as
+/// long as encoding it.
+pub(crate) const FIXED_PART_SIZE_BYTES_MIN: usize = 128;
 /// Size of an email's HTML above which Gmail hides the rest, with the unsubscribe link, behind "View
 /// entire message". A larger email gets a warning.
 pub const GMAIL_CLIP_SIZE_BYTES: usize = 102_000;

@@ -1,7 +1,7 @@
 //! The signed links of a message. A template renders placeholders, which are filled at dispatch.
 
 use crate::Rendered;
-use crate::marks::{ENCODED_LINKS, LINKS, is_mark, may_have_marks};
+use crate::marks::{ENCODED_LINKS, FIRST_BYTE, LINKS, is_mark, may_have_marks};
 use crate::text_filters::percent_encode;
 
 /// The variable with the link that shows the email in a browser.
@@ -53,8 +53,11 @@ impl MessageLinks {
 /// Whether a stored message needs its links at dispatch.
 #[must_use]
 pub fn has_link_placeholders(rendered: &Rendered) -> bool {
-    let mut fields = rendered.values().filter(|text| may_have_marks(text));
-    fields.any(|text| text.contains(LINKS) || text.contains(ENCODED_LINKS))
+    let is_link = |letter| LINKS.contains(&letter) || ENCODED_LINKS.contains(&letter);
+    rendered.values().any(|text| {
+        let mut marks = memchr::memchr_iter(FIRST_BYTE, text.as_bytes());
+        marks.any(|at| text[at..].starts_with(is_link))
+    })
 }
 
 /// Replaces the placeholders with the links, or with nothing if there are none, and removes all
@@ -66,8 +69,7 @@ pub(crate) fn fill_links(text: &mut String, links: Option<&MessageLinks>) {
     let urls = links.map_or([""; 4], MessageLinks::urls);
     let mut filled = String::with_capacity(text.len() + urls[0].len() + urls[1].len());
     let mut rest = text.as_str();
-    // U+FDD0 to U+FDEF start with this byte, which is never in the middle of a character.
-    while let Some(at) = rest.bytes().position(|byte| byte == 0xEF) {
+    while let Some(at) = memchr::memchr(FIRST_BYTE, rest.as_bytes()) {
         filled.push_str(&rest[..at]);
         let mut letters = rest[at..].chars();
         let letter = letters.next().unwrap_or_default();

@@ -36,6 +36,13 @@ pub(crate) const HTML_START: char = '\u{FDE1}';
 pub(crate) const VALUE_END: char = '\u{FDE2}';
 /// Stands for the message in a rendered layout.
 pub(crate) const CONTENT: char = '\u{FDE3}';
+/// Starts a draft's reference to a part of its template.
+pub(crate) const REFERENCE: char = '\u{FDE5}';
+/// Starts the number of a hole.
+pub(crate) const HOLE: char = '\u{FDE6}';
+
+/// The first byte of every mark. It is never in the middle of a character.
+pub(crate) const FIRST_BYTE: u8 = 0xEF;
 
 /// Starts a slot. Markdown and MJML leave letters and digits unchanged everywhere, even in a URL.
 const SLOT_START: &str = "zqslot";
@@ -45,9 +52,13 @@ pub(crate) const fn is_mark(letter: char) -> bool {
     matches!(letter, '\u{FDD0}'..='\u{FDEF}')
 }
 
+pub(crate) const fn is_value_mark(letter: char) -> bool {
+    matches!(letter, TEXT_START | HTML_START | VALUE_END)
+}
+
 /// Whether a text can contain a mark. This is much faster than decoding its characters.
 pub(crate) fn may_have_marks(text: &str) -> bool {
-    text.as_bytes().contains(&0xEF)
+    memchr::memchr(FIRST_BYTE, text.as_bytes()).is_some()
 }
 
 /// Replaces each mark in customer data with the replacement character.
@@ -61,7 +72,7 @@ pub(crate) fn without_marks(text: &str) -> Cow<'_, str> {
 
 /// Removes the marks around values. Link placeholders stay.
 pub(crate) fn without_value_marks(marked: &str) -> String {
-    marked.replace([TEXT_START, HTML_START, VALUE_END], "")
+    marked.replace(is_value_mark, "")
 }
 
 /// Rendered text, split into the author's markup and the inserted values. A converter sees only the
@@ -100,14 +111,16 @@ impl<'m> Slotted<'m> {
             let (value, rest) = slot.unwrap_or((SLOT_START, part));
             filled.extend([value, rest]);
             if filled.len() > converted.len() + REPEATED_VALUES_SIZE_BYTES_MAX {
-                let message = format!(
-                    "repeated values take more than {REPEATED_VALUES_SIZE_BYTES_MAX} bytes"
-                );
-                return Err(finding(0..0, message));
+                return Err(too_many_repeats());
             }
         }
         Ok(filled)
     }
+}
+
+pub(crate) fn too_many_repeats() -> Finding {
+    let message = format!("repeated values take more than {REPEATED_VALUES_SIZE_BYTES_MAX} bytes");
+    finding(0..0, message)
 }
 
 pub(crate) fn write_slot(text: &mut String, number: usize) {

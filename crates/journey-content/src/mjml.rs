@@ -1,21 +1,20 @@
 //! Compiles MJML to HTML.
 //!
-//! A queued message stores its MJML, which is a fraction of the size of the HTML and does not depend
-//! on any document version. The compiler sees slots instead of values, so all messages that take
-//! the same branches of a template share one cached result.
+//! A rendered message keeps its MJML, which is a fraction of the size of the HTML.
+//! The compiler sees slots instead of values, so all messages that take the same branches
+//! of a template share one cached result.
 
 use std::collections::HashMap;
 use std::ops::Range;
-use std::sync::{Arc, Mutex, PoisonError};
 
 use journey_expression::nearest;
 use mrml::mjml::Mjml;
 use mrml::prelude::parser::{Error, WarningKind};
 use mrml::prelude::render::RenderOptions;
 
+use crate::cache::Cache;
 use crate::finding::{Finding, finding};
 use crate::html::{Piece, pieces};
-use crate::limits::MJML_CACHE_SIZE_BYTES_MAX;
 use crate::marks::Slotted;
 use crate::mjml_size::check_size;
 use crate::mjml_verbatim::Verbatim;
@@ -32,37 +31,18 @@ const ELEMENTS: &str = "accordion accordion-element accordion-text accordion-tit
 
 /// Compiled HTML by the MJML that it was compiled from.
 #[derive(Default)]
-pub(crate) struct MjmlCache(Mutex<Entries>);
-
-#[derive(Default)]
-struct Entries {
-    html: HashMap<String, Arc<str>>,
-    size_bytes: usize,
-}
+pub(crate) struct MjmlCache(Cache<String, String>);
 
 impl MjmlCache {
     /// Converts a rendered MJML document, or sections without a document, to HTML with marked values.
     pub(crate) fn to_html(&self, marked: &str) -> Result<String, Finding> {
         let slotted = Slotted::of(marked);
-        slotted.fill(&self.compiled(&slotted.markup)?)
-    }
-
-    pub(crate) fn compiled(&self, mjml: &str) -> Result<Arc<str>, Finding> {
-        let entries = || self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(html) = entries().html.get(mjml) {
-            return Ok(Arc::clone(html));
-        }
-        let html: Arc<str> = compile(mjml)?.into();
-        if html.len() > MJML_CACHE_SIZE_BYTES_MAX {
-            return Ok(html);
-        }
-        let mut entries = entries();
-        if entries.size_bytes > MJML_CACHE_SIZE_BYTES_MAX {
-            *entries = Entries::default();
-        }
-        entries.size_bytes += mjml.len() + html.len();
-        entries.html.insert(mjml.to_owned(), Arc::clone(&html));
-        Ok(html)
+        let html = self.0.get_or_compile(slotted.markup.clone(), |mjml| {
+            let html = compile(mjml)?;
+            let size_bytes = mjml.len() + html.len();
+            Ok::<_, Finding>((html, size_bytes))
+        })?;
+        slotted.fill(&html)
     }
 }
 
