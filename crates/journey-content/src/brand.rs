@@ -18,7 +18,7 @@ const DEFAULT_COLOR: &str = "#2563eb";
 const EQUAL_CONTRAST_LUMINANCE: f64 = 0.179;
 
 /// The sender's identity. Every field is optional.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub struct Brand {
     /// The name that customers know.
     pub name: Option<String>,

@@ -9,6 +9,7 @@ use journey_types::TemplateId;
 use minijinja::Environment;
 use minijinja::value::Value;
 
+use crate::bounded::Bounded;
 use crate::brand::{BRAND, Brand, field_names};
 use crate::check::{TEMPLATE_OVERHEAD_BYTES, check_syntax, misplaced_skip, place_of};
 use crate::dialect::for_rendering;
@@ -18,11 +19,12 @@ use crate::finding::{Finding, finding};
 use crate::footer::Labels;
 use crate::limits::{LAYOUT_SIZE_BYTES_MAX, PROBLEMS_MAX};
 use crate::links::{BROWSER_URL, LINK_VARIABLES};
-use crate::marks::{CONTENT, HTML_START, LINKS, VALUE_END, without_marks};
+use crate::marks::{CONTENT, HTML_START, LINKS, VALUE_END};
 use crate::mjml::{self, MjmlCache};
 use crate::partials::{Expanded, Partials};
-use crate::tags::tags;
-use crate::{Bounded, reason};
+use crate::reason;
+use crate::tags::{Tag, tags};
+use crate::variables::is_set_block;
 
 /// The value of `layout` that selects the built-in layout.
 pub const DEFAULT_LAYOUT: &str = "default";
@@ -57,11 +59,14 @@ pub struct Layout {
     pub sources: BTreeMap<&'static str, String>,
     /// The partials that the templates include.
     pub partials: BTreeSet<TemplateId>,
+    /// Whether a template does more with `subject` than print it, so that a hole cannot replace it.
+    pub(crate) inspects_subject: bool,
     environment: Environment<'static>,
 }
 
 /// The inputs of a layout, apart from the message.
 pub(crate) struct Frame<'a> {
+    /// Without marks, or a hole.
     pub(crate) subject: &'a str,
     pub(crate) brand: &'a Brand,
     pub(crate) labels: &'a Labels,
@@ -105,6 +110,7 @@ impl Layout {
         Self {
             sources,
             partials: BTreeSet::new(),
+            inspects_subject: false,
             environment: environment(),
         }
     }
@@ -131,6 +137,7 @@ impl Layout {
         if !findings.is_empty() {
             return findings;
         }
+        self.inspects_subject |= inspects_subject(&tags(source));
         let name = template_name(field);
         if let Err(error) = self
             .environment
@@ -217,7 +224,7 @@ impl Frame<'_> {
         });
         let others = [
             ("content", Value::from_safe_string(CONTENT.to_string())),
-            ("subject", Value::from(&*without_marks(self.subject))),
+            ("subject", Value::from(self.subject)),
             ("language", Value::from(self.labels.language)),
             ("needs_unsubscribe", Value::from(self.needs_unsubscribe)),
             ("brand", brand),
@@ -225,6 +232,15 @@ impl Frame<'_> {
         ];
         Value::from_pairs(links.chain(others))
     }
+}
+
+fn inspects_subject(tags: &[Tag<'_>]) -> bool {
+    // The text of a `set` block can go through a filter.
+    let has_block = tags.iter().any(is_set_block);
+    tags.iter().any(|tag| {
+        let tokens = tag.inner_tokens();
+        tokens.iter().any(|token| token.text == "subject") && (has_block || tokens.len() > 1)
+    })
 }
 
 fn template_name(field: &str) -> String {

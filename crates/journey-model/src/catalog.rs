@@ -22,7 +22,9 @@ mod transactional;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use journey_content::{Brand, Composition, Content, Rendered, TemplateLibrary};
+use journey_content::{
+    Brand, Composed, Composition, Content, Rendered, RewriteLink, TemplateLibrary,
+};
 use journey_expression::{Expression, nearest};
 use journey_types::{
     AggregateId, CatalogRevision, Channel, ConnectorId, ContentId, DefinitionVersion, Destination,
@@ -196,8 +198,18 @@ impl Catalog {
     /// layout and brand, so call it on the catalog [`within`](Self::within) the customer's workspace.
     #[must_use]
     pub fn compose(&self, message: Composition<'_>) -> Rendered {
+        self.compose_with(message, None).fields
+    }
+
+    /// As [`Self::compose`], and passes each link of an email's HTML to `rewrite`.
+    #[must_use]
+    pub fn compose_with(
+        &self,
+        message: Composition<'_>,
+        rewrite: Option<RewriteLink<'_>>,
+    ) -> Composed {
         let is_email = self.policies.is_email(message.channel);
-        self.templates.compose(message, &self.brand, is_email)
+        (self.templates).compose(message, &self.brand, is_email, rewrite)
     }
 
     /// The channels that policies and contents name, some of them more than once.

@@ -2,11 +2,11 @@
 
 mod links;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use journey_content::{Rendered, rewrite_anchors};
+use journey_content::{Composed, Composition, RewriteLink};
 use journey_customer::messaging::engagement::is_email;
-use journey_model::TrackingPolicy;
+use journey_model::{Catalog, TrackingPolicy};
 use journey_partition::Dispatch;
 use journey_types::{Link, LinkKind, percent_encode};
 
@@ -17,37 +17,37 @@ use crate::node::Node;
 /// cut URLs at 4 KiB or less. A longer link is not tracked.
 const TARGET_SIZE_BYTES_MAX: usize = 2_000;
 
-/// Applies the workspace's tracking policy to a composed message.
-pub(crate) fn apply(
+/// Composes a message, and applies the workspace's tracking policy to it.
+pub(crate) fn compose(
     node: &Node,
+    catalog: &Catalog,
     dispatch: &Dispatch,
-    message_token: &str,
-    rendered: &mut Rendered,
-) {
-    let (catalog, row) = (node.catalog(), &dispatch.row);
-    let policies = &catalog.within(&dispatch.customer.workspace).policies;
-    let (Some(policy), Some(public_url), Some(message)) = (
-        policies.tracking.as_deref(),
-        node.public_url(),
-        row.message(),
-    ) else {
-        return;
+    message: Composition<'_>,
+    message_token: Option<&str>,
+) -> Composed {
+    let (policies, row) = (&catalog.policies, &dispatch.row);
+    let policy = policies.tracking.as_deref();
+    let policy = policy.filter(|policy| {
+        is_email(row, policies) && policy.scope.covers(&row.purpose, &row.journey)
+    });
+    let (Some(policy), Some(public_url), Some(message_token), Some(body)) =
+        (policy, node.public_url(), message_token, row.message())
+    else {
+        return catalog.compose_with(message, None);
     };
-    if is_email(row, policies) && policy.scope.covers(&row.purpose, &row.journey) {
-        let tracker = Tracker {
-            policy,
-            may_track: dispatch.may_track,
-            public_url: &public_url,
-            keys: &node.link_keys(),
-            message_token,
-            placeholders: [
-                row.journey.as_str(),
-                row.step.as_str(),
-                message.content.as_str(),
-            ],
-        };
-        tracker.apply(rendered);
-    }
+    let tracker = Tracker {
+        policy,
+        may_track: dispatch.may_track,
+        public_url: &public_url,
+        keys: &node.link_keys(),
+        message_token,
+        placeholders: [
+            row.journey.as_str(),
+            row.step.as_str(),
+            body.content.as_str(),
+        ],
+    };
+    tracker.apply(|rewrite| catalog.compose_with(message, Some(rewrite)))
 }
 
 /// The tracking of one email.
@@ -63,32 +63,38 @@ struct Tracker<'a> {
 }
 
 impl Tracker<'_> {
-    fn apply(&self, rendered: &mut Rendered) {
+    /// `compose` passes the links of the HTML part to its argument.
+    fn apply(&self, compose: impl FnOnce(RewriteLink<'_>) -> Composed) -> Composed {
+        // Each URL is signed once. A link that is exempt in the HTML part is exempt in the text part.
+        let (mut replacements, mut exempt) = (BTreeMap::new(), BTreeSet::new());
+        let mut composed = compose(&mut |url, is_exempt| {
+            if is_exempt {
+                exempt.insert(url.to_owned());
+                return None;
+            }
+            let replacement = replacements.entry(url.to_owned());
+            replacement.or_insert_with(|| self.rewrite(url)).clone()
+        });
+        let fields = &mut composed.fields;
         // If the author wrote `body` as HTML, the generated text part is in `text`.
-        let is_body_html = rendered.contains_key("text") && !rendered.contains_key("html");
+        let is_body_html = fields.contains_key("text") && !fields.contains_key("html");
         let (html_field, text_field) = if is_body_html {
             ("body", "text")
         } else {
             ("html", "body")
         };
-        // A link that is exempt in the HTML part is exempt in the text part too.
-        let mut exempt = BTreeSet::new();
-        if let Some(html) = rendered.get_mut(html_field) {
-            *html = rewrite_anchors(html, |url, is_exempt| {
-                if is_exempt {
-                    exempt.insert(url.to_owned());
-                    return None;
-                }
-                self.rewrite(url)
+        let has_pixel = self.may_track && self.policy.opens;
+        if let Some(html) = fields.get_mut(html_field).filter(|_| has_pixel) {
+            links::add_pixel(html, &self.url(LinkKind::Open, String::new()));
+        }
+        if let Some(text) = fields.get_mut(text_field) {
+            *text = links::rewrite_text(text, |url| {
+                let known = replacements.get(url).cloned();
+                let replacement = known.unwrap_or_else(|| self.rewrite(url));
+                replacement.filter(|_| !exempt.contains(url))
             });
-            if self.may_track && self.policy.opens {
-                links::add_pixel(html, &self.url(LinkKind::Open, String::new()));
-            }
         }
-        if let Some(text) = rendered.get_mut(text_field) {
-            let rewrite = |url: &str| self.rewrite(url).filter(|_| !exempt.contains(url));
-            *text = links::rewrite_text(text, rewrite);
-        }
+        composed
     }
 
     /// The replacement of a link, or `None` if the link stays as it is.

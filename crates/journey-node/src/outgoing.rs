@@ -18,7 +18,7 @@ use journey_customer::journeys::EntrySource;
 use journey_customer::messaging::{OutboxRow, message_address};
 use journey_model::{Catalog, SERVICE_PURPOSE};
 use journey_partition::Dispatch;
-use journey_types::{Channel, Link, LinkKind};
+use journey_types::{Channel, FixedParts, Link, LinkKind};
 
 pub use self::attachments::ATTACHMENTS_LOAD_MAX;
 pub use self::inbox::InboxReader;
@@ -42,6 +42,8 @@ pub const SIGNUP_PATH: &str = "/m/s/";
 pub struct OutgoingMessage {
     /// The final text, by field.
     pub rendered: Rendered,
+    /// The parts of an email's HTML that other copies have too.
+    pub fixed_parts: FixedParts,
     /// Identifies the message in links, bounces and receipts.
     pub message_token: Option<String>,
     /// The one-click unsubscribe URL; `None` for a `service` message.
@@ -139,18 +141,18 @@ impl Node {
             self.warn_of_missing_link(row, &message.rendered);
         }
         let needs_unsubscribe = links.is_some() && !scope.purposes.is_empty();
-        let mut rendered = catalog.compose(Composition {
+        let message = Composition {
             channel,
             rendered: &stored,
             links: links.as_ref(),
             needs_unsubscribe,
-        });
-        crate::images::complete_urls(self, &mut rendered);
-        if let (Some(token), Some(_)) = (&message_token, &links) {
-            link_tracking::apply(self, dispatch, token, &mut rendered);
-        }
+        };
+        let token = message_token.as_deref();
+        let mut composed = link_tracking::compose(self, catalog, dispatch, message, token);
+        crate::images::complete_urls(self, &mut composed.fields);
         Ok(OutgoingMessage {
-            rendered,
+            rendered: composed.fields,
+            fixed_parts: composed.fixed_parts,
             message_token,
             unsubscribe_url: links.filter(|_| needs_unsubscribe).map(|it| it.unsubscribe),
         })

@@ -24,6 +24,7 @@ mod draw;
 mod effect_id;
 pub mod email;
 mod error;
+mod fixed_part;
 mod formatting;
 mod histogram;
 pub mod http_request;
@@ -69,6 +70,7 @@ pub use directive_text::DirectiveText;
 pub use draw::draw;
 pub use effect_id::{ClusterIncarnations, EffectId, EffectKey, EffectOrigin, FormerIncarnation};
 pub use error::InvalidId;
+pub use fixed_part::{FixedPart, FixedParts};
 pub use formatting::{
     DurationStyle, PercentStyle, duration_text, is_bidi_control, percent_text, share_text,
     terminal_line, terminal_text,

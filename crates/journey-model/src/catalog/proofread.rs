@@ -1,8 +1,8 @@
 //! Checks a message as it will be after its dispatch: with its layout, its links and tracking.
 
 use journey_content::{
-    Composition, CopyProblem, DEFAULT_LAYOUT, GMAIL_CLIP_SIZE_BYTES, HTML, LAYOUT, MARKDOWN, MJML,
-    MessageLinks, Rendered, empty_link, has_postal_address, has_request, rewrite_anchors,
+    Composition, CopyProblem, DEFAULT_LAYOUT, GMAIL_CLIP_SIZE_BYTES, HTML, LAYOUT, MARKDOWN,
+    MessageLinks, Rendered, empty_link, has_postal_address, has_request,
 };
 use journey_types::sms::{self, SmsLength};
 use journey_types::{Channel, ChannelKind, ClusterKey, ContentId, Link, LinkKind};
@@ -72,32 +72,23 @@ impl Catalog {
 
     /// The size of an email's HTML, with every link that the policy can track as a redirect.
     fn html_size_bytes(&self, channel: &Channel, stored: &Rendered, plan: &Plan) -> usize {
-        let mut stored = stored.clone();
-        if stored.contains_key(HTML) || stored.contains_key(MJML) {
-            // Generating the text part would take most of the time.
-            stored.insert("body".to_owned(), "-".to_owned());
-        }
-        let (links, purpose) = (
-            self.sized_links(channel, Some(plan), None),
-            &plan.policy.purpose,
-        );
-        let composed = self.compose(Composition {
+        let links = self.sized_links(channel, Some(plan), None);
+        let message = Composition {
             channel,
-            rendered: &stored,
+            rendered: stored,
             links: Some(&links),
-            needs_unsubscribe: purpose != SERVICE_PURPOSE,
-        });
-        let Some(html) = composed.get(HTML).or(composed.get("body")) else {
-            return 0;
+            needs_unsubscribe: plan.policy.purpose != SERVICE_PURPOSE,
         };
-        let Some(policy) = self.tracking_of(plan).filter(|it| it.clicks) else {
-            return html.len();
-        };
-        let redirect = |url: &str, is_exempt: bool| {
-            let is_tracked = !is_exempt && policy.covers_link(url);
+        let tracking = self.tracking_of(plan).filter(|policy| policy.clicks);
+        let mut redirect = |url: &str, is_exempt: bool| {
+            let is_tracked = !is_exempt && tracking?.covers_link(url);
             is_tracked.then(|| self.sized_link(LinkKind::Click, url.to_owned(), None))
         };
-        rewrite_anchors(html, redirect).len()
+        let fields = self.compose_with(message, Some(&mut redirect)).fields;
+        fields
+            .get(HTML)
+            .or(fields.get("body"))
+            .map_or(0, String::len)
     }
 
     fn tracking_of(&self, plan: &Plan) -> Option<&TrackingPolicy> {

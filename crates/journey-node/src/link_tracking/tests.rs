@@ -1,7 +1,7 @@
 //! Link rewriting, the pixel and UTM parameters.
 
 use journey_model::{Catalog, Source, check};
-use journey_types::{CatalogRevision, ClusterKey};
+use journey_types::{CatalogRevision, Channel, ClusterKey};
 
 use super::*;
 
@@ -31,8 +31,15 @@ fn tracked(settings: &str, may_track: bool, fields: &[(&str, &str)]) -> Vec<Stri
     let owned = fields
         .iter()
         .map(|(name, it)| ((*name).to_owned(), (*it).to_owned()));
-    let mut rendered: Rendered = owned.collect();
-    tracker.apply(&mut rendered);
+    let message = Composition {
+        channel: &Channel::new("email").unwrap(),
+        rendered: &owned.collect(),
+        links: None,
+        needs_unsubscribe: false,
+    };
+    let rendered = tracker
+        .apply(|rewrite| catalog.compose_with(message, Some(rewrite)))
+        .fields;
     let show = |url: &str| {
         let link = Link::from_path(&KEY, url.strip_prefix(PUBLIC_URL)?)?;
         let kind = if link.kind == LinkKind::Open {
