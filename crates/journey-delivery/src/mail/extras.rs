@@ -65,7 +65,7 @@ const MEDIA_TYPES: [(&str, &str); 12] = [
     ("zip", "application/zip"),
 ];
 
-/// The parts of an email that its transactional call has named.
+/// The parts of an email beside its fields. Its transactional call has named all but the last.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct EmailExtras {
     /// The addresses that get a copy.
@@ -80,6 +80,9 @@ pub struct EmailExtras {
     /// The files.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub attachments: Vec<Attachment>,
+    /// The parts of the HTML that other copies have too.
+    #[serde(skip)]
+    pub fixed_parts: journey_types::FixedParts,
 }
 
 /// A file in an email.

@@ -17,9 +17,7 @@ use crate::mail::body::encoded;
 use crate::mail::extras::Attachment;
 use crate::mail::marks::{EFFECT_ID_HEADER, MESSAGE_TOKEN_HEADER, message_id, token_message_id};
 use crate::mail::pattern::{ReturnPath, UnsubscribeLink};
-use crate::mail::texts::{
-    encoded_words, is_markup, mail_lines, one_line, unescaped, with_preheader,
-};
+use crate::mail::texts::{encoded_words, is_markup, one_line, unescaped, with_preheader};
 
 /// The purpose of transactional emails, such as receipts, which have no unsubscribe option.
 const SERVICE: &str = "service";
@@ -265,28 +263,23 @@ fn body(delivery: &Delivery) -> Body {
     let html = said(delivery, "html").or_else(|| body.filter(|body| is_markup(body)));
     // Earlier releases escaped the text body too, and did not mark it.
     let is_plain = said(delivery, "body_format") == Some("text");
-    let text = text.map(|text| {
-        if is_plain {
-            mail_lines(text)
-        } else {
-            mail_lines(&unescaped(text))
-        }
-    });
-    let text = said(delivery, "text").map(mail_lines).or(text);
+    let text = match (said(delivery, "text"), text) {
+        (None, Some(text)) if !is_plain => Some(encoded(&unescaped(text), &[])),
+        (generated, text) => generated.or(text).map(|text| encoded(text, &[])),
+    };
+    let fixed_parts = &delivery.extras.fixed_parts;
     let html = html.map(|html| match said(delivery, "preheader") {
-        Some(preheader) => mail_lines(&with_preheader(html, &one_line(preheader))),
-        None => mail_lines(html),
+        Some(preheader) => encoded(&with_preheader(html, &one_line(preheader)), fixed_parts),
+        None => encoded(html, fixed_parts),
     });
-    match (text.map(encoded), html.map(encoded)) {
+    match (text, html) {
         (Some(text), Some(html)) => {
             let parts = group(MultiPartKind::Alternative, "a", delivery);
             let parts = parts.singlepart(SinglePart::plain(text));
             Body::Multi(parts.singlepart(SinglePart::html(html)))
         }
         (None, Some(html)) => Body::Single(SinglePart::html(html)),
-        (text, None) => Body::Single(SinglePart::plain(
-            text.unwrap_or_else(|| encoded(String::new())),
-        )),
+        (text, None) => Body::Single(SinglePart::plain(text.unwrap_or_else(|| encoded("", &[])))),
     }
 }
 

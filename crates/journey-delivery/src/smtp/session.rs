@@ -281,13 +281,16 @@ fn with_stuffed_dots(content: &[u8]) -> Vec<u8> {
     // The spare room is for added dots and the end marker, so that the mail is copied only once.
     let mut stuffed = Vec::with_capacity(content.len() + content.len() / 64 + ".\r\n\r\n".len());
     let content = content.trim_suffix(b"\r\n");
-    for line in content.split(|byte| *byte == b'\n') {
+    let mut start = 0;
+    for end in memchr::memchr_iter(b'\n', content).chain([content.len()]) {
+        let line = &content[start..end];
+        start = end + 1;
         if line.iter().find(|byte| **byte != b'\r') == Some(&b'.') {
             stuffed.push(b'.');
         }
         let line = line.trim_suffix(b"\r");
         // A mail must not contain a CR without an LF.
-        if line.contains(&b'\r') {
+        if memchr::memchr(b'\r', line).is_some() {
             stuffed.extend(line.iter().filter(|byte| **byte != b'\r'))
         } else {
             stuffed.extend_from_slice(line)

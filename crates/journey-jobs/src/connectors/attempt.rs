@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use journey_customer::kernel::Command;
 use journey_customer::messaging::EffectStatus;
-use journey_delivery::{AttemptClass, ConnectorEndpoint, Delivery, Health};
+use journey_delivery::{AttemptClass, ConnectorEndpoint, Health};
 use journey_node::connectors::status::ConnectorFailure;
 use journey_node::node::Node;
 use journey_node::outgoing::ComposeError;
@@ -60,10 +60,9 @@ async fn deliver(
     let effect = effect_id_of(origin, &dispatch);
     let extras = node.email_extras(&dispatch.row).await;
     let delivery = match extras.and_then(|extras| Ok((node.outgoing(&dispatch)?, extras))) {
-        Ok((outgoing, extras)) => Delivery {
-            extras,
-            ..delivery_of(&effect, outgoing, &dispatch, &node.catalog())
-        },
+        Ok((outgoing, extras)) => {
+            delivery_of(&effect, outgoing, extras, &dispatch, &node.catalog())
+        }
         Err(error) => return not_composed(&node, &dispatch, error),
     };
     let attempt = endpoint

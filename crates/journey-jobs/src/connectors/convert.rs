@@ -32,6 +32,7 @@ pub(super) fn effect_id_of(origin: EffectOrigin, dispatch: &Dispatch) -> EffectI
 pub(super) fn delivery_of(
     effect_id: &EffectId,
     outgoing: OutgoingMessage,
+    extras: EmailExtras,
     dispatch: &Dispatch,
     catalog: &Catalog,
 ) -> Delivery {
@@ -64,7 +65,10 @@ pub(super) fn delivery_of(
             .iter()
             .map(|it| it.as_ref().clone())
             .collect(),
-        extras: EmailExtras::default(),
+        extras: EmailExtras {
+            fixed_parts: outgoing.fixed_parts,
+            ..extras
+        },
         input: None,
         why: String::new(),
         purpose: row.purpose.clone(),

@@ -102,6 +102,7 @@ impl Node {
             bcc: addresses(&envelope.bcc),
             headers: envelope.headers.clone(),
             attachments,
+            ..EmailExtras::default()
         })
     }
 

@@ -48,6 +48,7 @@ pub(super) fn read_envelope(
         bcc: asked.bcc.clone(),
         headers: asked.headers.clone(),
         attachments: attachments.collect(),
+        ..EmailExtras::default()
     };
     extras
         .check()

@@ -25,6 +25,7 @@ fn extras() -> EmailExtras {
         bcc: vec!["archive@shop.example".to_owned()],
         headers: [("X-Order".to_owned(), "Größe 7".to_owned())].into(),
         attachments: vec![file("März.PDF", ""), file("logo.png", "logo")],
+        ..EmailExtras::default()
     }
 }
 
