@@ -4,10 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, OnceLock};
 
 use journey_expression::{Budget, DIAGNOSTICS_PER_SOURCE_MAX, nearest, with_parser_stack};
-use journey_types::{Channel, ChannelKind, ContentId, ContentVersion, TemplateId};
+use journey_types::{Channel, ChannelKind, ContentId, ContentVersion, TemplateId, draw};
 use minijinja::Environment;
 
 use crate::bare_reads::{Purpose, bare_reads};
+use crate::cache::Cache;
 use crate::check::{self, ContentProblem, ContentSite};
 use crate::dialect::for_rendering;
 use crate::escaping::{BODY, has_html_body};
@@ -124,28 +125,42 @@ fn email_channels(
     channels.cloned().collect()
 }
 
+/// The templates of a content, ready to render.
+pub(crate) struct CompiledTemplates {
+    pub(crate) environment: Environment<'static>,
+    /// Identifies the texts that drafts refer to. A partial or a release can change them without a
+    /// new version of the content.
+    pub(crate) fingerprint: u64,
+}
+
 impl Templates {
     pub(crate) fn new() -> Self {
         Self {
             sources: BTreeMap::new(),
-            environment: OnceLock::new(),
+            compiled: OnceLock::new(),
             reads: BTreeMap::new(),
             partials: BTreeSet::new(),
+            shapes: Cache::default(),
             mjml: MjmlCache::default(),
             failure: None,
         }
     }
 
-    pub(crate) fn environment(&self) -> &Environment<'static> {
+    pub(crate) fn compiled(&self) -> &CompiledTemplates {
         let compile = || {
-            let mut environment = environment();
+            let (mut environment, mut fingerprint) = (environment(), 0_u64);
             for (name, source) in &self.sources {
+                let source = for_rendering(source);
+                fingerprint = draw([fingerprint.to_string().as_str(), name, &source]);
                 // Each source has been parsed before. A missing template would fail its message.
-                drop(environment.add_template_owned(name.clone(), for_rendering(source)));
+                drop(environment.add_template_owned(name.clone(), source));
             }
-            environment
+            CompiledTemplates {
+                environment,
+                fingerprint,
+            }
         };
-        self.environment.get_or_init(|| with_parser_stack(compile))
+        self.compiled.get_or_init(|| with_parser_stack(compile))
     }
 
     /// Checks and adds one variant, and returns its problems with their fields.

@@ -1,4 +1,4 @@
-//! Message content: one variant per channel and locale, rendered in the turn that grants the message.
+//! Message content: one variant per channel and locale, rendered in the turn that claims the message.
 //!
 //! Templates are MiniJinja. A missing value fails the message unless `default(…)` replaces it, and
 //! null renders as nothing. Values are escaped in `html`, `markdown`, `mjml` and in an email `body`
@@ -8,7 +8,7 @@
 //!
 //! ```text
 //!   publish:   fields + partials ──► Content
-//!   turn:      Content + channel + Scope ──► Rendered, which is stored
+//!   claim:     Content + channel + Scope ──► a draft, which is stored ──► Rendered
 //!   dispatch:  Rendered + layout + links ──► the message (Catalog::compose)
 //! ```
 #![expect(
@@ -29,6 +29,7 @@ mod compose;
 mod context;
 mod dialect;
 mod direction;
+mod draft;
 mod edits;
 mod escaping;
 mod field_names;
@@ -64,6 +65,7 @@ mod plain_text;
 mod postal_address;
 mod products;
 mod proofread;
+mod render;
 mod request;
 mod requirements;
 mod tags;
@@ -74,24 +76,18 @@ mod values;
 mod variables;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::error::Error as _;
 use std::fmt;
 use std::sync::{Arc, OnceLock};
 
-use journey_expression::{EvaluationError, Scope};
 use journey_types::{Channel, ContentId, ContentVersion, TemplateId};
-use minijinja::Environment;
 
-use self::bounded::Bounded;
-use self::compose::FOOTER_LANGUAGE;
-use self::escaping::{BODY, is_html, protect_text_body, unescape};
-use self::filters::{HTML_SUFFIX, Skipped};
-use self::footer::Labels;
-use self::limits::{MESSAGE_SIZE_BYTES_MAX, UNDERLINE_SIZE_BYTES_MAX, VALUE_SIZE_BYTES_MAX};
-use self::marks::without_value_marks;
+use self::cache::Cache;
+use self::compile::CompiledTemplates;
+use self::escaping::is_html;
+use self::filters::HTML_SUFFIX;
+use self::holes::Compiled;
+use self::limits::UNDERLINE_SIZE_BYTES_MAX;
 use self::mjml::MjmlCache;
-use self::plain_text::plain_text;
-use self::request::render_request;
 use self::typed_values::REQUEST_SUFFIX;
 use self::values::Reads;
 
@@ -100,6 +96,7 @@ pub use bare_reads::BareRead;
 pub use brand::Brand;
 pub use check::{ContentProblem, ContentSite, check_partial};
 pub use compose::{Composed, Composition, TemplateLibrary, readable};
+pub use draft::is_draft;
 pub use escaping::{DIGEST_BODY_HTML, escape};
 pub use field_names::{HTML, LAYOUT, MARKDOWN, MJML, PUBLIC_REASON, TEXT};
 pub use finding::Finding;
@@ -113,6 +110,7 @@ pub use own_unsubscribe::has_own_unsubscribe_link;
 pub use partials::{Partials, has_include};
 pub use postal_address::has_postal_address;
 pub use proofread::{CopyProblem, empty_link};
+pub use render::unmark_html;
 pub use request::{
     Body, CallRequest, JSON, Json, MissingRecipient, Parameter, REQUEST_TEMPLATES_MAX,
     RequestShape, checked_method, fill_recipient, has_request, is_one_expression, is_request_field,
@@ -160,36 +158,23 @@ pub struct Variant {
 /// keeps the name apart from the fields that authors write.
 pub const SKIP_REASON: &str = "skip reason";
 
-/// Rendered fields by name, as they are recorded in the journal.
+/// Rendered fields by name.
 pub type Rendered = BTreeMap<String, String>;
 
 struct Templates {
     /// The checked sources with their partials in place, by template name.
     sources: BTreeMap<String, String>,
     /// Compiled by the first rendering, because most contents of a check are never rendered.
-    environment: OnceLock<Environment<'static>>,
+    compiled: OnceLock<CompiledTemplates>,
     /// By channel and position of the variant.
     reads: BTreeMap<(Channel, usize), Reads>,
     /// The partials that the templates include.
     partials: BTreeSet<TemplateId>,
+    /// The converted shapes of the fields in HTML, by template name and shape.
+    shapes: Cache<(String, String), Compiled<()>>,
     mjml: MjmlCache,
     /// Why the templates did not compile with the published partials.
     failure: Option<String>,
-}
-
-/// Why a template has no text.
-enum RenderFailure {
-    /// The reason in its `skip` statement.
-    Skipped(String),
-    /// An error, which starts with the name of the field.
-    Failed(String),
-}
-
-impl From<RenderFailure> for String {
-    fn from(unrendered: RenderFailure) -> Self {
-        let (RenderFailure::Skipped(reason) | RenderFailure::Failed(reason)) = unrendered;
-        reason
-    }
 }
 
 impl Content {
@@ -292,213 +277,6 @@ impl Content {
     pub fn choose(&self, channel: &Channel, locale: Option<&str>) -> Option<LocaleChoice<'_>> {
         locale::choose(self.variants.get(channel)?, locale)
     }
-
-    /// Renders the variant of a channel for the customer's locale: every field of it, or only
-    /// [`SKIP_REASON`].
-    ///
-    /// # Errors
-    /// A missing variant, an undefined variable, a template error or an oversized result.
-    pub fn render(
-        &self,
-        channel: &Channel,
-        scope: &Scope<'_>,
-    ) -> Result<Rendered, EvaluationError> {
-        // If the channel has no variant, `render_variant` reports the error.
-        let position = self.position_for(channel, scope).unwrap_or(0);
-        self.render_variant(channel, position, scope)
-    }
-
-    /// Renders the channel's variant at `position`, regardless of the customer's locale.
-    ///
-    /// # Errors
-    /// As [`Content::render`].
-    pub fn render_variant(
-        &self,
-        channel: &Channel,
-        position: usize,
-        scope: &Scope<'_>,
-    ) -> Result<Rendered, EvaluationError> {
-        let (mut rendered, has_html_body) = self.render_fields(channel, position, scope)?;
-        if rendered.contains_key(SKIP_REASON) {
-            return Ok(rendered);
-        }
-        if self.is_email(channel) && !has_html_body {
-            protect_text_body(&mut rendered);
-        }
-        if let Some(html) = rendered.remove(MARKDOWN) {
-            rendered.insert(HTML.to_owned(), html);
-            let layout = rendered.entry(LAYOUT.to_owned());
-            layout.or_insert_with(|| DEFAULT_LAYOUT.to_owned());
-        }
-        if let Some(labels) = (self.locale_at(channel, position, scope))
-            .filter(|_| self.is_email(channel))
-            .and_then(Labels::translated)
-        {
-            rendered.insert(FOOTER_LANGUAGE.to_owned(), labels.language.to_owned());
-        }
-        Ok(rendered)
-    }
-
-    /// Renders a message as an item of a digest. Its `body` is not escaped. A body that is written
-    /// as HTML or Markdown is also returned as [`DIGEST_BODY_HTML`], for the digest's HTML.
-    ///
-    /// # Errors
-    /// As [`Content::render`].
-    pub fn render_digest_item(
-        &self,
-        channel: &Channel,
-        scope: &Scope<'_>,
-    ) -> Result<Rendered, EvaluationError> {
-        let position = self.position_for(channel, scope).unwrap_or(0);
-        let (mut rendered, has_html_body) = self.render_fields(channel, position, scope)?;
-        if has_html_body && let Some(html) = rendered.remove(BODY) {
-            rendered.insert(BODY.to_owned(), unescape(&html));
-            rendered.insert(DIGEST_BODY_HTML.to_owned(), html);
-        }
-        if let Some(html) = rendered.remove(MARKDOWN) {
-            let inline = markdown::without_single_paragraph(&html);
-            rendered.insert(DIGEST_BODY_HTML.to_owned(), inline.to_owned());
-            let body = rendered.entry(BODY.to_owned());
-            body.or_insert_with(|| plain_text(&html));
-        } else if let Some(mjml) = rendered.remove(MJML) {
-            let body = rendered.entry(BODY.to_owned());
-            body.or_insert_with(|| plain_text(&without_value_marks(&mjml)));
-        }
-        Ok(rendered)
-    }
-
-    /// Returns the fields of a variant, with `markdown` converted, and whether its `body` is HTML.
-    fn render_fields(
-        &self,
-        channel: &Channel,
-        position: usize,
-        scope: &Scope<'_>,
-    ) -> Result<(Rendered, bool), EvaluationError> {
-        if let Some(failure) = &self.templates.failure {
-            let reason = format!("content `{}`: {failure}", self.id);
-            return Err(EvaluationError { reason });
-        }
-        let variants = self.variants.get(channel);
-        let variant = variants.and_then(|variants| variants.get(position));
-        let reads = self.templates.reads.get(&(channel.clone(), position));
-        let Some((variant, reads)) = variant.zip(reads) else {
-            return Err(EvaluationError {
-                reason: format!("content `{}` has no variant for `{channel}`", self.id),
-            });
-        };
-        let has_html_body = reads.has_html_body && self.is_email(channel);
-        let size_bytes = variant.fields.values().map(String::len).sum::<usize>();
-        let is_constant = variant.fields.values().all(|source| is_plain(source))
-            && !variant.fields.contains_key(MARKDOWN)
-            && variant.request.is_none();
-        if is_constant && size_bytes <= MESSAGE_SIZE_BYTES_MAX {
-            return Ok((variant.fields.clone(), has_html_body));
-        }
-        let context = |is_html| self.context(variant, reads, scope, is_html);
-        let text_context = context(false)?;
-        // Only the items of a digest differ between text and HTML.
-        let html_context = reads.messages.then(|| context(true));
-        let html_context = html_context.transpose()?;
-        let mut bytes_left = MESSAGE_SIZE_BYTES_MAX;
-        let at = |reason: String| EvaluationError {
-            reason: format!("content `{}`, {channel} {reason}", self.id),
-        };
-        // A `skip` often guards against the missing value that fails another field.
-        let (mut rendered, mut failure) = (Rendered::new(), None);
-        let fields = variant.fields.iter();
-        for (field, source) in fields.filter(|(name, _)| !is_request_field(name)) {
-            let variant_field = VariantField::new(channel, position, field, has_html_body);
-            let context = html_context.as_ref().filter(|_| variant_field.is_html);
-            let context = context.unwrap_or(&text_context);
-            let text = if is_plain(source) && source.len() <= bytes_left {
-                Ok(source.clone())
-            } else {
-                self.templates.render(variant_field, context, bytes_left)
-            };
-            let text = match text {
-                Ok(text) => self.finish_field(variant_field, text),
-                Err(RenderFailure::Failed(reason)) => Err(at(reason)),
-                Err(RenderFailure::Skipped(reason)) => {
-                    return Ok(([(SKIP_REASON.to_owned(), reason)].into(), false));
-                }
-            };
-            match text {
-                Ok(text) => {
-                    bytes_left = bytes_left.saturating_sub(text.len());
-                    rendered.insert(field.clone(), text);
-                }
-                Err(error) => failure = failure.or(Some(error)),
-            }
-        }
-        if variant.request.is_some() {
-            let request = render_request(&self.templates, channel, position, variant, scope);
-            rendered.extend(request.map_err(at)?);
-        }
-        failure.map_or(Ok((rendered, has_html_body)), Err)
-    }
-
-    /// Converts and guards a field that has marked values. MJML keeps its marks until dispatch.
-    fn finish_field(
-        &self,
-        field: VariantField<'_>,
-        text: String,
-    ) -> Result<String, EvaluationError> {
-        match field.name {
-            MJML => {
-                let marked = html::guard(&text);
-                // A branch that leaves an element open must fail here, not at dispatch.
-                let compiled = self.templates.mjml.to_html(&marked);
-                compiled.map_err(|found| EvaluationError {
-                    reason: format!("content `{}`, email `mjml`: {}", self.id, found.message),
-                })?;
-                Ok(marked)
-            }
-            MARKDOWN => {
-                let html = markdown::to_html(&text).map_err(|found| EvaluationError {
-                    reason: format!("content `{}`, `markdown`: {}", self.id, found.message),
-                })?;
-                Ok(without_value_marks(&html::guard(&html)))
-            }
-            _ if field.is_html => Ok(without_value_marks(&html::guard(&text))),
-            _ => Ok(text),
-        }
-    }
-}
-
-impl Templates {
-    /// Renders one template.
-    fn render(
-        &self,
-        field: VariantField<'_>,
-        context: &minijinja::value::Value,
-        bytes_left: usize,
-    ) -> Result<String, RenderFailure> {
-        let mut text = Bounded::new(bytes_left);
-        let template = self.environment().get_template(&field.template_name());
-        let outcome = template.and_then(|template| {
-            template
-                .render_captured_to(context.clone(), &mut text)
-                .map(drop)
-        });
-        let failed = |reason: &str| RenderFailure::Failed(format!("`{}`{reason}", field.name));
-        if text.is_full {
-            let size_bytes_max = if is_request_field(field.name) {
-                VALUE_SIZE_BYTES_MAX
-            } else {
-                MESSAGE_SIZE_BYTES_MAX
-            };
-            return Err(failed(&format!(
-                ": all fields together have more than {size_bytes_max} bytes"
-            )));
-        }
-        outcome.map_err(
-            |error| match error.source().and_then(|it| it.downcast_ref()) {
-                Some(Skipped(reason)) => RenderFailure::Skipped(reason.clone()),
-                None => failed(&reason(&error)),
-            },
-        )?;
-        String::from_utf8(text.bytes).map_err(|_| failed(": not UTF-8"))
-    }
 }
 
 impl fmt::Debug for Content {
@@ -511,12 +289,6 @@ impl fmt::Debug for Content {
             .field("traits", &self.traits)
             .finish_non_exhaustive()
     }
-}
-
-/// Whether a template renders as itself, as most subjects do: it has no tag and no trailing line
-/// break, which would be dropped.
-fn is_plain(source: &str) -> bool {
-    !source.contains('{') && !source.ends_with(['\n', '\r'])
 }
 
 /// One field of one variant, which is compiled to one template.

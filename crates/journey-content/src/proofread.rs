@@ -91,7 +91,7 @@ impl Content {
         let variant = self.variants.get(channel)?.get(position)?;
         let reads = self.templates.reads.get(&(channel.clone(), position))?;
         let context = self.context(variant, reads, scope, false).ok()?;
-        let mut environment = self.templates.environment().clone();
+        let mut environment = self.templates.compiled().environment.clone();
         environment.set_formatter(|out, state, value| {
             if value.is_none() || value.as_str().is_some_and(|it| it.trim().is_empty()) {
                 Ok(out.write_char(BLANK)?)

@@ -1,5 +1,6 @@
 //! Content at publish and at rendering.
 
+mod compiled;
 mod escaping;
 mod foreign_syntax;
 mod language;

@@ -182,7 +182,7 @@ impl Renderer<'_> {
         let context = self.exact_context.as_ref().filter(|_| !joins);
         let field = VariantField { name, ..self.field };
         let context = context.unwrap_or(&self.context);
-        let marked = self.templates.render(field, context, self.bytes_left)?;
+        let (marked, _) = self.templates.render(field, context, self.bytes_left)?;
         self.bytes_left = self.bytes_left.saturating_sub(marked.len());
         let mut pieces = Piece::split(&marked);
         for piece in pieces.iter_mut().filter(|_| escapes_markup) {

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use journey_content::{Content, Variant};
-use journey_types::{ContentId, Timestamp};
+use journey_content::{Content, Rendered, Variant, is_draft};
+use journey_types::{Channel, ContentId, ContentVersion, Timestamp};
 
 use super::Catalog;
 use crate::limits::EARLIER_CONTENT_VERSIONS_MAX;
@@ -64,5 +64,22 @@ impl Catalog {
             .map(|it| &it.content);
         let versions = self.contents.get(id).into_iter().chain(earlier);
         versions.map(Arc::as_ref)
+    }
+
+    /// The rendered fields of a text that a content version has written, which may be a draft. `None`
+    /// if there is no text, or if the catalog no longer has the templates of the draft.
+    #[must_use]
+    pub fn expand(
+        &self,
+        id: &ContentId,
+        version: ContentVersion,
+        channel: &Channel,
+        stored: &Rendered,
+    ) -> Option<Rendered> {
+        if !is_draft(stored) {
+            return (!stored.is_empty()).then(|| stored.clone());
+        }
+        let content = self.content_version(id, version)?;
+        content.expand(channel, stored).ok()
     }
 }
