@@ -57,6 +57,10 @@ impl StoredFormat {
     /// From this format on, a merge and a paused turn store the age of an old event that caused
     /// them.
     pub const OLD_EVENT_AGE: Self = Self(6);
+    /// From this format on, a queued message has no text, and its claim renders it.
+    pub const RENDERING_AT_CLAIM: Self = Self(6);
+    /// From this format on, the only holder of an address decides its send claims.
+    pub const DELEGATED_CLAIMS: Self = Self(6);
     /// From this format on, an `email:` profile joins the customer who has its address.
     pub const ADDRESS_JOINS: Self = Self(6);
 

@@ -49,6 +49,10 @@ kinds! { AddressFact as "Fact" {
         134 => SuppressionMigrated as "SuppressionMigrated" {
             1 => channel,
         },
+        140 => SendClaimed as "SendClaimed" {
+            1 => address,
+            2 => claim,
+        },
     }
 }}
 
@@ -75,6 +79,8 @@ message! { AddressLookup as "AddressLookup" {
     3 => address,
     4 => restrictions,
     5 => claim,
+    6 => is_delegated,
+    7 => own_claims,
 }}
 
 message! { SendClaim as "SendClaim" {
@@ -95,6 +101,7 @@ message! { AddressRecord as "AddressRecord" {
 
 message! { Holder as "Holder" {
     1 => released_at,
+    2 => delegated_until,
 }}
 
 message! { Restrictions as "Restrictions" {
@@ -143,6 +150,9 @@ kinds! { AddressChange as "AddressChange" {
         200 => RegisterDevice as "RegisterDevice" {
             1 => at,
         },
+        10 => ReturnClaims as "ReturnClaims" {
+            1 => claims,
+        },
         5 => Lift as "AddressLift" {
             1 => channel,
             2 => reason,
@@ -167,4 +177,5 @@ message! { AddressStatus as "AddressStatus" {
     4 => lookup,
     5 => same_person,
     6 => erased_at,
+    7 => recalls_claims,
 }}

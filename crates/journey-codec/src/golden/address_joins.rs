@@ -63,6 +63,7 @@ fn the_messages_of_a_join_are_read_through_the_generated_code() {
             lookup: AddressLookup::default(),
             same_person: vec![id("ann")],
             erased_at: Some(at(4)),
+            recalls_claims: false,
         })),
         RelayBody::Join(Join {
             named: id("ann"),

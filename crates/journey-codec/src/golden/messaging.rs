@@ -59,6 +59,7 @@ fn lookup() -> AddressLookup {
             registered_at: None,
         },
         claim: None,
+        ..AddressLookup::default()
     }
 }
 
@@ -81,7 +82,13 @@ fn addresses() -> Addresses {
             joins_holders: false,
             erased_at: None,
         })),
-        holders: BTreeMap::from([(id("ann"), Holder { released_at })]),
+        holders: BTreeMap::from([(
+            id("ann"),
+            Holder {
+                released_at,
+                delegated_until: None,
+            },
+        )]),
     }
 }
 
@@ -300,6 +307,7 @@ fn relay_messages() -> Vec<RelayMessage> {
         lookup: lookup(),
         same_person: Vec::new(),
         erased_at: None,
+        recalls_claims: false,
     }));
     let bodies = requests.into_iter().chain([status]);
     bodies

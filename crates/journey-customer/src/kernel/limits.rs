@@ -305,6 +305,10 @@ pub const ADDRESS_OPT_OUTS_MAX: usize = 64;
 /// newsletter, a second customer's copy is still skipped a month later.
 pub const ADDRESS_CLAIMS_MAX: usize = 32;
 
+/// How long a broadcast to a newly shared address waits for the claims of the first holder. A failover
+/// takes seconds. After that time, the holder may be lost in a restore, and the broadcast is sent.
+pub const CLAIMS_RETURN_WAIT_MAX: TimeSpan = TimeSpan::from_secs(10 * 60);
+
 /// Maximum number of a customer's former addresses whose message tokens still resolve. Push tokens
 /// change most often, a few times a year. The oldest address is evicted first.
 pub const FORMER_ADDRESSES_MAX: usize = 128;

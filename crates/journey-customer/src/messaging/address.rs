@@ -11,10 +11,11 @@
 //!      ◄─── AddressStatus (push) ──────   another customer or an operator changed a restriction
 //! ```
 //!
-//! The record also decides which of its customers sends a broadcast (see [`SendClaim`]), and which
+//! The record also decides which of its customers sends a broadcast (see `delegation`), and which
 //! of them are one person (see `owner`).
 
 mod book;
+mod delegation;
 pub(crate) mod fact;
 mod normalize;
 pub(crate) mod owner;
@@ -104,6 +105,10 @@ pub struct AddressLookup {
     pub restrictions: Restrictions,
     /// The result of the request, if the record answered a claim.
     pub claim: Option<SendClaim>,
+    /// Whether the customer decides the claims of the address. Since stored format 6.
+    pub is_delegated: bool,
+    /// The winning claims while the customer decides them, oldest first.
+    pub own_claims: Vec<SendClaim>,
 }
 
 /// The right to send one broadcast or scheduled newsletter to an address. The first claim wins.
@@ -151,6 +156,9 @@ pub struct Holder {
     /// When the customer stopped using the address; `None` while the customer has it. Former
     /// holders are kept so that the tokens of their messages resolve.
     pub released_at: Option<Timestamp>,
+    /// Set while the customer decides the claims: [`Timestamp::MAX`], or else the end of the wait
+    /// for their return. Since stored format 6.
+    pub delegated_until: Option<Timestamp>,
 }
 
 impl Holder {
@@ -158,6 +166,7 @@ impl Holder {
     /// holder that still receives changes, and the last one to be evicted.
     const WATCHER: Self = Self {
         released_at: Some(Timestamp::MAX),
+        delegated_until: None,
     };
 }
 
@@ -217,7 +226,11 @@ impl Empty for Addresses {
 impl Measure for AddressBook {
     fn size_bytes(&self) -> usize {
         let current = self.current.values().chain(self.watched.values());
-        let current = current.map(|it| it.address.size_bytes() + it.restrictions.size_bytes());
+        let current = current.map(|it| {
+            it.address.size_bytes()
+                + it.restrictions.size_bytes()
+                + size_of_val(it.own_claims.as_slice())
+        });
         let n_ids = 2 * (self.current.len() + self.watched.len())
             + self.former.len()
             + self.unwatched.len()

@@ -30,6 +30,7 @@ impl RelayLane {
                 AddressChange::Erase | AddressChange::EraseOwner => Self::Identities,
                 AddressChange::RegisterDevice { .. }
                 | AddressChange::Claim(_)
+                | AddressChange::ReturnClaims { .. }
                 | AddressChange::Watch
                 | AddressChange::Store(_) => Self::Lookups,
                 AddressChange::Register | AddressChange::Release | AddressChange::Expire => {

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use journey_types::{AddressId, Channel, CustomerEvent, IdentifierKind, Timestamp, Value};
 
+use super::delegation;
 use super::fact::AddressFact;
 use super::owner::joining_address;
 use super::{
@@ -132,7 +133,7 @@ impl Turn<'_> {
                 .extract_if(.., |id, _| !wanted.contains_key(id))
             {
                 book.former.push(id);
-                self.send_to_record(id, None, AddressChange::Release);
+                delegation::leave(self, id, AddressChange::Release);
             }
             book.replacements.retain(|id| wanted.contains_key(id));
             let is_change = book.former.iter().any(|id| !wanted.contains_key(id));
@@ -351,7 +352,16 @@ impl Turn<'_> {
         let is_newer = known.is_some_and(|it| it.version < status.lookup.version);
         // The reply to a request that is still open will be newer than this status.
         if is_newer && !self.state.awaits_record(status.id) {
-            self.set_lookup(status.id, status.lookup.clone());
+            let mut lookup = status.lookup.clone();
+            let delegated = known.filter(|known| known.is_delegated);
+            let claims = delegated.map(|known| known.own_claims.clone());
+            if lookup.is_delegated {
+                lookup.own_claims = claims.unwrap_or(lookup.own_claims);
+            } else if claims.is_some() || status.recalls_claims {
+                let claims = claims.unwrap_or_default();
+                self.send_to_record(status.id, None, AddressChange::ReturnClaims { claims });
+            }
+            self.set_lookup(status.id, lookup);
             self.prune_devices();
             self.withdraw_ineligible();
         } else if let Some((known, claim)) = known.cloned().zip(status.lookup.claim) {
@@ -392,7 +402,7 @@ impl Turn<'_> {
         let book = self.state.addresses.book.clone();
         let mut seen = BTreeSet::new();
         for id in book.records().filter(|id| seen.insert(**id)) {
-            self.send_to_record(*id, None, removal.clone());
+            delegation::leave(self, *id, removal.clone());
         }
         let mut remaining = AddressBook::default();
         if *removal == AddressChange::Expire {

@@ -1,8 +1,9 @@
 //! The facts of address books and address records.
 
-use journey_types::{Channel, CustomerId};
+use journey_types::{AddressId, Channel, CustomerId};
 
-use super::{AddressBook, AddressRecord, Holder, SuppressionReason};
+use super::delegation::add_claim;
+use super::{AddressBook, AddressRecord, Holder, SendClaim, SuppressionReason};
 use crate::kernel::{CustomerState, FactMeta};
 
 /// An address book or an address record changed.
@@ -33,6 +34,13 @@ pub enum AddressFact {
         /// The channel of the suppression.
         channel: Channel,
     },
+    /// The customer won a claim as the delegate of an address. Since stored format 6.
+    SendClaimed {
+        /// The address.
+        address: AddressId,
+        /// The claim.
+        claim: SendClaim,
+    },
 }
 
 impl AddressFact {
@@ -41,7 +49,9 @@ impl AddressFact {
             Self::BookSet(book) => FactMeta::new().payload(book),
             Self::RecordSet(record) => FactMeta::new().payload(record),
             Self::SuppressionChanged { address, .. } => FactMeta::new().shown().payload(address),
-            Self::HolderSet { .. } | Self::SuppressionMigrated { .. } => FactMeta::new(),
+            Self::HolderSet { .. }
+            | Self::SuppressionMigrated { .. }
+            | Self::SendClaimed { .. } => FactMeta::new(),
         }
     }
 
@@ -56,6 +66,11 @@ impl AddressFact {
                 };
             }
             Self::SuppressionChanged { .. } => {}
+            Self::SendClaimed { address, claim } => {
+                if let Some(lookup) = state.addresses.book.current.get_mut(address) {
+                    add_claim(&mut lookup.own_claims, *claim);
+                }
+            }
             Self::SuppressionMigrated { channel } => {
                 state.contact.suppressed.remove(channel);
             }

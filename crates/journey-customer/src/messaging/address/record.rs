@@ -4,12 +4,13 @@ use std::sync::Arc;
 
 use journey_types::{Channel, CustomerId, StoredFormat, Timestamp};
 
+use super::delegation::{self, add_claim};
 use super::fact::AddressFact;
 use super::{
     AddressChange, AddressLookup, AddressRecord, AddressRequest, AddressStatus, AddressSuppression,
     FileChunk, Holder, Restrictions, SuppressionReason,
 };
-use crate::kernel::limits::{ADDRESS_CLAIMS_MAX, ADDRESS_HOLDERS_MAX};
+use crate::kernel::limits::ADDRESS_HOLDERS_MAX;
 use crate::kernel::{Rejection, RelayBody, RelayMessage, Reply, Turn};
 
 /// Number of keyword messages whose repeats a record recognizes. A provider repeats a callback
@@ -43,8 +44,23 @@ pub(crate) fn decide(
     if record != before || (addresses.record.is_none() && !addresses.holders.is_empty()) {
         turn.record(AddressFact::RecordSet(record));
     }
+    let may_claim = matches!(
+        request.change,
+        AddressChange::Register | AddressChange::Claim(_)
+    );
+    let recalled = may_claim
+        .then(|| delegation::review(turn, sender))
+        .flatten();
     if must_notify {
         notify_holders(turn, sender, request)?;
+    } else if let Some(delegate) = recalled {
+        // The new holder starts any join.
+        let status = AddressStatus {
+            same_person: Vec::new(),
+            erased_at: None,
+            ..status_for(turn, &delegate, request)
+        };
+        turn.send(&delegate, RelayBody::FromAddress(Box::new(status)));
     }
     if is_erasure {
         turn.on_holder_erased(sender, request);
@@ -95,15 +111,25 @@ fn apply_change(
                 }
             }
         }
-        AddressChange::Claim(claim) if record.claim_of(claim.send).is_some() => {}
-        AddressChange::Claim(claim) => push_bounded(&mut record.claims, *claim, ADDRESS_CLAIMS_MAX),
+        AddressChange::Claim(claim) => {
+            delegation::require_claims(turn, sender)?;
+            add_claim(&mut record.claims, *claim);
+        }
+        AddressChange::ReturnClaims { claims } => {
+            for claim in claims {
+                add_claim(&mut record.claims, *claim);
+            }
+            delegation::set_delegation(turn, sender, None);
+        }
         AddressChange::Keyword { message, .. } if record.keywords.contains(message) => {}
         AddressChange::Keyword {
             channel,
             is_opt_out,
             message,
         } => {
-            push_bounded(&mut record.keywords, *message, KEYWORDS_MAX);
+            record.keywords.push(*message);
+            let n_evicted = record.keywords.len().saturating_sub(KEYWORDS_MAX);
+            record.keywords.drain(..n_evicted);
             let since = is_opt_out.then_some(turn.stamp);
             set_opt_out(&mut record.restrictions, channel, since);
         }
@@ -113,7 +139,7 @@ fn apply_change(
 
 /// The reply to a customer's request. It doubles as the delivery receipt.
 pub(crate) fn reply(turn: &Turn<'_>, sender: &CustomerId, request: &AddressRequest) -> Reply {
-    let status = status_for(turn, sender, request);
+    let status = RelayBody::FromAddress(Box::new(status_for(turn, sender, request)));
     Reply::Answered(Arc::new(RelayMessage::request(sender, status)))
 }
 
@@ -129,13 +155,6 @@ fn record_of(turn: &Turn<'_>, request: &AddressRequest) -> AddressRecord {
         joins_holders: false,
         erased_at: None,
     })
-}
-
-/// Appends an item, and evicts the oldest ones beyond the limit.
-fn push_bounded<T>(items: &mut Vec<T>, item: T, n_max: usize) {
-    items.push(item);
-    let n_evicted = items.len().saturating_sub(n_max);
-    items.drain(..n_evicted);
 }
 
 /// Opts out from `since`, or lifts the opt-out.
@@ -190,7 +209,12 @@ pub(crate) fn expire_chunk(turn: &mut Turn<'_>) {
 }
 
 fn register(turn: &mut Turn<'_>, customer: &CustomerId) {
-    add_holder(turn, customer, Holder { released_at: None });
+    let known = turn.state().addresses.holders.get(customer);
+    let holder = Holder {
+        released_at: None,
+        delegated_until: known.and_then(|holder| holder.delegated_until),
+    };
+    add_holder(turn, customer, holder);
 }
 
 /// A full record evicts its oldest former holder. Without one, the customer stays untracked.
@@ -210,8 +234,11 @@ fn add_holder(turn: &mut Turn<'_>, customer: &CustomerId, holder: Holder) {
 
 fn release(turn: &mut Turn<'_>, customer: &CustomerId) {
     if turn.state().addresses.holders.contains_key(customer) {
-        let released_at = Some(turn.stamp);
-        set_holder(turn, customer, Some(Holder { released_at }));
+        let holder = Holder {
+            released_at: Some(turn.stamp),
+            delegated_until: None,
+        };
+        set_holder(turn, customer, Some(holder));
     }
 }
 
@@ -255,12 +282,12 @@ fn notify_holders(
     let others: Vec<CustomerId> = holders.filter(|it| *it != sender).cloned().collect();
     for holder in others {
         let status = status_for(turn, &holder, request);
-        turn.send(&holder, status);
+        turn.send(&holder, RelayBody::FromAddress(Box::new(status)));
     }
     Ok(())
 }
 
-fn status_for(turn: &Turn<'_>, customer: &CustomerId, request: &AddressRequest) -> RelayBody {
+fn status_for(turn: &Turn<'_>, customer: &CustomerId, request: &AddressRequest) -> AddressStatus {
     let record = record_of(turn, request);
     let (_, acknowledges) = turn.last_received(customer.as_str());
     let is_suppressed = !record.restrictions.suppressions.is_empty();
@@ -274,18 +301,27 @@ fn status_for(turn: &Turn<'_>, customer: &CustomerId, request: &AddressRequest) 
     } else {
         Vec::new()
     };
-    RelayBody::FromAddress(Box::new(AddressStatus {
+    let holder = turn.state().addresses.holders.get(customer);
+    let is_delegated = holder.is_some_and(Holder::is_delegate);
+    AddressStatus {
         same_person,
+        recalls_claims: holder.is_some_and(Holder::is_recalled),
         erased_at: record.erased_at,
         id: request.id,
         workspace: record.workspace,
         acknowledges,
         lookup: AddressLookup {
             version: turn.state().last_sequence,
-            is_untracked: !turn.state().addresses.holders.contains_key(customer),
+            is_untracked: holder.is_none(),
             address: record.address.filter(|_| is_suppressed),
             restrictions: record.restrictions,
             claim,
+            is_delegated,
+            own_claims: if is_delegated {
+                record.claims
+            } else {
+                Vec::new()
+            },
         },
-    }))
+    }
 }

@@ -66,6 +66,11 @@ pub enum AddressChange {
     },
     /// The sender is about to send a message that the address must get only once.
     Claim(SendClaim),
+    /// The sender has stopped deciding the claims. Since stored format 6.
+    ReturnClaims {
+        /// The winning claims, oldest first.
+        claims: Vec<SendClaim>,
+    },
     /// The owner of the address sent a keyword such as STOP or START.
     Keyword {
         /// The channel on which the keyword arrived.
@@ -92,6 +97,8 @@ pub struct AddressStatus {
     pub same_person: Vec<CustomerId>,
     /// As [`super::AddressRecord::erased_at`].
     pub erased_at: Option<Timestamp>,
+    /// Whether the customer must return the claims. Since stored format 6.
+    pub recalls_claims: bool,
 }
 
 impl Measure for AddressRequest {

@@ -5,7 +5,8 @@
 //!
 //! A message claims its address after it has passed every other check. A customer who is outside the
 //! audience, has no consent or is held by a cap therefore never takes the place of another. The
-//! claim is replicated with the address record, so a failover cannot change the winner.
+//! claim is replicated with the address record or with its delegate, so a failover cannot change the
+//! winner.
 
 use std::sync::Arc;
 
@@ -17,6 +18,7 @@ use super::{redirect, skip_granted, withdraw};
 use crate::journeys::EntrySource;
 use crate::kernel::Turn;
 use crate::messaging::address::SendClaim;
+use crate::messaging::address::fact::AddressFact;
 use crate::messaging::arbiter::{
     Clearance, Dispatch, Reason, address_on, deliverable_traits, gate, is_opted_out, permission,
     permission_in,
@@ -213,11 +215,17 @@ fn claim_address(turn: &mut Turn<'_>, row: &OutboxRow, channel: &Channel) -> Ver
     // The emitter keeps its claim when a merge moves the message.
     let emitter = row.emitter.as_ref().unwrap_or(&turn.state().key.customer);
     let sender = Fingerprint::of_sender(turn.context.cluster_key, emitter.as_str());
-    match lookup.claim.filter(|it| it.send == send) {
+    let claim = SendClaim { send, sender };
+    let mut known = lookup.claim.iter().chain(&lookup.own_claims);
+    match known.find(|winner| winner.send == send) {
         Some(winner) if winner.sender == sender => Verdict::Send,
         Some(_) => Verdict::Duplicate,
+        None if lookup.is_delegated => {
+            turn.record(AddressFact::SendClaimed { address: id, claim });
+            Verdict::Send
+        }
         None => {
-            turn.claim_send(id, SendClaim { send, sender });
+            turn.claim_send(id, claim);
             Verdict::Pending
         }
     }

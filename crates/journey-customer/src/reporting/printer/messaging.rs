@@ -177,6 +177,7 @@ pub(super) fn address(fact: &AddressFact, out: &mut Phrases) {
         // The remaining facts do not appear in timelines.
         AddressFact::BookSet(_) => "address book updated",
         AddressFact::RecordSet(_) => "address record updated",
+        AddressFact::SendClaimed { .. } => "address claimed",
         AddressFact::HolderSet { .. } => "address holder updated",
         AddressFact::SuppressionMigrated { .. } => "suppression moved to its address record",
     };

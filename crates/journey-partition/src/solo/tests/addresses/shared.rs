@@ -1,10 +1,12 @@
 //! Customers who share an address: one copy of a broadcast, separate consent, and its status.
 
+use std::sync::Arc;
+
 use journey_customer::kernel::RelayBody;
 use journey_customer::messaging::{ConsentReader, ConsentSource};
-use journey_types::{MessageStatus, TimeSpan};
+use journey_types::{MessageStatus, StoredFormat, TimeSpan};
 
-use super::{HOME, KEY, NEWS, Shop};
+use super::{HOME, KEY, NEWS, Shop, record_key};
 use crate::solo::tests::{catalog, key, options};
 use crate::solo::{AnsweredEffects, SoloOptions, SoloPartition};
 
@@ -17,14 +19,21 @@ steps: { send: { message: { content: news, channels: [email], await: sent } } }
 
 /// Ann and Bob have the same address in different spellings.
 fn shop_with(journey: &str) -> Shop {
+    let mut shop = shop_of_ann(journey, StoredFormat::NEWEST);
+    shop.identify("bob", &HOME.to_uppercase());
+    shop
+}
+
+fn shop_of_ann(journey: &str, stored_format: StoredFormat) -> Shop {
+    let mut catalog = catalog(&format!("{NEWS}---{journey}"));
+    Arc::get_mut(&mut catalog).unwrap().stored_format = stored_format;
     let options = SoloOptions {
-        catalog: catalog(&format!("{NEWS}---{journey}")),
+        catalog,
         ..options(AnsweredEffects::Messages)
     };
     let solo = SoloPartition::in_memory(options).unwrap();
     let mut shop = Shop { solo, n_events: 0 };
     shop.identify("ann", HOME);
-    shop.identify("bob", &HOME.to_uppercase());
     shop
 }
 
@@ -83,6 +92,36 @@ fn a_broadcast_reaches_an_address_once_and_other_journeys_reach_each_customer() 
     assert_eq!(shop.broadcast("cy"), "duplicate_address");
     shop.identify("dee", "dee@home.example");
     assert_eq!(shop.broadcast("dee"), "");
+}
+
+#[test]
+fn the_only_holder_of_an_address_sends_without_a_turn_of_its_record() {
+    for (format, asks_record) in [(StoredFormat::BASE, true), (StoredFormat::NEWEST, false)] {
+        let mut shop = shop_of_ann(BROADCAST, format);
+        let before = shop.state(&record_key()).last_sequence;
+        assert_eq!(shop.broadcast("ann"), "");
+        assert_eq!(
+            shop.state(&record_key()).last_sequence > before,
+            asks_record
+        );
+        assert_eq!(shop.broadcast("ann"), "");
+    }
+}
+
+#[test]
+fn the_claim_of_an_only_holder_applies_to_a_customer_who_arrives_later() {
+    let departures: [fn(&mut Shop); 3] = [
+        |_| {},
+        |shop| shop.identify("ann", "ann@work.example"),
+        |shop| shop.ask(&key("ann"), RelayBody::Erase),
+    ];
+    for (idx, depart) in departures.into_iter().enumerate() {
+        let mut shop = shop_of_ann(BROADCAST, StoredFormat::NEWEST);
+        assert_eq!(shop.broadcast("ann"), "");
+        depart(&mut shop);
+        shop.identify("bob", HOME);
+        assert_eq!(shop.broadcast("bob"), "duplicate_address", "{idx}");
+    }
 }
 
 #[test]
