@@ -271,6 +271,7 @@ pub(crate) fn fallback(key: CustomerKey) -> BoxedStrategy<Arc<FallbackScope>> {
                 vars,
                 requested_at: None,
                 envelope: None,
+                pinned: BTreeMap::new(),
             })
         })
         .boxed()

@@ -30,6 +30,7 @@ mod pending;
 mod producers;
 mod public_reasons;
 mod purchases;
+mod renderings;
 mod reservations;
 mod rows;
 mod schedules;

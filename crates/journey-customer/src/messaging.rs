@@ -47,7 +47,7 @@ pub use self::contact::{
     CountedMessage, DeviceEntry, Digest, LogEntry, MessageDetails, SendRecord, Suppression,
     TrackedMessage,
 };
-pub use self::effect::fact::{EffectFact, MessageGranted, WorkEmitted};
+pub use self::effect::fact::{EffectFact, MessageGranted, Rendering, WorkEmitted};
 pub use self::effect::link_wait::UnsubscribeSource;
 pub use self::effect::retry::{DeliverySettings, RetryBudget};
 pub use self::effect::{

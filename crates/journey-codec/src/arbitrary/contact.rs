@@ -43,6 +43,7 @@ fn gathered() -> BoxedStrategy<Arc<BatchedMessage>> {
                 vars,
                 requested_at: None,
                 envelope: None,
+                pinned: [].into(),
             });
             Arc::new(BatchedMessage {
                 instance,

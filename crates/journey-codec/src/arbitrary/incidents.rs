@@ -97,6 +97,7 @@ pub(super) fn claimed() -> BoxedStrategy<FactBody> {
                 attempt,
                 until,
                 worker,
+                rendering: None,
             })
         })
         .boxed()

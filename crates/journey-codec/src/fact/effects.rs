@@ -1,7 +1,7 @@
 //! Facts about the outbox: messages, work, their claims and their outcomes.
 
 use journey_customer::messaging::{
-    Assignee, EffectFact, FallbackScope, MessageGranted, Outcome, Recipient, WorkEmitted,
+    Assignee, EffectFact, FallbackScope, MessageGranted, Outcome, Recipient, Rendering, WorkEmitted,
 };
 use journey_types::Destination;
 
@@ -19,6 +19,7 @@ kinds! {
                 2 => attempt,
                 3 => until,
                 4 => worker,
+                5 => rendering,
             },
             9 => Settled as "EffectSettled" {
                 1 => effect,
@@ -58,6 +59,7 @@ kinds! {
                 1 => effect,
                 2 => recipient,
                 3 => has_changed,
+                4 => clears_text,
             },
             190 => TaskAssigned as "TaskAssigned" {
                 1 => effect,
@@ -98,6 +100,15 @@ message! {
         20 => address_id,
         21 => scope,
         22 => digest,
+    }
+}
+
+message! {
+    Rendering as "Rendering" {
+        1 => content_version,
+        2 => locale,
+        3 => rendered,
+        4 => traits,
     }
 }
 
@@ -143,6 +154,7 @@ message! {
         10 => shift,
         11 => requested_at,
         12 => envelope,
+        13 => pinned,
     }
 }
 

@@ -42,6 +42,7 @@ pub(super) fn gathered() -> Arc<BatchedMessage> {
         vars: BTreeMap::new(),
         requested_at: None,
         envelope: None,
+        pinned: BTreeMap::new(),
     };
     Arc::new(BatchedMessage {
         instance: instance(),

@@ -57,6 +57,7 @@ pub(super) fn fallback() -> Arc<FallbackScope> {
         shift: TimeSpan::ZERO,
         requested_at: None,
         envelope: None,
+        pinned: BTreeMap::new(),
     })
 }
 
@@ -366,6 +367,7 @@ fn effect_facts() -> Vec<(&'static str, FactBody)> {
                 attempt: 2,
                 until: at(95),
                 worker: "w-1".to_owned(),
+                rendering: None,
             }),
         ),
         (

@@ -101,6 +101,7 @@ fn granted() -> MessageGranted {
         vars: BTreeMap::new(),
         requested_at: None,
         envelope: None,
+        pinned: BTreeMap::new(),
     });
     let item = BatchedMessage {
         instance: instance(),
@@ -243,6 +244,7 @@ pub(super) fn facts() -> Vec<FactBody> {
             effect,
             recipient,
             has_changed: true,
+            clears_text: false,
         }
         .into(),
         ContactFact::ItemsWithdrawn {

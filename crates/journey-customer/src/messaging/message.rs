@@ -65,6 +65,7 @@ pub(crate) fn request_message<'a>(
             vars,
             requested_at,
             envelope: None,
+            pinned: [].into(),
         }),
         failed_channels: Vec::new(),
         origin: IntentOrigin::Step {

@@ -429,6 +429,7 @@ fn panic_in_apply_stops_the_partition_with_its_reason() {
             attempt: 1,
             until: event.stamp,
             worker: String::new(),
+            rendering: None,
         });
     });
     let error = refused(&world, vec![record]);

@@ -87,6 +87,7 @@ fn ruling(
         device: None,
         properties: BTreeMap::new(),
     };
+    let since = Timestamp::EPOCH;
     let intent = Intent {
         instance: InstanceRef {
             number: InstanceNumber::new(1),
@@ -104,11 +105,10 @@ fn ruling(
             vars: BTreeMap::new(),
             requested_at: None,
             envelope: None,
+            pinned: BTreeMap::new(),
         }),
         failed_channels: failed_channels.iter().map(|name| channel(name)).collect(),
-        origin: IntentOrigin::Step {
-            since: Timestamp::EPOCH,
-        },
+        origin: IntentOrigin::Step { since },
         gathered: None,
         depth: 0,
     };

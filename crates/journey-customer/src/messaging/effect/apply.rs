@@ -41,7 +41,13 @@ impl EffectFact {
                 attempt,
                 until,
                 worker,
-            } => claim(state, *effect, *attempt, *until, worker),
+                rendering,
+            } => {
+                claim(state, *effect, *attempt, *until, worker);
+                if let Some(rendering) = rendering {
+                    of(state, *effect).set_rendering(rendering);
+                }
+            }
             Self::Withdrawn {
                 effect,
                 reason,
@@ -56,8 +62,11 @@ impl EffectFact {
                 effect, outcome, ..
             } => settle(state, *effect, outcome),
             Self::Readdressed {
-                effect, recipient, ..
-            } => of(state, *effect).readdress(recipient),
+                effect,
+                recipient,
+                clears_text,
+                ..
+            } => of(state, *effect).readdress(recipient, *clears_text),
         }
     }
 }

@@ -110,6 +110,7 @@ fn grant(turn: &mut Turn<'_>, effect: EffectKey, until: Timestamp, worker: &str)
         attempt,
         until,
         worker: worker[..end].to_owned(),
+        rendering: None,
     });
     turn.count_for_caps(&row);
     turn.track(&row, MessageStatus::Dispatched, "");

@@ -77,6 +77,8 @@ pub enum EffectFact {
         until: Timestamp,
         /// The worker's display name.
         worker: String,
+        /// The text of a message, unless the row has that text already. Since stored format 6.
+        rendering: Option<Box<Rendering>>,
     },
     /// An effect was withdrawn from further dispatch.
     Withdrawn {
@@ -107,7 +109,29 @@ pub enum EffectFact {
         recipient: Recipient,
         /// False if the address is the same, and only its id was missing.
         has_changed: bool,
+        /// Whether the text of an earlier attempt is deleted, because it was written for the former
+        /// address. Since stored format 6.
+        clears_text: bool,
     },
+}
+
+/// The text of a message as its claim has rendered it.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Rendering {
+    /// The content version.
+    pub content_version: ContentVersion,
+    /// The locale of the variant; `None` for the default variant.
+    pub locale: Option<String>,
+    /// A draft, or else the rendered text of each field.
+    pub rendered: BTreeMap<String, String>,
+    /// The traits that the content lists, without the addresses.
+    pub traits: BTreeMap<String, Value>,
+}
+
+impl Measure for Rendering {
+    fn size_bytes(&self) -> usize {
+        RECORD_SIZE_BYTES + self.rendered.size_bytes() + self.traits.size_bytes()
+    }
 }
 
 /// The body of [`EffectFact::MessageGranted`]. The fact's own sequence names the effect.
@@ -129,7 +153,8 @@ pub struct MessageGranted {
     pub content_version: ContentVersion,
     /// The locale of the variant; `None` for the default variant.
     pub locale: Option<String>,
-    /// The rendered text of each field.
+    /// The rendered text of each field. Since stored format 6, only a dry run and a transactional
+    /// message have it.
     pub rendered: BTreeMap<String, String>,
     /// The customer's address and the traits that the content lists, by name.
     pub traits: BTreeMap<String, Value>,
@@ -151,7 +176,7 @@ pub struct MessageGranted {
     pub launch: Option<u32>,
     /// The id of the customer's address on the channel, if the customer has one.
     pub address_id: Option<AddressId>,
-    /// The instance's scope, for exits and goals, if `fallback` does not hold it.
+    /// The data of the step, for rendering, exits and goals, if `fallback` does not hold it.
     pub scope: Option<Arc<FallbackScope>>,
     /// The items, if the message is a digest.
     pub digest: Option<DigestItems>,
@@ -228,7 +253,9 @@ impl EffectFact {
             Self::TaskOverdue { instance, .. } => FactMeta::of(instance, Count::TaskOverdue),
             // The timeline leaves it out, because customers can export their timelines.
             Self::TaskAssigned { assignee, .. } => FactMeta::new().payload(assignee),
-            Self::Claimed { worker, .. } => FactMeta::new().payload(worker),
+            Self::Claimed {
+                worker, rendering, ..
+            } => FactMeta::new().payload(worker).and_payload(rendering),
             Self::Withdrawn {
                 reason,
                 stays,

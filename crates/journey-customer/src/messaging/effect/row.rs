@@ -9,6 +9,7 @@ use journey_types::{
     MessageToken, StepId, TimeSpan, Timestamp, TokenLookup, Value,
 };
 
+use super::fact::Rendering;
 use super::{Attempt, MessageRef};
 use crate::journeys::EntrySource;
 use crate::kernel::{InstanceRef, Measure, MeasureInMemory, PositionRef, RECORD_SIZE_BYTES};
@@ -118,13 +119,28 @@ impl OutboxRow {
     }
 
     /// Replaces the address of a message.
-    pub(super) fn readdress(&mut self, recipient: &Recipient) {
+    pub(super) fn readdress(&mut self, recipient: &Recipient, clears_text: bool) {
         if let EffectBody::Message(body) = &mut self.body {
+            if clears_text {
+                body.rendered.clear();
+            }
             body.address.clone_from(&recipient.address);
             body.address_id = recipient.address_id;
             body.traits
                 .retain(|name, _| !ADDRESS_TRAITS.contains(&name.as_str()));
             body.traits.extend(recipient.traits.clone());
+        }
+    }
+
+    /// Replaces the text of a message.
+    pub(super) fn set_rendering(&mut self, rendering: &Rendering) {
+        if let EffectBody::Message(body) = &mut self.body {
+            body.content_version = rendering.content_version;
+            body.locale.clone_from(&rendering.locale);
+            body.rendered.clone_from(&rendering.rendered);
+            body.traits
+                .retain(|name, _| ADDRESS_TRAITS.contains(&name.as_str()));
+            body.traits.extend(rendering.traits.clone());
         }
     }
 
@@ -210,11 +226,12 @@ pub enum EffectBody {
 pub struct MessageBody {
     /// The content.
     pub content: ContentId,
-    /// The content version.
+    /// The content version of the grant, or of the last claim.
     pub content_version: ContentVersion,
     /// The locale of the variant; `None` for the default variant.
     pub locale: Option<String>,
-    /// The rendered text of each field.
+    /// The text of the last claim, which may be a draft. Before the first claim, it is that of
+    /// the grant. The row of a dispatch always has the rendered text of each field.
     pub rendered: BTreeMap<String, String>,
     /// The customer's address and the traits that the content lists, by name.
     pub traits: BTreeMap<String, Value>,
@@ -230,7 +247,8 @@ pub struct MessageBody {
     pub depth: u8,
     /// The id of the customer's address on the channel, if the customer has one.
     pub address_id: Option<AddressId>,
-    /// The instance's scope, for exits, goals and the restore hold, if `fallback` does not hold it.
+    /// The data of the step, if `fallback` does not hold it. Stored format 5 has it only for exits,
+    /// goals and the restore hold.
     pub scope: Option<Arc<FallbackScope>>,
     /// The items, if the message is a digest.
     pub digest: Option<DigestItems>,
@@ -299,7 +317,7 @@ impl WorkKind {
 }
 
 /// The instance data needed to render a message. It is stored with the effect, because the instance
-/// may have ended before a fallback to the next channel.
+/// may have ended before the claim, or before a fallback to the next channel.
 #[derive(Debug, Clone, PartialEq)]
 pub struct FallbackScope {
     /// The key of the instance.
@@ -318,6 +336,9 @@ pub struct FallbackScope {
     pub requested_at: Option<Timestamp>,
     /// The recipients, headers and attachments that a transactional call has named.
     pub envelope: Option<Arc<Envelope>>,
+    /// The values at the grant of everything in the profile that the journey's `update` steps or the
+    /// transactional call write: `traits.NAME` and `lifecycle`, null if unset. Since stored format 6.
+    pub pinned: BTreeMap<String, Value>,
 }
 
 /// The dispatch status of an effect.
@@ -383,6 +404,7 @@ impl Measure for FallbackScope {
             + self.entry.size_bytes()
             + self.vars.size_bytes()
             + self.envelope.size_bytes()
+            + self.pinned.size_bytes()
     }
 }
 

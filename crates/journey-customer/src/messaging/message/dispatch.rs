@@ -190,6 +190,7 @@ fn readdress(turn: &mut Turn<'_>, row: &OutboxRow, body: &MessageBody, recipient
             effect: row.effect,
             recipient,
             has_changed,
+            clears_text: false,
         });
     }
 }

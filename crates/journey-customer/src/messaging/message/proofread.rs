@@ -87,6 +87,7 @@ fn first_intent<'a>(turn: &Turn<'a>, plan: &'a Plan) -> Option<Intent<'a>> {
             vars: BTreeMap::new(),
             requested_at: None,
             envelope: None,
+            pinned: BTreeMap::new(),
         }),
         failed_channels: Vec::new(),
         origin: IntentOrigin::Step { since: turn.stamp },

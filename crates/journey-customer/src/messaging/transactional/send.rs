@@ -170,6 +170,7 @@ fn intent_of<'a>(
             shift: TimeSpan::ZERO,
             requested_at: None,
             envelope: (envelope != Envelope::default()).then(|| Arc::new(envelope)),
+            pinned: BTreeMap::new(),
         }),
         failed_channels: Vec::new(),
         origin: IntentOrigin::Send,

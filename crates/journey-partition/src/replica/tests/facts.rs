@@ -317,6 +317,7 @@ fn about_effect(state: &CustomerState, stamp: Timestamp, draw: &mut Draw) -> Opt
             attempt: row.attempt + 1,
             until,
             worker: "w1".to_owned(),
+            rendering: None,
         }),
     })
 }
