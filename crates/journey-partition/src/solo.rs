@@ -145,7 +145,10 @@ impl SoloPartition {
             memory: MemoryBounds::default(),
             opener_seed: 0,
             clock_step_max: None,
-            delivery: DeliverySettings::default(),
+            delivery: DeliverySettings {
+                grants_have_text: true,
+                ..DeliverySettings::default()
+            },
             n_partitions: 1,
         };
         let core = PartitionCore::new(core_options, Box::new(Arc::clone(&replica)));

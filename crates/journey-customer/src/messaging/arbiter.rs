@@ -379,7 +379,8 @@ fn defer_or_skip(turn: &Turn<'_>, intent: &Intent<'_>, hold: Hold) -> Ruling {
                 None => Ruling::Refuse(reason),
             }
         }
-        (HoldAction::Skip, _) | (_, IntentOrigin::Fallback { .. } | IntentOrigin::Send) => {
+        (HoldAction::Skip, _)
+        | (_, IntentOrigin::Fallback { .. } | IntentOrigin::Send | IntentOrigin::Claim(_)) => {
             Ruling::Refuse(reason)
         }
     }

@@ -1,11 +1,9 @@
 //! A step's request to send a message, before the arbiter has ruled on it.
 
-use std::borrow::Cow;
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use journey_model::{MessageStep, Plan, Step};
-use journey_types::{CapId, Channel, DEFAULT_TRAITS, EffectKey, Timestamp, Value};
+use journey_types::{CapId, Channel, EffectKey, Timestamp, Value};
 
 use super::effect::request::Request;
 use super::effect::{BatchedMessage, FallbackScope};
@@ -67,25 +65,11 @@ pub(crate) enum IntentOrigin {
     Send,
     /// A cap's digest is due.
     Digest,
+    /// This queued message is claimed. The intent is only rendered, and the arbiter never sees it.
+    Claim(EffectKey),
 }
 
 impl Intent<'_> {
-    /// The traits that a transactional message is rendered with: the customer's own, and the
-    /// request's defaults for the others. A sign-up uses this, because it must not change a profile.
-    pub(in crate::messaging) fn with_default_traits<'t>(
-        &self,
-        own: &'t BTreeMap<String, Value>,
-    ) -> Cow<'t, BTreeMap<String, Value>> {
-        let input = self.scope.entry.input();
-        let input = input.filter(|_| self.plan.journey.is_transactional());
-        let Some(Value::Map(defaults)) = input.and_then(|input| input.get(DEFAULT_TRAITS)) else {
-            return Cow::Borrowed(own);
-        };
-        let mut traits = defaults.clone();
-        traits.extend(own.clone());
-        Cow::Owned(traits)
-    }
-
     /// The step's request behind the intent.
     pub(super) fn request(&self) -> Request<'_> {
         Request {

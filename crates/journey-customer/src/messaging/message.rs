@@ -10,9 +10,12 @@ mod dispatch;
 mod fallback;
 mod operations;
 pub(crate) mod proofread;
+mod rendering;
 pub(crate) mod rulings;
+pub(super) mod step_data;
+mod text;
 mod tones;
-pub(crate) mod visibility;
+mod visibility;
 mod withdrawal;
 
 use std::sync::Arc;
@@ -23,8 +26,10 @@ use journey_types::{CustomerEvent, EffectId, EffectKey, InstanceNumber, MessageS
 pub(crate) use self::dispatch::GateResult;
 pub(super) use self::dispatch::{pass_gate, recipient, withdraw_ineligible};
 pub(super) use self::fallback::{bounce, fail_message, fall_back, has_fallback};
+pub(super) use self::text::Text;
 pub(super) use self::withdrawal::{
-    complete_withdrawal, expire, redirect, skip_granted, withdraw_items, withdraw_selected,
+    complete_withdrawal, expire, redirect, skip_granted, skip_with, withdraw_items,
+    withdraw_selected,
 };
 pub(crate) use self::withdrawal::{withdraw, withdraw_all};
 use super::effect::FallbackScope;

@@ -41,12 +41,12 @@ fn after(script: &str) -> World {
 }
 
 /// The channel and the body of the only queued message.
-fn queued(world: &World) -> (String, &str) {
+fn queued(world: &World) -> (String, String) {
     assert_eq!(world.state.outbox.len(), 1, "{}", world.journal());
     let row = world.state.outbox.values().next().unwrap();
     (
         row.destination.to_string(),
-        &row.message().unwrap().rendered["body"],
+        world.texts()[0]["body"].clone(),
     )
 }
 

@@ -70,14 +70,9 @@ impl Edited {
     }
 
     /// The bodies of the queued messages.
-    fn bodies(&self) -> Vec<&str> {
-        let messages = self
-            .world
-            .state
-            .outbox
-            .values()
-            .filter_map(|it| it.message());
-        messages.map(|it| it.rendered["body"].as_str()).collect()
+    fn bodies(&self) -> Vec<String> {
+        let texts = self.world.texts();
+        texts.iter().map(|text| text["body"].clone()).collect()
     }
 
     fn assert_keeps(&self, version: u32) {
@@ -139,4 +134,12 @@ fn a_digest_item_keeps_the_old_content() {
     edited.world.script("advance 1d");
     assert_eq!(edited.bodies(), ["Tips|Tips for pro|"]);
     edited.assert_keeps(1);
+}
+
+#[test]
+fn a_queued_message_keeps_its_version_if_the_new_one_does_not_render() {
+    let mut edited = Edited::new(false);
+    edited.world.script("event signed_up\n advance 2h");
+    edited.publish(&tips(NEEDS_PLAN));
+    assert_eq!(edited.world.claim_text().unwrap()["body"], "Tips");
 }

@@ -57,9 +57,8 @@ fn progress(world: &World) -> Vec<String> {
     lines.collect()
 }
 
-fn rendered(world: &World) -> &BTreeMap<String, String> {
-    let newest = world.state.outbox.values().last().unwrap();
-    &newest.message().unwrap().rendered
+fn rendered(world: &World) -> BTreeMap<String, String> {
+    world.texts().pop().unwrap()
 }
 
 fn recorded_reasons(world: &World) -> Vec<String> {

@@ -312,12 +312,16 @@ variants:
     let yaml = yaml.replace("[email, push]", "[email]");
     let mut world = super::script::World::new(&yaml);
     world.script("event start");
+    let mut texts = world.texts();
     for locale in ["en-GB", "en_us", "fr"] {
         world.script(&format!("event identify locale={locale} \n event start"));
+        texts.extend(world.texts().pop());
     }
-    let rendered = world.state.outbox.values().map(|row| {
-        let message = row.message().unwrap();
-        (message.locale.as_deref(), message.rendered["body"].as_str())
+    let rendered = world.state.outbox.values().zip(&texts).map(|(row, text)| {
+        (
+            row.message().unwrap().locale.as_deref(),
+            text["body"].as_str(),
+        )
     });
     let rendered: Vec<(Option<&str>, &str)> = rendered.collect();
     let expected = [

@@ -65,8 +65,9 @@ fn a_digest_omits_the_items_that_their_template_skips() {
         let mut world = World::new(&documents);
         world.script("event offered what=shoes \n claim email \n ack \n event offered what=none");
         world.script(&format!("event offered what={last} \n advance 25h"));
-        let message = world.state.outbox.values().find_map(|it| it.message());
-        assert_eq!(message.map(|it| it.rendered["body"].as_str()), expected);
+        let texts = world.texts();
+        assert_eq!(world.state.outbox.len(), texts.len());
+        assert_eq!(texts.first().map(|text| text["body"].as_str()), expected);
     }
 }
 
@@ -74,8 +75,7 @@ fn a_digest_omits_the_items_that_their_template_skips() {
 fn a_digest_contains_the_text_of_each_item() {
     let mut world = World::new(NEWS);
     world.script("event offered what=shoes \n claim email \n ack \n event offered what=socks \n event offered what=hats \n advance 25h");
-    let row = world.state.outbox.values().next().unwrap();
-    let rendered = &row.message().unwrap().rendered;
+    let rendered = &world.texts()[0];
     assert_eq!(rendered["subject"], "2 news");
     assert_eq!(rendered["body"], "promo: socks |promo: hats |");
 }
@@ -92,8 +92,7 @@ fn a_markdown_digest_lists_markdown_items() {
     );
     let mut world = World::new(&documents);
     world.script("event offered what=shoes \n claim email \n ack \n event offered what=<i> \n event offered what=_hats_ \n advance 25h");
-    let row = world.state.outbox.values().next().unwrap();
-    let rendered = &row.message().unwrap().rendered;
+    let rendered = &world.texts()[0];
     assert_eq!(rendered["body"], "<i> & more;_hats_ & more;");
     assert_eq!(
         rendered["html"],

@@ -103,6 +103,5 @@ variants: [{ channel: sms, body: "{{ vars.wait.properties.total | number(2) }} b
 "#;
     let mut world = World::new(yaml);
     world.script("event start \n event paid total=12");
-    let row = world.state.outbox.values().next().unwrap();
-    assert_eq!(row.message().unwrap().rendered["body"], "12.00 by paid");
+    assert_eq!(world.texts()[0]["body"], "12.00 by paid");
 }

@@ -89,7 +89,14 @@ fn next(world: &mut World) -> Option<String> {
 fn dispatched(world: &World) -> Option<(String, MessageBody)> {
     let mut rows = world.state.outbox.values();
     let row = rows.find(|it| matches!(it.status, EffectStatus::Claimed { .. }))?;
-    Some((row.destination.to_string(), row.message()?.clone()))
+    let (mut message, channel) = (row.message()?.clone(), row.destination.channel()?);
+    message.rendered = (world.catalog).expand(
+        &message.content,
+        message.content_version,
+        channel,
+        &message.rendered,
+    )?;
+    Some((row.destination.to_string(), message))
 }
 
 fn statuses(world: &World) -> Vec<MessageStatus> {

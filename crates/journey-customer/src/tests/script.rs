@@ -14,6 +14,7 @@
 
 mod catalog;
 mod operations;
+pub(super) mod texts;
 
 use std::fmt::Write as _;
 use std::sync::Arc;

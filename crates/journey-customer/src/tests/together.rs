@@ -243,17 +243,6 @@ variants:
     ] {
         let mut world = World::new(yaml);
         world.script(&format!("event {before}\nevent go stage={stage}"));
-        assert_eq!(
-            world
-                .state
-                .outbox
-                .values()
-                .next()
-                .unwrap()
-                .message()
-                .unwrap()
-                .rendered["body"],
-            body
-        );
+        assert_eq!(world.texts()[0]["body"], body);
     }
 }

@@ -36,7 +36,7 @@ fn send(world: &mut World) -> Sent {
     let (effect, row) = world.state.outbox.iter().next().unwrap();
     let (message, customer) = (row.message().unwrap(), &world.state.key.customer);
     let sent = Sent {
-        body: message.rendered["body"].clone(),
+        body: world.texts()[0]["body"].clone(),
         why: message.why.clone(),
         effect_id: format!("e1~0000000000000001~1~default~{customer}~7~{effect}~0"),
     };

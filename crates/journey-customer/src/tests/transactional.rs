@@ -273,17 +273,13 @@ fn the_message_log_stores_the_text_only_on_request() {
 }
 
 #[test]
-fn an_edit_changes_only_fallbacks_and_a_deletion_stops_only_new_messages() {
+fn an_edit_reaches_queued_messages_and_a_deletion_stops_only_new_messages() {
     let mut world = World::reachable(LOG_ALL);
-    let body = |world: &World| {
-        let row = world.state.outbox.values().next().unwrap();
-        row.message().unwrap().rendered["body"].clone()
-    };
     world.send(reset("anna", 1)).unwrap();
     world.publish(&DOCUMENTS.replace("Open", "Visit").replace("Code", "PIN"));
-    assert_eq!(body(&world), "Open s3cr3t");
-    world.script("claim\nfail");
-    assert_eq!(body(&world), "PIN s3cr3t");
+    assert_eq!(world.claim_text().unwrap()["body"], "Visit s3cr3t");
+    world.script("fail");
+    assert_eq!(world.texts()[0]["body"], "PIN s3cr3t");
 
     let order = SendRequest {
         purpose: "orders".to_owned(),
@@ -311,4 +307,25 @@ fn documents_cannot_use_the_built_in_ids() {
         let report = check(&[Source::new("test.yaml", yaml)], &world.catalog);
         assert!(!report.is_publishable(), "{yaml}");
     }
+}
+
+#[test]
+fn a_queued_message_keeps_the_traits_of_its_own_call() {
+    let mut world = World::reachable(LOG_ALL);
+    world.publish(&DOCUMENTS.replace("input.link", "customer.traits.code"));
+    for (n, code) in [(1, "first"), (2, "second")] {
+        let mut identify = world.new_event("identify");
+        identify
+            .properties
+            .insert("code".to_owned(), Value::text(code));
+        let request = SendRequest {
+            identify: Some(Arc::new(identify)),
+            channels: vec!["email".parse().unwrap()],
+            ..reset("anna", n)
+        };
+        world.send(request).unwrap();
+    }
+    assert_eq!(world.claim_text().unwrap()["body"], "Open first");
+    world.script("ack");
+    assert_eq!(world.claim_text().unwrap()["body"], "Open second");
 }

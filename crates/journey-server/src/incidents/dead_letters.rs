@@ -107,15 +107,18 @@ impl DeadLetterApi {
         let state = handle.customer(&id.customer).map_err(ServerError::from)?;
         let letter = state.as_ref().and_then(|state| {
             let letter = state.incidents.dead_letters.get(&id.key());
-            letter.filter(|letter| letter.row.generation == id.generation)
+            Some((
+                state,
+                letter.filter(|letter| letter.row.generation == id.generation)?,
+            ))
         });
-        let letter = letter.ok_or(ServerError::NotFound {
+        let (state, letter) = letter.ok_or(ServerError::NotFound {
             kind: "dead letter",
             name: request.effect_id.clone(),
             hint: "it was replayed, discarded or expired, or never existed",
         })?;
         Ok(wire::GetDeadLetterResponse {
-            dead_letter: Some(whole(&self.node, &id.customer, letter)),
+            dead_letter: Some(whole(&self.node, state, letter)),
         })
     }
 }
@@ -275,25 +278,21 @@ fn summary(node: &Node, customer: &CustomerKey, letter: &DeadLetter) -> wire::De
 
 /// The message as a replay would send it, with sample links: signed ones would let the reader change
 /// the customer's consent.
-fn shown_message(
-    node: &Node,
-    customer: &CustomerKey,
-    row: &OutboxRow,
-    rendered: &Rendered,
-) -> Rendered {
-    let Some(channel) = row.destination.channel() else {
+fn shown_message(node: &Node, state: &CustomerState, row: &OutboxRow) -> Rendered {
+    let catalog = node.catalog();
+    let rendered = state.text_of(row, &catalog, node.cluster_key(), node.now());
+    let Some((channel, rendered)) = row.destination.channel().zip(rendered) else {
         return Rendered::new();
     };
-    let catalog = node.catalog();
-    catalog.within(&customer.workspace).compose(Composition {
+    catalog.within(&state.key.workspace).compose(Composition {
         channel,
-        rendered,
+        rendered: &rendered,
         links: Some(&MessageLinks::sample()),
         needs_unsubscribe: node.public_url().is_some() && row.purpose != SERVICE_PURPOSE,
     })
 }
 
-fn whole(node: &Node, customer: &CustomerKey, letter: &DeadLetter) -> wire::DeadLetter {
+fn whole(node: &Node, state: &CustomerState, letter: &DeadLetter) -> wire::DeadLetter {
     let attempts = letter.row.attempts.iter();
     let attempts = attempts.map(|attempt| wire::DeliveryAttempt {
         number: attempt.number,
@@ -303,13 +302,13 @@ fn whole(node: &Node, customer: &CustomerKey, letter: &DeadLetter) -> wire::Dead
     });
     let letter_to_wire = wire::DeadLetter {
         attempts: attempts.collect(),
-        ..summary(node, customer, letter)
+        ..summary(node, &state.key, letter)
     };
     match &letter.row.body {
         EffectBody::Message(message) => wire::DeadLetter {
             why: message.why.clone(),
             content: message.content.to_string(),
-            rendered: shown_message(node, customer, &letter.row, &message.rendered),
+            rendered: shown_message(node, state, &letter.row),
             ..letter_to_wire
         },
         EffectBody::Work(work) => wire::DeadLetter {

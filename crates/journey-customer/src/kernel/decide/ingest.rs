@@ -12,7 +12,6 @@ use crate::kernel::limits::IDENTIFIERS_MAX;
 use crate::kernel::rejection::Rejection;
 use crate::kernel::relay::message::RelayBody;
 use crate::kernel::turn::{Incoming, Turn};
-use crate::messaging::message::visibility;
 use crate::messaging::{outbox, proof, recall};
 use crate::profile::{IngestMode, read_summaries};
 
@@ -137,7 +136,6 @@ fn apply(
     by_address::register_new_profile(turn);
     if incoming.event.name.as_str() == IDENTIFY {
         unproved::keep_opt_outs(turn);
-        visibility::skip_after_address_change(turn);
     }
     if incoming.mode == IngestMode::Live {
         outbox::settle_message(turn, &incoming.event);

@@ -11,7 +11,8 @@ use crate::kernel::limits::WORKER_NAME_SIZE_BYTES_MAX;
 use crate::kernel::{Rejection, Reply, Turn};
 use crate::messaging::arbiter;
 use crate::messaging::incident::dead_letters;
-use crate::messaging::message::{self, GateResult};
+use crate::messaging::message::rulings::SkipCause;
+use crate::messaging::message::{self, GateResult, Text};
 
 /// Grants the claim if the effect is claimable and, on a channel, the oldest. An obsolete effect is
 /// withdrawn; if it expired, a step that awaits it fails.
@@ -65,11 +66,7 @@ pub(crate) fn decide(
         None => GateResult::Cleared,
     };
     match passage {
-        GateResult::Cleared if unsubscribe::has_wait_ended(turn, &row) => Ok(expire(turn, &row)),
-        GateResult::Cleared => Ok(match unsubscribe::defer_without_link(turn, &row) {
-            Some(until) => Reply::Held { until },
-            None => grant(turn, effect, until, worker),
-        }),
+        GateResult::Cleared => Ok(render_and_grant(turn, effect, until, worker)),
         GateResult::Waiting(until) => Ok(Reply::Held { until }),
         GateResult::Stopped(reason) => {
             turn.advance();
@@ -94,27 +91,74 @@ fn has_earlier_effect(turn: &Turn<'_>, row: &OutboxRow) -> bool {
     oldest.is_some_and(|oldest| oldest.effect != row.effect)
 }
 
-/// Records the claim of an effect that has passed the gate.
-fn grant(turn: &mut Turn<'_>, effect: EffectKey, until: Timestamp, worker: &str) -> Reply {
+/// Renders a message that has passed the gate, and grants the claim unless its text stops it.
+fn render_and_grant(
+    turn: &mut Turn<'_>,
+    effect: EffectKey,
+    until: Timestamp,
+    worker: &str,
+) -> Reply {
     let row = Arc::clone(&turn.state().outbox[&effect]);
+    let Some((body, channel)) = row.message().zip(row.destination.channel()) else {
+        return grant(turn, &row, None, until, worker);
+    };
+    let text = match Text::of(turn, &row, body, channel) {
+        Ok(text) => text,
+        Err(cause) => return stop(turn, &row, &cause),
+    };
+    let rendered = &text.rendering.rendered;
+    if unsubscribe::has_wait_ended(turn, &row, rendered) {
+        return expire(turn, &row);
+    }
+    match unsubscribe::defer_without_link(turn, &row, rendered) {
+        Some(until) => Reply::Held { until },
+        None => grant(turn, &row, Some(text), until, worker),
+    }
+}
+
+/// Ends a message that its content skips or cannot render.
+fn stop(turn: &mut Turn<'_>, row: &OutboxRow, cause: &SkipCause) -> Reply {
+    let reason = cause.code();
+    if matches!(cause, SkipCause::RenderFailed(_)) {
+        fail(turn, row, &reason);
+    } else {
+        message::skip_with(turn, row, reason.clone());
+    }
+    turn.advance();
+    Reply::Withdrawn { reason }
+}
+
+/// Records the claim of an effect.
+fn grant(
+    turn: &mut Turn<'_>,
+    row: &OutboxRow,
+    text: Option<Text>,
+    until: Timestamp,
+    worker: &str,
+) -> Reply {
+    let effect = row.effect;
     let is_unanswered = matches!(row.status, EffectStatus::Claimed { .. });
-    if is_unanswered && dead_letters::dead_letter_if_exhausted(turn, &row, NO_ANSWER) {
+    if is_unanswered && dead_letters::dead_letter_if_exhausted(turn, row, NO_ANSWER) {
         turn.advance();
         let reason = format!("its retry budget is used up: {NO_ANSWER}");
         return Reply::Withdrawn { reason };
     }
     let attempt = row.attempt + 1;
     let end = worker.floor_char_boundary(WORKER_NAME_SIZE_BYTES_MAX);
+    let rendering = text.as_ref().and_then(|text| text.to_record(turn, row));
     turn.record(EffectFact::Claimed {
         effect,
         attempt,
         until,
         worker: worker[..end].to_owned(),
-        rendering: None,
+        rendering,
     });
+    let mut row = Box::new(OutboxRow::clone(&turn.state().outbox[&effect]));
+    if let (Some(text), EffectBody::Message(body)) = (text, &mut row.body) {
+        body.rendered = text.rendering.rendered;
+    }
     turn.count_for_caps(&row);
     turn.track(&row, MessageStatus::Dispatched, "");
-    let mut row = Box::new(OutboxRow::clone(&turn.state().outbox[&effect]));
     arbiter::screen_copies(turn, &mut row);
     row.send_by = turn.state().send_deadline(&row);
     let may_track = turn.may_track(&row);
@@ -131,6 +175,14 @@ fn grant(turn: &mut Turn<'_>, effect: EffectKey, until: Timestamp, worker: &str)
 
 pub(in crate::messaging) fn expire(turn: &mut Turn<'_>, row: &OutboxRow) -> Reply {
     let reason = "expired";
+    fail(turn, row, reason);
+    Reply::Withdrawn {
+        reason: reason.to_owned(),
+    }
+}
+
+/// Removes an effect that cannot be dispatched, and fails its step.
+fn fail(turn: &mut Turn<'_>, row: &OutboxRow, reason: &str) {
     message::expire(turn, row, reason);
     match &row.body {
         _ if row.is_replay() => {}
@@ -139,9 +191,6 @@ pub(in crate::messaging) fn expire(turn: &mut Turn<'_>, row: &OutboxRow) -> Repl
             turn.record_unscored(&Origin::of(row), UnscoredReason::Expired, "");
         }
         EffectBody::Work(_) => work::fail(turn, row.effect, reason),
-    }
-    Reply::Withdrawn {
-        reason: reason.to_owned(),
     }
 }
 

@@ -20,6 +20,8 @@ pub struct DeliverySettings {
     pub connectors_idle_before: journey_types::Timestamp,
     /// Whether the node's configuration has a public URL. The brand can have one too.
     pub has_public_url: bool,
+    /// Whether a grant records the text of its message, which a dry run reports.
+    pub grants_have_text: bool,
 }
 
 impl DeliverySettings {

@@ -2,7 +2,9 @@
 //!
 //! The email is not claimed, so it uses no attempt, rate or cap, and other messages overtake it.
 
-use journey_content::{Composition, has_link_placeholders, has_own_unsubscribe_link, has_request};
+use journey_content::{
+    Composition, Rendered, has_link_placeholders, has_own_unsubscribe_link, has_request,
+};
 use journey_model::{Catalog, Plan, SERVICE_PURPOSE};
 use journey_types::{MessageStatus, StoredFormat, TimeSpan, Timestamp};
 
@@ -15,8 +17,8 @@ use crate::kernel::Turn;
 /// fix then takes effect within seconds, and a large backlog causes few writes.
 const RECHECK_MIN: TimeSpan = TimeSpan::from_secs(5);
 const RECHECK_MAX: TimeSpan = TimeSpan::from_secs(5 * 60);
-/// The longest wait of an HTTP request that was rendered without a link. No setting can add the link,
-/// so the wait only lets an operator notice the health finding, or start a worker.
+/// The longest wait of an HTTP request without a link. No setting can add the link, so the wait only
+/// lets an operator notice the health finding, and edit the content or start a worker.
 const REQUEST_WAIT_MAX: TimeSpan = TimeSpan::from_days(1);
 
 impl OutboxRow {
@@ -28,17 +30,26 @@ impl OutboxRow {
 }
 
 /// Whether the effect is a deferred HTTP request that can never get a link, and must expire.
-pub(super) fn has_wait_ended(turn: &Turn<'_>, row: &OutboxRow) -> bool {
+pub(super) fn has_wait_ended(turn: &Turn<'_>, row: &OutboxRow, rendered: &Rendered) -> bool {
     row.awaits_unsubscribe_link()
         && turn.stamp.since(row.created_at) > REQUEST_WAIT_MAX
         && turn.context.unsubscribe_source != UnsubscribeSource::Worker
         // An email that only lacks the public URL keeps waiting.
-        && lacks_link(turn.context.catalog, row, UnsubscribeSource::Hosted)
+        && lacks_link(turn.context.catalog, row, rendered, UnsubscribeSource::Hosted)
 }
 
 /// Defers the effect if it is such an email. Returns the time of the next check.
-pub(super) fn defer_without_link(turn: &mut Turn<'_>, row: &OutboxRow) -> Option<Timestamp> {
-    if !lacks_link(turn.context.catalog, row, turn.context.unsubscribe_source) {
+pub(super) fn defer_without_link(
+    turn: &mut Turn<'_>,
+    row: &OutboxRow,
+    rendered: &Rendered,
+) -> Option<Timestamp> {
+    if !lacks_link(
+        turn.context.catalog,
+        row,
+        rendered,
+        turn.context.unsubscribe_source,
+    ) {
         return None;
     }
     let waited = turn.stamp.since(row.created_at);
@@ -60,11 +71,15 @@ pub(super) fn defer_without_link(turn: &mut Turn<'_>, row: &OutboxRow) -> Option
     Some(until)
 }
 
-fn lacks_link(catalog: &Catalog, row: &OutboxRow, source: UnsubscribeSource) -> bool {
-    let (Some(message), Some(channel)) = (row.message(), row.destination.channel()) else {
+fn lacks_link(
+    catalog: &Catalog,
+    row: &OutboxRow,
+    rendered: &Rendered,
+    source: UnsubscribeSource,
+) -> bool {
+    let Some(channel) = row.destination.channel() else {
         return false;
     };
-    let rendered = &message.rendered;
     let gets_link = match source {
         UnsubscribeSource::Worker => true,
         UnsubscribeSource::Hosted => !has_request(rendered) || has_link_placeholders(rendered),

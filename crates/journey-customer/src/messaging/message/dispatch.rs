@@ -12,8 +12,11 @@ use std::sync::Arc;
 
 use journey_expression::{resolve_zone, zone_of_traits};
 use journey_model::SERVICE_PURPOSE;
-use journey_types::{Channel, Fingerprint, JourneyId, MessageStatus, Timestamp, draw};
+use journey_types::{
+    Channel, Fingerprint, JourneyId, MessageStatus, StoredFormat, Timestamp, draw,
+};
 
+use super::text::intent_of;
 use super::{redirect, skip_granted, withdraw};
 use crate::journeys::EntrySource;
 use crate::kernel::Turn;
@@ -69,7 +72,10 @@ pub(in crate::messaging) fn pass_gate(
             };
             gate(turn, &dispatch) == Clearance::Go
         };
-        if !digest.is_stale && digest.messages.iter().map(|it| it.request()).all(passes) {
+        // A policy can replace the content of a digest, or remove its cap.
+        let has_text = !body.rendered.is_empty() || intent_of(turn.context.catalog, row).is_some();
+        if has_text && !digest.is_stale && digest.messages.iter().map(|it| it.request()).all(passes)
+        {
             return GateResult::Cleared;
         }
         rebuild_digest(turn, row);
@@ -185,12 +191,16 @@ fn readdress(turn: &mut Turn<'_>, row: &OutboxRow, body: &MessageBody, recipient
             body.address != recipient.address || ADDRESS_TRAITS.iter().any(differs)
         }
     };
+    let clears_text = has_changed
+        && turn.context.stored_format >= StoredFormat::RENDERING_AT_CLAIM
+        && !body.rendered.is_empty()
+        && intent_of(turn.context.catalog, row).is_some();
     if has_changed || body.address_id != recipient.address_id {
         turn.record(EffectFact::Readdressed {
             effect: row.effect,
             recipient,
             has_changed,
-            clears_text: false,
+            clears_text,
         });
     }
 }

@@ -57,6 +57,8 @@ pub(in crate::messaging) fn fall_back(
             message,
             scope: Arc::new(FallbackScope {
                 requested_at: Some(row.requested_at()),
+                // A fallback is a new message, and reads the profile at its own grant.
+                pinned: BTreeMap::new(),
                 ..FallbackScope::clone(scope)
             }),
             failed_channels: failed_channels(row, body),

@@ -1,22 +1,22 @@
 //! Intents: submits the messages of steps to the arbiter and applies its rulings.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_content::{Content, CopyProblem, LocaleFit, PUBLIC_REASON, Rendered, SKIP_REASON};
+use journey_content::{PUBLIC_REASON, unmark_html};
 use journey_model::MessageAwait;
 use journey_types::limits::EMIT_DEPTH_MAX;
 use journey_types::{
-    Channel, ContentId, ContentVersion, InstanceNumber, MessageStatus, Timestamp, Value, find_trait,
+    Channel, ContentVersion, InstanceNumber, MessageStatus, StoredFormat, Timestamp,
 };
 
+use super::rendering::RenderedMessage;
+use super::step_data;
 use crate::insight::{Habit, LearningFact};
 use crate::journeys::{ArmedTimer, ArmedTimers, Departure, EntrySource, TimerKind};
-use crate::kernel::limits::{RENDERED_SIZE_BYTES_MAX, STATUS_REASON_SIZE_BYTES_MAX};
-use crate::kernel::{EvaluationSubject, Measure as _, Position, Turn};
-use crate::messaging::arbiter::{self, Reason, Ruling, address_traits};
+use crate::kernel::{Position, Turn};
+use crate::messaging::arbiter::{self, Reason, Ruling};
 use crate::messaging::effect::fact::{EffectFact, MessageGranted};
-use crate::messaging::effect::{DigestItems, FallbackScope, Recipient};
+use crate::messaging::effect::{DigestItems, Recipient};
 use crate::messaging::intent::{Intent, IntentOrigin};
 use crate::messaging::message;
 use crate::messaging::parallel_run::RunRecordKind;
@@ -37,7 +37,7 @@ pub(crate) enum SkipCause {
 
 impl SkipCause {
     /// The stored form: the code, then any detail after a colon.
-    fn code(&self) -> String {
+    pub(in crate::messaging) fn code(&self) -> String {
         match self {
             Self::Rule(reason) => reason.code(),
             Self::AddressSuppressed => ADDRESS_SUPPRESSED.to_owned(),
@@ -249,7 +249,7 @@ impl<'a> Turn<'a> {
         let position = match intent.origin {
             IntentOrigin::Step { .. } => self.position(intent.instance.number),
             IntentOrigin::Fallback { of, .. } => message::awaiting(self, of),
-            IntentOrigin::Digest | IntentOrigin::Send => None,
+            IntentOrigin::Digest | IntentOrigin::Send | IntentOrigin::Claim(_) => None,
         };
         let number = self.root_of(intent.instance.number);
         if let Some(position) = position.as_ref().filter(|_| intent.holds_its_instance())
@@ -314,12 +314,28 @@ impl<'a> Turn<'a> {
         let has_request_time = intent.scope.requested_at.is_some();
         // The copies of a scheduled message are recognized by the time of their run.
         let has_run = matches!(intent.scope.entry, EntrySource::Scheduled(_));
-        let reads_scope = may_exit
+        let renders_at_claim = self.context.stored_format >= StoredFormat::RENDERING_AT_CLAIM;
+        let reads_scope = renders_at_claim
+            || may_exit
             || has_request_time
             || has_run
             || intent.scope.envelope.is_some()
             || self.context.restore.is_held;
         let needs_scope = reads_scope && !has_fallback && !is_digest;
+        let scope = if renders_at_claim {
+            step_data::scope_at_grant(intent, &self.state.profile)
+        } else {
+            Arc::clone(&intent.scope)
+        };
+        let mut rendered = granted.message.rendered;
+        // A transactional message must also leave if its content is deleted in the meantime.
+        let has_text =
+            intent.instance.journey.is_transactional() || self.context.delivery.grants_have_text;
+        if !renders_at_claim {
+            unmark_html(&mut rendered);
+        } else if !has_text {
+            rendered.clear();
+        }
         MessageGranted {
             position: self.root_of(intent.instance.number).into(),
             journey: intent.instance.journey.clone(),
@@ -329,19 +345,19 @@ impl<'a> Turn<'a> {
             content: intent.message.content.clone(),
             content_version: granted.version,
             locale: granted.locale,
-            rendered: granted.message.rendered,
+            rendered,
             traits: granted.message.traits,
             address: recipient.address,
             why: granted.why,
             purpose: intent.plan.policy.purpose.clone(),
             send_by: None,
             failed_channels: intent.failed_channels.clone(),
-            fallback: has_fallback.then(|| Arc::clone(&intent.scope)),
+            fallback: has_fallback.then(|| Arc::clone(&scope)),
             depth: intent.depth,
             // A digest also contains messages of other instances.
             launch: intent.scope.entry.launch().filter(|_| !is_digest),
             address_id: recipient.address_id,
-            scope: needs_scope.then(|| Arc::clone(&intent.scope)),
+            scope: needs_scope.then_some(scope),
             digest: digest.map(|it| DigestItems {
                 cap: it.cap.clone(),
                 messages: it.messages.clone(),
@@ -364,175 +380,6 @@ impl<'a> Turn<'a> {
         self.budget.spend_message_of(number, &intent.step.id)
     }
 
-    /// Why the message cannot be rendered for a channel; `None` if it can.
-    pub(in crate::messaging) fn render_error(
-        &mut self,
-        intent: &Intent<'a>,
-        channel: &Channel,
-    ) -> Option<String> {
-        self.write(intent, channel).err()
-    }
-
-    /// Renders a message, unless its template or the step's `skip_if` skips it.
-    fn write_unless_skipped(
-        &mut self,
-        intent: &Intent<'a>,
-        channel: &Channel,
-    ) -> Result<(ChosenVariant, RenderedMessage), SkipCause> {
-        let skip_if = &intent.message.skip_if;
-        let excluded =
-            |it: CopyProblem| SkipCause::ContentSkipped(format!("skip_if {}", it.code()));
-        let (variant, message) = match self.write(intent, channel) {
-            Ok(written) => written,
-            Err(_) if skip_if.contains(&CopyProblem::RenderFailed) => {
-                return Err(excluded(CopyProblem::RenderFailed));
-            }
-            Err(reason) => return Err(SkipCause::RenderFailed(reason)),
-        };
-        if let Some(reason) = message.rendered.get(SKIP_REASON) {
-            let end = reason.floor_char_boundary(STATUS_REASON_SIZE_BYTES_MAX);
-            return Err(SkipCause::ContentSkipped(reason[..end].to_owned()));
-        }
-        let has = |problem: &&CopyProblem| {
-            self.find_problem(**problem, intent, channel, &variant, &message.rendered)
-                .is_some()
-        };
-        match skip_if.iter().find(has) {
-            Some(problem) => Err(excluded(*problem)),
-            None => Ok((variant, message)),
-        }
-    }
-
-    /// Describes a problem of a rendered copy, if the copy has it.
-    pub(super) fn find_problem(
-        &self,
-        problem: CopyProblem,
-        intent: &Intent<'a>,
-        channel: &Channel,
-        variant: &ChosenVariant,
-        rendered: &Rendered,
-    ) -> Option<String> {
-        let (catalog, scope) = (self.context.catalog, &*intent.scope);
-        if problem != CopyProblem::BlankValue {
-            return catalog.find_problem(problem, channel, rendered, intent.plan);
-        }
-        let mut versions = catalog.contents_for(&intent.message.content, scope.entered_at);
-        let content = versions.find(|it| it.version == variant.version)?;
-        let subject = EvaluationSubject::of_fallback(scope, &intent.step.id, intent.plan);
-        let tone = variant.tone.as_deref();
-        self.read(subject, |it| content.blank_value(channel, tone, it))
-            .0
-    }
-
-    /// Renders a message. The template of a digest can read its items.
-    pub(super) fn write(
-        &mut self,
-        intent: &Intent<'a>,
-        channel: &Channel,
-    ) -> Result<(ChosenVariant, RenderedMessage), String> {
-        if let Some((state, intent)) = super::visibility::restrict(self, intent, channel) {
-            let mut restricted = Turn::open(&state, self.context);
-            restricted.stamp = self.stamp;
-            return restricted.write(&intent, channel);
-        }
-        let (texts, item_notes, skip_reason) = self.digest_texts(intent, channel);
-        let skip_reason = skip_reason.filter(|_| texts.is_empty());
-        self.evaluation.gathered = texts;
-        let written =
-            self.render_newest_possible(&intent.message.content, &intent.scope, |content| {
-                self.render(content, intent, channel)
-            });
-        self.evaluation.gathered = Vec::new();
-        let ((mut variant, mut message), note) = written?;
-        // A digest without items is skipped like them.
-        message
-            .rendered
-            .extend(skip_reason.map(|it| (SKIP_REASON.to_owned(), it)));
-        let notes = variant.why.take().into_iter().chain(note).chain(item_notes);
-        variant.why = notes.reduce(|all, note| format!("{all}; {note}"));
-        Ok((variant, message))
-    }
-
-    /// Renders the newest version of a content. If that fails, falls back to the versions that were
-    /// live since the instance entered, and also returns a note for the timeline.
-    pub(super) fn render_newest_possible<T>(
-        &self,
-        id: &ContentId,
-        scope: &FallbackScope,
-        render: impl Fn(&Content) -> Result<T, String>,
-    ) -> Result<(T, Option<String>), String> {
-        let mut versions = self.context.catalog.contents_for(id, scope.entered_at);
-        let newest = versions.next().ok_or("the content is not there")?;
-        let reason = match render(newest) {
-            Ok(rendered) => return Ok((rendered, None)),
-            Err(reason) => reason,
-        };
-        let earlier = versions.find_map(|it| Some((it.version, render(it).ok()?)));
-        let Some((version, rendered)) = earlier else {
-            return Err(reason);
-        };
-        let reason = &reason[..reason.floor_char_boundary(STATUS_REASON_SIZE_BYTES_MAX)];
-        let note = format!(
-            "kept version {version} of content {id}, because version {} does not render: {reason}",
-            newest.version
-        );
-        Ok((rendered, Some(note)))
-    }
-
-    fn render(
-        &self,
-        content: &Content,
-        intent: &Intent<'a>,
-        channel: &Channel,
-    ) -> Result<(ChosenVariant, RenderedMessage), String> {
-        let scope: &FallbackScope = &intent.scope;
-        let subject = EvaluationSubject::of_fallback(scope, &intent.step.id, intent.plan);
-        let profile = intent.with_default_traits(&self.state.profile.traits);
-        let (toned, _) = self.read(subject, |scope| {
-            let mut scope = *scope;
-            scope.customer.traits = &profile;
-            self.render_in_tone(content, channel, &scope)
-        });
-        let toned = toned.map_err(|error| error.reason)?;
-        let mut rendered = toned.rendered;
-        let (plan, step) = (intent.plan, &intent.step.id);
-        if let Some(reason) = plan.authored_reason(step, self.reason_locale()) {
-            rendered.insert(PUBLIC_REASON.to_owned(), reason.to_owned());
-        }
-        let traits = self.attached_traits(content);
-        let size_bytes = rendered.size_bytes() + traits.size_bytes();
-        if size_bytes > RENDERED_SIZE_BYTES_MAX {
-            return Err(format!(
-                "it takes {size_bytes} bytes, at most {RENDERED_SIZE_BYTES_MAX} are allowed"
-            ));
-        }
-        let locale = profile.get("locale").and_then(Value::as_text);
-        let choice = content.choose(channel, locale);
-        let choice = choice.filter(|choice| choice.fit != LocaleFit::Only);
-        let why_locale = choice.map(|choice| match &choice.variant.locale {
-            Some(locale) => format!("locale {locale} is {}", choice.fit),
-            None => format!("locale is {}", choice.fit),
-        });
-        let notes = why_locale.into_iter().chain(toned.why);
-        let chosen = ChosenVariant {
-            version: content.version,
-            locale: choice.and_then(|choice| choice.variant.locale.clone()),
-            tone: toned.learned_tone,
-            why: notes.reduce(|all, note| format!("{all}; {note}")),
-        };
-        Ok((chosen, RenderedMessage { rendered, traits }))
-    }
-
-    /// The traits sent to the worker with a message: known addresses and the traits that the
-    /// content lists.
-    fn attached_traits(&self, content: &Content) -> BTreeMap<String, Value> {
-        let traits = &self.state.profile.traits;
-        let listed = content.traits.iter();
-        let listed =
-            listed.filter_map(|name| Some((name.clone(), find_trait(traits, name)?.clone())));
-        listed.chain(address_traits(self)).collect()
-    }
-
     fn record_granted(&mut self, intent: &Intent<'_>, channel: &Channel) {
         if let Some(question) = intent.question() {
             self.record(LearningFact::Asked(question.to_owned()));
@@ -548,22 +395,6 @@ impl<'a> Turn<'a> {
             );
         }
     }
-}
-
-/// A rendered message with its accompanying traits.
-pub(super) struct RenderedMessage {
-    pub(super) rendered: BTreeMap<String, String>,
-    traits: BTreeMap<String, Value>,
-}
-
-/// Which variant of the content is sent.
-pub(super) struct ChosenVariant {
-    version: ContentVersion,
-    locale: Option<String>,
-    /// Set if tone learning chose the variant.
-    tone: Option<String>,
-    /// The reason for the choice, if there were alternatives.
-    why: Option<String>,
 }
 
 /// A grant with its rendered message.

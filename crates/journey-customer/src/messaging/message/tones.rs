@@ -12,6 +12,7 @@ use super::effect_named_by;
 use crate::insight::{CLICK_WEIGHT, Habit, OPEN_WEIGHT};
 use crate::kernel::Turn;
 use crate::messaging::contact::TrackedMessage;
+use crate::messaging::intent::IntentOrigin;
 
 /// The weight of the exploration bonus. At 0.1, a customer who responds to most messages often
 /// keeps the first tone. At 0.5, too many messages use tones that the customer ignores.
@@ -20,6 +21,7 @@ const EXPLORATION: f64 = 0.25;
 /// A rendered message and the reason for its tone.
 pub(crate) struct TonedMessage {
     pub(crate) rendered: Rendered,
+    pub(crate) draft: Rendered,
     /// Set if tone learning chose the variant.
     pub(crate) learned_tone: Option<String>,
     /// The explanation for the timeline, if the content learns tones.
@@ -40,30 +42,47 @@ impl Turn<'_> {
         content: &Content,
         channel: &Channel,
         scope: &Scope<'_>,
+        origin: IntentOrigin,
     ) -> Result<TonedMessage, EvaluationError> {
+        let render = |position| {
+            let draft = content.draft(channel, position, scope)?;
+            Ok(TonedMessage {
+                rendered: content.expand(channel, &draft)?,
+                draft,
+                learned_tone: None,
+                why: None,
+            })
+        };
         let why = match content.tone_choice(channel, scope) {
             ToneChoice::NotLearned => None,
             ToneChoice::Trait => Some("the trait `tone` overrides the learned tone"),
             ToneChoice::Struggle => Some("a struggle overrides the learned tone"),
             ToneChoice::Learned(tones) => {
                 let mut ranked = self.rank_tones(tones);
+                if let IntentOrigin::Claim(effect) = origin {
+                    // The message keeps the tone that its grant has counted.
+                    let tracked = self.state.contact.messages.get(&effect);
+                    let granted = tracked.and_then(|message| message.tone.as_deref());
+                    ranked.sort_by_key(|candidate| Some(candidate.tone) == granted);
+                }
                 // A variant that fails is never counted, so it would keep its rank forever.
                 while let Some(best) = ranked.pop() {
-                    if let Ok(rendered) = content.render_variant(channel, best.position, scope) {
+                    if let Ok(message) = render(best.position) {
                         return Ok(TonedMessage {
-                            rendered,
                             learned_tone: Some(best.tone.to_owned()),
                             why: Some(explain(&best, &ranked)),
+                            ..message
                         });
                     }
                 }
                 None
             }
         };
+        // If the channel has no variant, rendering reports the error.
+        let position = content.position_for(channel, scope).unwrap_or(0);
         Ok(TonedMessage {
-            rendered: content.render(channel, scope)?,
-            learned_tone: None,
             why: why.map(str::to_owned),
+            ..render(position)?
         })
     }
 

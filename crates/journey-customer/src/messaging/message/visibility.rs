@@ -5,14 +5,11 @@ use std::sync::Arc;
 
 use journey_types::{AddressId, Channel, InstanceNumber, Value};
 
-use super::withdrawal::skip_granted;
 use crate::journeys::EntrySource;
 use crate::kernel::{CustomerState, Turn};
 use crate::messaging::address::Address;
-use crate::messaging::address::owner::joining_address_id;
-use crate::messaging::arbiter::{Reason, normalized_address_on};
+use crate::messaging::arbiter::normalized_address_on;
 use crate::messaging::effect::{ADDRESS_TRAITS, FallbackScope};
-use crate::messaging::engagement::is_email;
 use crate::messaging::intent::Intent;
 
 /// The state and the intent from which a message is rendered, if it must not show everything.
@@ -40,6 +37,7 @@ pub(super) fn restrict<'a>(
     }
     let is_of_member = |number| is_of_unproved(turn, number);
     let mut intent = intent.clone();
+    Arc::make_mut(&mut intent.scope).pinned.clear();
     if is_of_member(intent.instance.number) {
         intent.scope = Arc::new(FallbackScope {
             key: None,
@@ -62,26 +60,6 @@ fn is_of_unproved(turn: &Turn<'_>, instance: InstanceNumber) -> bool {
     let members = turn.state.unproved_members();
     let mut shares = members.filter_map(|(_, member)| member.share.as_ref());
     shares.any(|share| share.instances.contains(&root))
-}
-
-/// Skips the customer's unsent emails once the customer has left an unproved address. They were
-/// rendered for that address, but would go to the new one. The member's own emails leave with it.
-pub(crate) fn skip_after_address_change(turn: &mut Turn<'_>) {
-    let members = turn.state.unproved_members();
-    let left = members.filter(|(_, member)| member.unproved_address != joining_address_id(turn));
-    let Some(joined_at) = left.map(|(_, member)| member.since).min() else {
-        return;
-    };
-    let rows = turn.state.outbox.values().filter(|row| {
-        is_email(row, &turn.context.catalog.policies)
-            && row.created_at >= joined_at
-            && row.withdrawn.is_none()
-            && row.envelope().is_none_or(|envelope| envelope.to.is_empty())
-            && !is_of_unproved(turn, row.position.instance)
-    });
-    for row in rows.cloned().collect::<Vec<_>>() {
-        skip_granted(turn, &row, &Reason::Unreachable);
-    }
 }
 
 /// The address that the message goes to. A device and an inbox have none.

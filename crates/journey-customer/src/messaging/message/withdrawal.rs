@@ -145,7 +145,11 @@ fn remove(
 
 /// Suppresses a granted message. An instance that awaits it takes the `refused` path.
 pub(in crate::messaging) fn skip_granted(turn: &mut Turn<'_>, row: &OutboxRow, reason: &Reason) {
-    let reason = reason.code();
+    skip_with(turn, row, reason.code());
+}
+
+/// As [`skip_granted`], with the stored form of any reason.
+pub(in crate::messaging) fn skip_with(turn: &mut Turn<'_>, row: &OutboxRow, reason: String) {
     let stays = row.is_in_flight(turn.stamp);
     remove(turn, row, reason.clone(), stays, MessageStatus::Suppressed);
     if !stays {

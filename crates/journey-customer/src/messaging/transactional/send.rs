@@ -144,6 +144,8 @@ fn intent_of<'a>(
     };
     let channels = channels.iter().filter(has_address);
     let channels = Value::List(channels.map(|it| Value::text(it.as_str())).collect());
+    let identify = request.identify.as_deref();
+    let pinned = identify.map(|event| message::step_data::pin_traits(event, &turn.state().profile));
     let expires_at = Value::Time(turn.stamp.plus(request.ttl));
     let enrollment = Enrollment {
         journey: plan.journey.clone(),
@@ -170,7 +172,7 @@ fn intent_of<'a>(
             shift: TimeSpan::ZERO,
             requested_at: None,
             envelope: (envelope != Envelope::default()).then(|| Arc::new(envelope)),
-            pinned: BTreeMap::new(),
+            pinned: pinned.unwrap_or_default(),
         }),
         failed_channels: Vec::new(),
         origin: IntentOrigin::Send,

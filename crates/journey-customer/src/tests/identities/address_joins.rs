@@ -5,8 +5,9 @@ use journey_types::{Value, WorkspaceId};
 use super::all;
 use super::people::{KEY, People};
 use crate::kernel::{Command, RelayBody, RelayMessage};
-use crate::messaging::{Address, AddressChange, AddressRequest, EffectBody};
+use crate::messaging::{Address, AddressChange, AddressRequest};
 use crate::profile::IngestMode;
+use crate::tests::script::texts::queued_texts;
 
 pub(super) const LETTER: &str = r#"
 policy: topics
@@ -49,12 +50,8 @@ impl People {
 
     /// The texts of a customer's unsent messages.
     pub(super) fn texts(&self, id: &str) -> Vec<String> {
-        let rows = self.states[id].outbox.values();
-        let texts = rows.filter_map(|row| match &row.body {
-            EffectBody::Message(message) => message.rendered.get("body").cloned(),
-            EffectBody::Work(_) => None,
-        });
-        texts.collect()
+        let texts = queued_texts(&self.states[id], &self.catalog, self.now);
+        texts.iter().map(|text| text["body"].clone()).collect()
     }
 
     pub(super) fn import(&mut self, line: &str) {
@@ -267,7 +264,6 @@ fn a_queued_email_does_not_carry_unproved_data_to_the_next_address() {
     people.script("dan consent purpose=letter granted=true; dan issue");
     assert_eq!(people.texts("dan"), ["Hello Annika"]);
     people.line("dan identify email=dan@x.org").unwrap();
-    people.line("dan issue").unwrap();
     assert_eq!(people.texts("dan"), ["Hello you"]);
 }
 
