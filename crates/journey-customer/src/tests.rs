@@ -18,6 +18,7 @@ mod branch_operations;
 mod calendar_caps;
 mod cap_uses;
 mod channel_kinds;
+mod claimed_texts;
 mod consent;
 mod content_edits;
 mod customer_view;
