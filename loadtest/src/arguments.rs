@@ -251,6 +251,9 @@ pub(crate) struct MailArguments {
     /// Nodes, as one cluster with up to three replicas of each partition.
     #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..=NODES_MAX))]
     pub(crate) nodes: u32,
+    /// Send an email that is designed in MJML, instead of one in Markdown.
+    #[arg(long)]
+    pub(crate) designed: bool,
     /// Take a full backup during the campaign.
     #[arg(long)]
     pub(crate) backup: bool,

@@ -497,7 +497,7 @@ fn a_mail_campaign_proves_its_sums() -> anyhow::Result<()> {
     // With 2,000 emails, the launch has several pages in each partition.
     for more in [
         "--emails=2000 --backup --attachments=2",
-        "--emails=200 --nodes=3",
+        "--emails=200 --nodes=3 --designed",
     ] {
         let arguments = ["mail", "--connections", "8"]
             .into_iter()

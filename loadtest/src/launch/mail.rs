@@ -1,4 +1,4 @@
-//! A campaign of personalized, tracked emails to a local SMTP sink.
+//! A broadcast of personalized, tracked emails to a local SMTP sink.
 
 use std::ffi::OsString;
 use std::time::Duration;
@@ -13,13 +13,13 @@ use super::smtp_sink::SmtpSink;
 use super::{holds, large_requests, say};
 use crate::arguments::{LaunchArguments, MailArguments};
 
-const JOURNEY: &str = "newsletter";
+const JOURNEY: &str = "broadcast/newsletter";
 
 /// The run fails if no further email is sent for this long.
 const STALL_MAX: Duration = Duration::from_secs(60);
 
 /// What every email must contain besides its customer's name: the unsubscribe header, a redirect,
-/// the pixel and the layout.
+/// the pixel and the postal address.
 const REQUIRED: [&str; 4] = ["List-Unsubscribe:", "/m/c/", "/m/o/", "1 Market Street"];
 
 pub(crate) async fn run(prefix: &[OsString], mail: &MailArguments) -> anyhow::Result<()> {
@@ -98,7 +98,7 @@ async fn work_of(estate: &Estate) -> Option<[f64; 5]> {
     ])
 }
 
-/// Starts the nodes with their customers, and publishes the campaign.
+/// Starts the nodes with their customers, and publishes the broadcast.
 pub(super) async fn start(
     prefix: &[OsString],
     sink: &SmtpSink,
@@ -126,9 +126,14 @@ pub(super) async fn start(
         keep_filled: None,
     };
     let estate = Estate::cluster(prefix, &arguments, toml::from_str(&config)?, mail.nodes).await?;
+    let content = if mail.designed {
+        include_str!("mail_designed.yaml")
+    } else {
+        include_str!("mail_plain.yaml")
+    };
     let files = vec![wire::SourceFile {
         name: "mail.yaml".to_owned(),
-        text: include_str!("mail.yaml").to_owned(),
+        text: [include_str!("mail.yaml"), content].join("---\n"),
     }];
     let request = wire::PublishJourneysRequest { files };
     estate.client.publish_journeys(request).await?;

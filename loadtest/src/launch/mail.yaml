@@ -11,30 +11,12 @@ name: Corner shop
 color: "#0f766e"
 address: 1 Market Street, London
 ---
-journey: newsletter
+journey: broadcast/newsletter
 entry: [{ api: enroll }]
+reentry: { again: never }
 policy: { purpose: news }
 steps:
-  send: { message: { content: spring, channels: [email] } }
----
-content: spring
-variants:
-  - channel: email
-    subject: "{{ customer.traits.first_name }}, the spring teas are here"
-    preheader: Three new teas, and free delivery until Sunday
-    layout: default
-    markdown: |
-      # The spring teas are here
-
-      Hello {{ customer.traits.first_name }},
-
-      The first harvest has arrived at our shop in the {{ customer.traits.region }}. We chose three teas for you:
-
-      - [Sencha](https://shop.example/tea/sencha), fresh and grassy
-      - [Darjeeling](https://shop.example/tea/darjeeling), light and floral
-      - [Oolong](https://shop.example/tea/oolong), smooth and sweet
-
-      Delivery is **free** until Sunday. [See all teas](https://shop.example/tea?sort=new).
+  send: { message: { content: broadcast/newsletter, channels: [email] } }
 ---
 content: invoice
 variants:

@@ -23,6 +23,7 @@ pub(crate) async fn run(prefix: &[OsString], n_recipients: u64) -> anyhow::Resul
         emails: n_recipients,
         connections: CONNECTIONS,
         nodes: 1,
+        designed: false,
         backup: false,
         images: 0,
         attachments: 0,

@@ -14,7 +14,7 @@ use tokio::time::Instant;
 const END_OF_DATA: &[u8] = b"\r\n.\r\n";
 
 /// Read buffer for one email, so that a typical one needs a single read.
-const CONTENT_SIZE_BYTES: usize = 32 * 1024;
+const CONTENT_SIZE_BYTES: usize = 64 * 1024;
 
 /// Decides from the recipient and the content whether an email is complete.
 type Check = fn(&str, &str) -> bool;
