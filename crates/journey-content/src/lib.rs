@@ -103,13 +103,13 @@ pub use finding::Finding;
 pub use layout::{DEFAULT_LAYOUT, Layout, NO_LAYOUT};
 pub use limits::GMAIL_CLIP_SIZE_BYTES;
 pub use links::{MessageLinks, has_link_placeholders};
-pub use literals::{invalid_address, leftovers, relative_links};
+pub use literals::{broken_links, invalid_address, leftovers};
 pub use locale::{LocaleChoice, LocaleFit, canonical_locale};
 pub use locale_filters::is_currency;
 pub use own_unsubscribe::has_own_unsubscribe_link;
 pub use partials::{Partials, has_include};
 pub use postal_address::has_postal_address;
-pub use proofread::{CopyProblem, empty_link};
+pub use proofread::{CopyProblem, empty_link, placeholder_variable};
 pub use render::unmark_html;
 pub use request::{
     Body, CallRequest, JSON, Json, MissingRecipient, Parameter, REQUEST_TEMPLATES_MAX,

@@ -84,6 +84,9 @@ pub(crate) const FIXED_PART_SIZE_BYTES_MIN: usize = 128;
 /// Size of an email's HTML above which Gmail hides the rest, with the unsubscribe link, behind "View
 /// entire message". A larger email gets a warning.
 pub const GMAIL_CLIP_SIZE_BYTES: usize = 102_000;
+/// Maximum number of broken links that are reported for one template. A pasted web page can have
+/// hundreds.
+pub(crate) const BROKEN_LINKS_MAX: usize = 50;
 /// Maximum size of another tool's merge tag, without its delimiters. A longer match is ordinary text.
 pub(crate) const FOREIGN_TAG_SIZE_BYTES_MAX: usize = 80;
 /// Maximum number of merge tags that are reported for one template. A pasted email can have hundreds.

@@ -261,7 +261,9 @@ impl<'h> TextWriter<'h> {
             return;
         };
         let label = self.text[start..].trim();
-        let address = url.trim_prefix("mailto:");
+        // A mail client ends a link at a space.
+        let encoded = url.starts_with("http").then(|| url.replace(' ', "%20"));
+        let address = encoded.as_deref().unwrap_or(&url).trim_prefix("mailto:");
         if label.is_empty() && !url.starts_with('#') {
             self.write(address);
         } else if label != address && !url.is_empty() && !url.starts_with('#') {

@@ -1,9 +1,10 @@
 //! Finds the problems of one customer's copy of a message that depend only on its templates.
 
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use journey_expression::Scope;
-use journey_types::Channel;
+use journey_types::{Channel, Value};
 
 use crate::bounded::Bounded;
 use crate::escaping::BODY;
@@ -145,7 +146,8 @@ fn excerpt(chars: impl Iterator<Item = char>) -> String {
 pub fn empty_link(stored: &Rendered) -> Option<String> {
     let html = [MJML, HTML, BODY]
         .into_iter()
-        .find_map(|it| stored.get(it))?;
+        .find_map(|it| stored.get(it))
+        .filter(|html| may_have_empty_link(html))?;
     pieces(html).find_map(|piece| {
         let Piece::Tag(tag) = piece else {
             return None;
@@ -157,4 +159,52 @@ pub fn empty_link(stored: &Rendered) -> Option<String> {
             format!("the link “{}” has no URL", excerpt(label.chars()))
         })
     })
+}
+
+/// A check that is much faster than parsing: whether an `href` has an empty URL, or no quotes.
+fn may_have_empty_link(html: &str) -> bool {
+    html.match_indices('=').any(|(at, _)| {
+        let name = html.as_bytes()[..at].trim_ascii_end().last_chunk::<4>();
+        let is_empty = |value: &str| {
+            let url = value.split(['"', '\'']).next().unwrap_or_default();
+            EMPTY_URLS.contains(&without_value_marks(url).trim())
+        };
+        name.is_some_and(|name| name.eq_ignore_ascii_case(b"href"))
+            && html[at + 1..]
+                .strip_prefix(['"', '\''])
+                .is_none_or(is_empty)
+    })
+}
+
+/// A substitute for the result of a step that a review or a forecast cannot run. It has a text such
+/// as `[coupon.code]` at each of `paths` that is below the variable `name`, and is `None` if no path
+/// is. The paths are those of [`Content::variables`].
+pub fn placeholder_variable<'p>(name: &str, paths: impl Iterator<Item = &'p str>) -> Option<Value> {
+    let mut variable = None;
+    for path in paths.map(|path| path.trim_end_matches('?')) {
+        let mut keys = path.split('.');
+        if keys.next() == Some(name) {
+            variable = Some(with_placeholder(variable, keys, path));
+        }
+    }
+    variable
+}
+
+/// Adds the placeholder of one path. A longer path replaces the placeholder of its prefix.
+fn with_placeholder(
+    known: Option<Value>,
+    mut keys: std::str::Split<'_, char>,
+    path: &str,
+) -> Value {
+    let Some(key) = keys.next() else {
+        return known.unwrap_or_else(|| Value::text(format!("[{path}]")));
+    };
+    let mut fields = if let Some(Value::Map(fields)) = known {
+        fields
+    } else {
+        BTreeMap::new()
+    };
+    let field = with_placeholder(fields.remove(key), keys, path);
+    fields.insert(key.to_owned(), field);
+    Value::Map(fields)
 }

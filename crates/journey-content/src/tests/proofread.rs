@@ -4,7 +4,8 @@ use journey_expression::fixture::Fixture;
 use journey_types::Value;
 
 use crate::fixture::{channel, compile};
-use crate::{ContentSite, empty_link, has_postal_address, leftovers};
+use crate::plain_text::plain_text;
+use crate::{ContentSite, broken_links, empty_link, has_postal_address, leftovers};
 
 fn warnings(field: &str, source: &str) -> Vec<String> {
     let found = leftovers(field, source).into_iter();
@@ -109,4 +110,53 @@ fn a_blank_value_is_a_problem_only_where_it_leaves_a_gap() {
         let found: String = blank.into_iter().chain(empty_link(&stored)).collect();
         assert_eq!(found, expected, "{source}");
     }
+}
+
+fn broken_urls<'s>(field: &str, source: &'s str) -> Vec<&'s str> {
+    let found = broken_links(field, source).into_iter();
+    let urls = found.map(|(range, message, _)| {
+        assert!(message.contains(&source[range.clone()]), "{message}");
+        &source[range]
+    });
+    urls.collect()
+}
+
+#[test]
+fn each_broken_link_is_named_once() {
+    let urls = [
+        "/sale",
+        "@shop",
+        "htps://shop.example/a",
+        "shop.example:8080/a",
+        "https:/shop.example",
+        "https://https://shop.example",
+    ];
+    let links = |link: &str| urls.map(|url| link.replace("URL", url).repeat(2)).concat();
+    assert_eq!(broken_urls("markdown", &links("[a](URL \"button\")")), urls);
+    assert_eq!(broken_urls("html", &links("<a href='URL'>a</a>")), urls);
+    assert_eq!(broken_urls("mjml", &links("<mj-image src=\"URL\"/>")), urls);
+    assert_eq!(broken_urls("body", &links("See URL now. ")), [urls[2]]);
+    let personal = "[a](/cart/{{ customer.id }})";
+    assert_eq!(
+        broken_urls("markdown", personal),
+        ["/cart/{{ customer.id }}"]
+    );
+}
+
+#[test]
+fn working_links_and_links_with_another_warning_are_not_broken() {
+    let urls = "https://shop.example/a|HTTP://shop.example|mailto:a@shop.example|tel:+15550100|\
+                shop://cart|com.shop.app://cart|sftp://shop.example|#top|/m/i/a.png|{{ vars.url }}|\
+                https://{{ vars.host }}/a|https://||%%URL%%";
+    for url in urls.split('|') {
+        let source = format!("[a]({url}) <a data-href=\"x\" href=\"{url}\">a</a>");
+        assert_eq!(broken_urls("markdown", &source), [""; 0], "{url}");
+    }
+}
+
+#[test]
+fn a_space_in_a_url_is_encoded_in_the_text_part() {
+    let button = "<mj-button href=\"https://shop.example/spring sale\">Shop now</mj-button>";
+    let text = "Shop now (https://shop.example/spring%20sale)";
+    assert_eq!(plain_text(button), text);
 }

@@ -5,7 +5,7 @@ use journey_content::{
     MessageLinks, Rendered, empty_link, has_postal_address, has_request,
 };
 use journey_types::sms::{self, SmsLength};
-use journey_types::{Channel, ChannelKind, ClusterKey, ContentId, Link, LinkKind};
+use journey_types::{Channel, ChannelKind, ClusterKey, ContentId, JourneyId, Link, LinkKind};
 
 use super::Catalog;
 use crate::document::policy::{SERVICE_PURPOSE, TrackingPolicy};
@@ -16,6 +16,14 @@ const ASSUMED_PUBLIC_URL: &str = "https://links.example.com";
 const MESSAGE_TOKEN_LENGTH: usize = 48;
 
 impl Plan {
+    /// Whether the journey is a broadcast.
+    #[must_use]
+    pub fn is_broadcast(&self) -> bool {
+        self.journey
+            .as_str()
+            .starts_with(JourneyId::BROADCAST_PREFIX)
+    }
+
     /// The steps that send a message, each with its settings.
     pub fn messages(&self) -> impl Iterator<Item = (&Step, &MessageStep)> {
         self.steps.iter().filter_map(|step| match &step.kind {
@@ -153,11 +161,7 @@ impl Catalog {
         let mut variants =
             variants.filter(|it| it.request.is_none() && !it.fields.contains_key(sms::TEMPLATE_ID));
         variants.any(|variant| {
-            let default = variant
-                .fields
-                .contains_key(MARKDOWN)
-                .then_some(DEFAULT_LAYOUT);
-            let name = variant.fields.get(LAYOUT).map(String::as_str).or(default);
+            let name = layout_name(variant);
             let layout = catalogs
                 .iter()
                 .find_map(|it| it.templates.layouts.get(name?));
@@ -172,4 +176,48 @@ impl Catalog {
             !is_shown
         })
     }
+
+    /// The templates of a journey's messages with their layouts and partials, and the URL of the logo
+    /// if they show it. Each has the name of its field.
+    #[must_use]
+    pub fn message_sources(&self, plan: &Plan) -> Vec<(&str, &str)> {
+        let (mut sources, mut has_default_layout) = (Vec::<(&str, &str)>::new(), false);
+        for (_, message) in plan.messages() {
+            let Some(content) = self.contents.get(&message.content) else {
+                continue;
+            };
+            let channels = message.channels.iter();
+            for variant in channels
+                .filter_map(|channel| content.variants.get(channel))
+                .flatten()
+            {
+                let name = layout_name(variant);
+                has_default_layout |= name == Some(DEFAULT_LAYOUT);
+                let layout = name.and_then(|name| self.templates.layouts.get(name));
+                let fields = variant.fields.iter();
+                sources.extend(fields.map(|(field, source)| (field.as_str(), source.as_str())));
+                let fields = layout.into_iter().flat_map(|layout| &layout.sources);
+                sources.extend(fields.map(|(field, source)| (*field, source.as_str())));
+                let partials = self.templates.partials.iter().filter(|(id, _)| {
+                    content.includes(id)
+                        || layout.is_some_and(|layout| layout.partials.contains(*id))
+                });
+                sources.extend(partials.map(|(_, source)| (HTML, &**source)));
+            }
+        }
+        let has_logo = has_default_layout
+            || sources
+                .iter()
+                .any(|(_, source)| source.contains("brand.logo"));
+        let logo = self.brand.logo.as_deref().filter(|_| has_logo);
+        sources.extend(logo.map(|url| ("logo", url)));
+        sources.retain(|(field, _)| !journey_content::is_request_field(field));
+        sources
+    }
+}
+
+fn layout_name(variant: &journey_content::Variant) -> Option<&str> {
+    let fields = &variant.fields;
+    let default = fields.contains_key(MARKDOWN).then_some(DEFAULT_LAYOUT);
+    fields.get(LAYOUT).map(String::as_str).or(default)
 }

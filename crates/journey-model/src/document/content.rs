@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use journey_content::{
     Content, ContentProblem, ContentSite, Finding, HTML, LAYOUT, MARKDOWN, MJML, PLAIN, Variant,
-    canonical_locale, has_include, invalid_address, is_request_field, leftovers, relative_links,
+    broken_links, canonical_locale, has_include, invalid_address, is_request_field, leftovers,
 };
 use journey_expression::{Budget, Lint, may_be_absent, nearest, optional};
 use journey_types::sms::{TEMPLATE_ID, VARIABLE_PREFIX};
@@ -260,16 +260,6 @@ fn check_literals(reader: &mut Reader<'_, '_>, templates: &Templates<'_>) {
             let place = reader.place_of(node, source, 0..0);
             reader.problems.warning(place, message, fix);
         }
-        if is_markup
-            && !source.contains("base-url")
-            && let Some(link) = relative_links(source).next()
-        {
-            let place = reader.place_of(node, source, link);
-            let message = "this link has no `https://`, so it does not work in an email";
-            reader
-                .problems
-                .warning(place, message, "write the whole URL");
-        }
         if let Some(at) = source.find("<mj-style inline").filter(|_| field == MJML) {
             let place = reader.place_of(node, source, at..at + "<mj-style".len());
             let message = "these styles stay in the head, which some mail clients drop";
@@ -279,12 +269,14 @@ fn check_literals(reader: &mut Reader<'_, '_>, templates: &Templates<'_>) {
     }
 }
 
-/// Warns of merge tags of other tools, of empty and sample links, and of an email that Gmail clips.
+/// Warns of merge tags of other tools, of empty, broken and sample links, and of an email that Gmail
+/// clips.
 pub(crate) fn warn_of_leftovers(reader: &mut Reader<'_, '_>, field: &str, node: &Node) {
     let NodeValue::Text(source) = &node.value else {
         return;
     };
-    for (range, message, fix) in leftovers(field, source) {
+    let found = leftovers(field, source).into_iter();
+    for (range, message, fix) in found.chain(broken_links(field, source)) {
         let place = reader.place_of(node, source, range);
         reader.problems.warning(place, message, fix);
     }
