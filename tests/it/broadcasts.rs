@@ -160,11 +160,11 @@ async fn a_broadcast_reaches_each_counted_customer_once() -> anyhow::Result<()> 
     let shown = ctl.json(&["broadcast", "show", "march"])?;
     let results =
         ["sent", "skipped", "failed", "conversions", "revenue"].map(|it| &shown["results"][it]);
-    // Without an `address` in a policy, only the connector notices a missing address.
-    assert_eq!(json!(results), json!([1, 2, 1, 1, 30.0]), "{shown}");
+    // The customer without an address is skipped, also without an `address` in a policy.
+    assert_eq!(json!(results), json!([1, 3, 0, 1, 30.0]), "{shown}");
     let reasons = shown["skip_reasons"].to_string();
     let has = ["no_consent", "message_lost", "step_failed"].map(|it| reasons.contains(it));
-    assert_eq!(has, [true, true, false], "{shown}");
+    assert_eq!(has, [true, false, false], "{shown}");
     assert_eq!(recipients(&world, "march", 4).await?, ["ann@example.org"]);
 
     // A launch right after the publish would not see Ann's order yet.

@@ -3,7 +3,7 @@
 use journey_types::{Channel, ChannelKind, Value};
 
 use super::candidate::Candidate;
-use super::recipient::{address_on, needs_address, normalized_address_on};
+use super::recipient::{address_on, lacks_default_address, needs_address, normalized_address_on};
 use super::{Clearance, Reason, Verdict};
 use crate::kernel::Turn;
 use crate::messaging::intent::Intent;
@@ -24,6 +24,12 @@ pub(super) fn is_available(
         Some(permission) => permission == Clearance::Go,
         None => is_usable(turn, channel),
     });
+    if candidate
+        .intent
+        .is_some_and(|intent| intent.plan.is_broadcast())
+    {
+        left.retain(|channel| !lacks_default_address(turn, channel));
+    }
     if candidate.intent.is_some_and(|it| it.message.is_placed_best) {
         let rate = |it: &Channel| turn.state().learning.response_rate(it.as_str(), turn.stamp);
         left.sort_by(|one, other| rate(other).total_cmp(&rate(one)));

@@ -6,6 +6,7 @@
 use journey_model::HoldAction;
 use journey_types::{Channel, EffectKey, Timestamp};
 
+use super::recipient::lacks_default_address;
 use super::{Reason, Sender, caps, channel, consent, no_purpose, quiet_hours, recovery};
 use crate::insight::queries;
 use crate::kernel::Turn;
@@ -72,6 +73,9 @@ pub(in crate::messaging) fn gate(turn: &Turn<'_>, dispatch: &Dispatch<'_>) -> Cl
         }
         return Clearance::Go;
     };
+    if plan.is_broadcast() && lacks_default_address(turn, dispatch.channel) {
+        return Clearance::TryOther;
+    }
     let sender = Sender::of(plan);
     let hold = recovery::hold(turn, sender)
         .or_else(|| quiet_hours::hold(turn, sender))

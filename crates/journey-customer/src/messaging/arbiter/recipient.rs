@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use journey_types::email::domain_of;
 use journey_types::{Channel, ChannelKind, Value, find_trait};
 
 use crate::kernel::{EvaluationSubject, Turn};
@@ -41,6 +42,18 @@ pub(super) fn needs_address(turn: &Turn<'_>, channel: &Channel) -> bool {
 /// Whether the channel delivers to an address from the profile, by policy or by default.
 pub(super) fn uses_address(turn: &Turn<'_>, channel: &Channel) -> bool {
     needs_address(turn, channel) || default_trait(turn, channel).is_some()
+}
+
+/// Whether the channel delivers to its default trait, and the customer has no address in that trait.
+/// A broadcast skips such a customer. Any other message is dispatched, because its worker may look
+/// the address up by the customer's id.
+pub(super) fn lacks_default_address(turn: &Turn<'_>, channel: &Channel) -> bool {
+    let Some(name) = default_trait(turn, channel).filter(|_| !needs_address(turn, channel)) else {
+        return false;
+    };
+    let is_email = turn.context.catalog.policies.is_email(channel);
+    let address = turn.state().profile.traits.get(name).and_then(text_of);
+    address.is_none_or(|address| is_email && domain_of(&address).is_none())
 }
 
 /// The address that a message on the channel would go to, by policy or by default.
