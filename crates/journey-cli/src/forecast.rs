@@ -176,6 +176,10 @@ fn summary(forecast: &Forecast, repeat_days: u32) -> String {
 
 fn difference(live: &Scenario, change: &Change, has_documents: bool) -> String {
     if change.affected_customers.value == 0 && (change.changed.cost - live.cost).abs() < 0.005 {
+        if change.changed.holds != live.holds || change.changed.parked != live.parked {
+            return "With the change: the same messages are sent, but others are held back or fail."
+                .to_owned();
+        }
         let hint = if has_documents {
             " Customers inside a journey keep their version unless you migrate them."
         } else {

@@ -4,6 +4,7 @@
 //! `Σx` over the sample therefore estimates the total as `Σx / p`, with the variance
 //! `(1 − p) Σx² / p²` (Horvitz and Thompson).
 
+mod duplicates;
 mod warm_up;
 
 use std::cmp::Reverse;
@@ -122,6 +123,7 @@ impl Forecast {
     /// Sums the first pages of a forecast, which are in order.
     #[must_use]
     pub fn of(pages: &[wire::ForecastResponse]) -> Self {
+        let pages = &duplicates::subtracted(pages);
         let dates = pages.first().map(|it| it.dates.clone()).unwrap_or_default();
         let sample = Sample(pages.last().map_or(1.0, |it| it.progress));
         let live: Vec<_> = pages.iter().filter_map(|it| it.live.as_ref()).collect();

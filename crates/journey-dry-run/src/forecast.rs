@@ -6,12 +6,13 @@ use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::sync::{Arc, Mutex, PoisonError};
 
+use journey_content::placeholder_variable;
 use journey_customer::kernel::{Count, Fact};
 use journey_customer::messaging::impersonal_reason;
 use journey_customer::profile::IngestMode;
-use journey_model::Catalog;
+use journey_model::{Catalog, StepKind};
 use journey_partition::{Dispatch, ForkedCustomers, PartitionError, PartitionFork};
-use journey_types::{Channel, CustomerId, IsOver, JourneyId, TimeSpan, Timestamp};
+use journey_types::{Channel, CustomerId, IsOver, JourneyId, StepId, TimeSpan, Timestamp, Value};
 
 pub use self::repetition::{PastEvent, Repetition};
 
@@ -49,6 +50,19 @@ pub struct MessageForecast {
     pub holds: BTreeMap<(JourneyId, String), Holds>,
     /// The number of instances that were parked, by journey.
     pub parked: BTreeMap<JourneyId, u64>,
+    /// The messages of broadcasts. Customers in other forecasts can have the same address.
+    pub copies: Vec<BroadcastCopy>,
+}
+
+/// One message of a broadcast.
+#[derive(Debug, PartialEq, Eq)]
+pub struct BroadcastCopy {
+    /// A hash of the broadcast and the id of the address.
+    pub hash: u64,
+    /// Its key in [`MessageForecast::messages`].
+    pub key: (u32, JourneyId, Channel),
+    /// The recipient.
+    pub customer: CustomerId,
 }
 
 /// A sum over the copied customers. An invented customer is sampled together with its original.
@@ -121,6 +135,7 @@ impl Forecaster<'_> {
                 observed.add_setback(journey, setback);
             }
         }));
+        partition.answer_steps(placeholder_results(catalog));
         partition.interrupt_when(Arc::clone(&self.is_over));
         partition.resume(self.customers)?;
         let mut events = self.repetition.events().peekable();
@@ -147,6 +162,27 @@ impl Forecaster<'_> {
     }
 }
 
+/// A result for each call and task that a content reads, so that its message can be rendered.
+fn placeholder_results(catalog: &Catalog) -> BTreeMap<StepId, Value> {
+    let plans = catalog
+        .journeys
+        .keys()
+        .filter_map(|id| catalog.newest_plan(id));
+    let steps = plans.flat_map(|plan| &plan.steps);
+    let work = steps.filter(|step| matches!(step.kind, StepKind::Call(_) | StepKind::Task(_)));
+    let results = work.filter_map(|step| {
+        let paths = catalog
+            .contents
+            .values()
+            .flat_map(|content| content.variables());
+        Some((
+            step.id.clone(),
+            placeholder_variable(step.id.as_str(), paths)?,
+        ))
+    });
+    results.collect()
+}
+
 impl MessageForecast {
     /// Appends a day with these dispatches. Calls and tasks are not counted.
     fn add_day(&mut self, dispatches: &[Dispatch]) {
@@ -159,6 +195,19 @@ impl MessageForecast {
             let key = (day, row.journey.clone(), channel.clone());
             let mut hasher = DefaultHasher::new();
             (&key, &row.step, &message.rendered).hash(&mut hasher);
+            let is_broadcast = row
+                .journey
+                .as_str()
+                .starts_with(JourneyId::BROADCAST_PREFIX);
+            if let Some(address) = message.address_id.filter(|_| is_broadcast) {
+                let mut hasher = DefaultHasher::new();
+                (&row.journey, address).hash(&mut hasher);
+                self.copies.push(BroadcastCopy {
+                    hash: hasher.finish(),
+                    key: key.clone(),
+                    customer: customer.customer.clone(),
+                });
+            }
             *self.messages.entry(key).or_default() += 1;
             recipients.push((&customer.customer, 1));
             let recipient = self

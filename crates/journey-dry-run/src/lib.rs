@@ -37,8 +37,8 @@ pub use embedded_tests::{Verdict, run_tests};
 pub use error::DryRunError;
 pub use findings::{Entry, Findings, SkipReason};
 pub use forecast::{
-    FORECAST_DAYS_MAX, Forecaster, Holds, MessageForecast, PastEvent, REPEAT_DAYS_MAX, Recipient,
-    Repetition, SampleSum,
+    BroadcastCopy, FORECAST_DAYS_MAX, Forecaster, Holds, MessageForecast, PastEvent,
+    REPEAT_DAYS_MAX, Recipient, Repetition, SampleSum,
 };
 pub use off_policy::{Estimate, Evaluation, OffPolicy};
 pub use preview::{Preview, PreviewReader, previews};

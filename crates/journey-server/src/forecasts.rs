@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use journey_analysis::forecasts::limits::PAGES_AT_ONCE_MAX;
 use journey_analysis::forecasts::page::Question;
+use journey_node::address_mask::AddressMask;
 use journey_node::limits::FORWARD_ANSWER_SIZE_BYTES_MAX;
 use journey_node::node::Node;
 use journey_node::router::route::Routed;
@@ -70,6 +71,12 @@ impl ForecastService for ForecastApi {
         if !may_see_personal_data(&request) {
             for forecast in page.live.iter_mut().chain(&mut page.changed) {
                 forecast.top_customers.clear();
+                if !forecast.copies.is_empty() {
+                    let mask = AddressMask::of(&self.node).await?;
+                    for copy in &mut forecast.copies {
+                        mask.mask_hashes(std::slice::from_mut(&mut copy.hash));
+                    }
+                }
             }
         }
         Ok(Response::new(page))

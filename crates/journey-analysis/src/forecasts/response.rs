@@ -86,7 +86,20 @@ pub(super) fn message_forecast(
             .iter()
             .map(|(journey, n)| (journey.to_string(), *n))
             .collect(),
+        copies: copies(forecast),
     }
+}
+
+fn copies(forecast: &MessageForecast) -> Vec<wire::ForecastCopy> {
+    let keys: Vec<_> = forecast.messages.keys().collect();
+    let copies = forecast.copies.iter().filter_map(|copy| {
+        Some(wire::ForecastCopy {
+            hash: copy.hash,
+            entry: keys.binary_search(&&copy.key).ok()?.try_into().ok()?,
+            is_only_message: forecast.recipients.get(&copy.customer)?.n_messages == 1,
+        })
+    });
+    copies.collect()
 }
 
 /// `None` if the warm-up is over.
