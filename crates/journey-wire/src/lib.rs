@@ -25,7 +25,7 @@ mod stream;
 mod value;
 
 pub use anonymous_caller::anonymous_caller_text;
-pub use audience::{add_proofreading, deduplicate_audience};
+pub use audience::{add_audience, add_proofreading, audience_counts, deduplicate_audience};
 pub use directive::{add_effect, directive_from_wire, directive_to_wire, n_entered};
 pub use event::{EventUnreadable, customer_of, event_from_archive, event_to_wire};
 pub use exact::{ExactFault, exact_map, exact_value, read_map, read_value};

@@ -18,7 +18,7 @@ use journey_partition::{OperationPreview, PartitionHandle};
 use journey_proto::v1 as wire;
 use journey_proto::v1::audience_service_client::AudienceServiceClient;
 use journey_types::{AddressId, Channel, N_SLOTS, Slot, Value, WorkspaceId};
-use journey_wire::deduplicate_audience;
+use journey_wire::{add_audience, deduplicate_audience};
 use tokio::time::Instant;
 use tonic::Status;
 
@@ -220,18 +220,10 @@ impl Count<'_> {
         if self.request.purpose.is_empty() {
             return;
         }
-        match preview.reach(state, &self.request.purpose, &self.channels) {
-            Reach::NoConsent => page.no_consent += 1,
-            Reach::NoAddress => page.no_address += 1,
-            Reach::Suppressed => page.suppressed += 1,
-            Reach::HeldOut => page.held_out += 1,
-            Reach::Paused => page.paused += 1,
-            Reach::Reachable => page.reachable += 1,
-            Reach::Unverified => {
-                page.reachable += 1;
-                page.unverified += 1;
-            }
-        }
+        add_reach(
+            page,
+            preview.reach(state, &self.request.purpose, &self.channels),
+        );
         if self.request.deduplicate {
             let (catalog, key) = (&*self.catalog, self.node.cluster_key());
             let address =
@@ -255,33 +247,35 @@ impl Count<'_> {
             }
         };
         let other: wire::CountAudienceResponse = self.node.forward(partition, leader, call).await?;
-        let page = &mut self.page;
-        page.scanned += other.scanned;
-        page.matching += other.matching;
-        page.reachable += other.reachable;
-        page.no_consent += other.no_consent;
-        page.no_address += other.no_address;
-        page.suppressed += other.suppressed;
-        page.held_out += other.held_out;
-        page.paused += other.paused;
-        page.unverified += other.unverified;
-        page.failed += other.failed;
-        page.duplicates += other.duplicates;
-        page.address_hashes.extend(other.address_hashes);
-        if page.condition_error.is_empty() {
-            page.condition_error = other.condition_error;
-        }
-        page.sample.extend(other.sample);
-        page.sample.truncate(self.request.sample_size as usize);
-        Ok(match other.next_page_token.as_str() {
+        let end = match other.next_page_token.as_str() {
             "" => N_SLOTS,
             token => slot_of_token(token)?.get(),
-        })
+        };
+        add_audience(&mut self.page, other);
+        self.page.sample.truncate(self.request.sample_size as usize);
+        Ok(end)
+    }
+}
+
+/// Counts a matching customer with this outcome.
+pub const fn add_reach(page: &mut wire::CountAudienceResponse, reach: Reach) {
+    match reach {
+        Reach::NoConsent => page.no_consent += 1,
+        Reach::NoAddress => page.no_address += 1,
+        Reach::Suppressed => page.suppressed += 1,
+        Reach::HeldOut => page.held_out += 1,
+        Reach::Paused => page.paused += 1,
+        Reach::Reachable => page.reachable += 1,
+        Reach::Unverified => {
+            page.reachable += 1;
+            page.unverified += 1;
+        }
     }
 }
 
 /// The last eight bytes of an address id. The API masks them for callers without the role `care`.
-fn address_hash(address: AddressId) -> u64 {
+#[must_use]
+pub fn address_hash(address: AddressId) -> u64 {
     u64::from_be_bytes(*address.bytes().last_chunk().expect("an id has ten bytes"))
 }
 

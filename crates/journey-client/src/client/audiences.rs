@@ -5,7 +5,7 @@ use std::time::Duration;
 use journey_proto::v1 as wire;
 use journey_proto::v1::audience_service_client::AudienceServiceClient;
 use journey_transport::CallChannel;
-use journey_wire::deduplicate_audience;
+use journey_wire::{add_audience, audience_counts, deduplicate_audience};
 use tokio::time::Instant;
 
 use super::{Client, bounded};
@@ -24,7 +24,7 @@ impl Client {
         count_audience, audience_service, CountAudienceRequest => CountAudienceResponse
     );
     unary!(
-        /// Renders a broadcast for one page of its recipients, and groups the copies by problem.
+        /// Reviews a broadcast for one page of its audience: counts the recipients and renders their copies.
         proofread, audience_service, ProofreadRequest => ProofreadResponse
     );
     unary!(
@@ -46,21 +46,12 @@ impl Client {
         let started = Instant::now();
         let mut total = wire::CountAudienceResponse::default();
         let mut pages = Pages::new(request, |it| self.count_audience(it));
-        while let Some(mut page) = pages.next().await? {
-            for (sum, count) in counts(&mut total).into_iter().zip(counts(&mut page)) {
-                *sum += *count;
-            }
-            if total.condition_error.is_empty() {
-                total.condition_error = page.condition_error;
-            }
+        while let Some(page) = pages.next().await? {
             let n_sampled = u32::try_from(page.sample.len()).unwrap_or(u32::MAX);
             pages.request.sample_size = pages.request.sample_size.saturating_sub(n_sampled);
-            total.sample.extend(page.sample);
-            total.address_hashes.extend(page.address_hashes);
-            total.progress = page.progress;
-            if !page.next_page_token.is_empty()
-                && ends_sample(started.elapsed(), budget, total.scanned, total.progress)
-            {
+            let is_last = page.next_page_token.is_empty();
+            add_audience(&mut total, page);
+            if is_last || ends_sample(started.elapsed(), budget, total.scanned, total.progress) {
                 break;
             }
         }
@@ -68,28 +59,12 @@ impl Client {
         total.address_hashes = Vec::new();
         let progress = total.progress;
         if progress < 1.0 {
-            for count in counts(&mut total) {
+            for count in audience_counts(&mut total) {
                 *count = extrapolate(*count, progress);
             }
         }
         Ok(total)
     }
-}
-
-const fn counts(page: &mut wire::CountAudienceResponse) -> [&mut u64; 11] {
-    [
-        &mut page.scanned,
-        &mut page.matching,
-        &mut page.reachable,
-        &mut page.no_consent,
-        &mut page.no_address,
-        &mut page.suppressed,
-        &mut page.held_out,
-        &mut page.paused,
-        &mut page.unverified,
-        &mut page.failed,
-        &mut page.duplicates,
-    ]
 }
 
 #[expect(clippy::cast_possible_truncation, reason = "the cast saturates")]
