@@ -5,9 +5,9 @@
 //! `drop_savepoints_awaiting`, `end`, `fail`, `go_to`, `hold_instance`, `init_conditions`,
 //! `init_new_customer`, `match_event`, `match_pending`, `match_recent`, `match_recent_for_ended`,
 //! `matches_as`, `overdue_since`, `park`, `priority_of`, `read_input`, `reason_locale`,
-//! `record_reason`, `satisfies`, `schedule_first_review`, `skip_earlier_operations`,
-//! `skips_as_duplicate`, `store_all_conditions`, `store_conditions`, `store_conditions_not_due`,
-//! `store_predicted_conditions`, `wait_on`, `write_variable`.
+//! `record_reason`, `run_to_message`, `satisfies`, `schedule_first_review`,
+//! `skip_earlier_operations`, `skips_as_duplicate`, `store_all_conditions`, `store_conditions`,
+//! `store_conditions_not_due`, `store_predicted_conditions`, `wait_on`, `write_variable`.
 
 mod arrival;
 mod entry;
@@ -42,6 +42,7 @@ pub use self::segments::failures::TriggerCondition;
 pub use self::segments::pending::PendingFact;
 
 // For the kernel and the areas above this one.
+pub(crate) use self::entry::dry_run::{DryRun, EntryStatus, is_underway, run_to_message};
 pub(crate) use self::entry::fact::forget_goals;
 pub(crate) use self::instance::fact::ending_text;
 pub(crate) use self::instance::retry;

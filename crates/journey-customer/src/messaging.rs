@@ -58,7 +58,7 @@ pub use self::incident::fact::IncidentFact;
 pub use self::incident::{
     Closing, DeadLetter, IncidentRef, Incidents, Parking, QuarantinedCommand,
 };
-pub use self::message::proofread::ProofreadCopy;
+pub use self::message::proofread::{ExpectedSend, ProofreadCopy, Review, ReviewOutcome};
 pub use self::receipts::feedback::{Cohorts, Feedback};
 pub use self::receipts::stored::{is_lift, is_suppression_cause};
 pub use self::transactional::SendRequest;
@@ -66,7 +66,7 @@ pub use self::transactional::envelope::{AttachmentInfo, Envelope, NamedRecipient
 
 // For the kernel and the areas above this one.
 pub(crate) use self::address::{owner, proof, record};
-pub(crate) use self::arbiter::{claimed_address, reach};
+pub(crate) use self::arbiter::{broadcast_reach, claimed_address};
 #[cfg(test)]
 pub(crate) use self::contact::DEVICES_MAX;
 pub(crate) use self::contact::history::recall;

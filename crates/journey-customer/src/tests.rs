@@ -59,6 +59,7 @@ mod purchases;
 mod qualifying;
 mod reservations;
 mod reverts;
+mod reviews;
 mod scenarios;
 mod schedule_timers;
 mod segments;

@@ -58,6 +58,24 @@ impl Progress {
         }
     }
 
+    /// The messages that can still leave today and on each following day, until the warm-up ends.
+    pub fn room_by_day(self, warm_up: WarmUp, n_nodes: u32) -> impl Iterator<Item = u32> {
+        (self.n_days..).map_while(move |n_days| {
+            let limit = warm_up.limit(n_days)?;
+            if n_days > self.n_days {
+                return Some(limit);
+            }
+            // Each node holds a share in advance, which is likely unused unless the limit is reached.
+            let left = limit.saturating_sub(self.n_taken);
+            let reserved = limit.div_ceil(SHARES_PER_DAY).saturating_mul(n_nodes);
+            Some(if left == 0 {
+                0
+            } else {
+                left.saturating_add(reserved).min(limit)
+            })
+        })
+    }
+
     /// The messages that a node can take next.
     #[must_use]
     pub fn next_share(&self, warm_up: &WarmUp) -> u32 {

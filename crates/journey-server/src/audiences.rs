@@ -1,6 +1,7 @@
 //! `AudienceService`: counts audiences, proofreads broadcasts, and lists the fields that conditions
 //! can use.
 
+mod pace;
 mod proofread;
 
 use std::sync::Arc;
@@ -38,6 +39,17 @@ pub(crate) fn may_see_personal_data<M>(request: &Request<M>) -> bool {
     roles.contains(&wire::Role::Care) || roles.contains(&wire::Role::Admin)
 }
 
+/// Removes the personal data from the counts of an audience.
+async fn redact(node: &Node, page: &mut wire::CountAudienceResponse) -> Result<(), Status> {
+    page.sample.clear();
+    page.condition_error.clear();
+    if !page.address_hashes.is_empty() {
+        let mask = AddressMask::of(node).await?;
+        mask.mask_hashes(&mut page.address_hashes);
+    }
+    Ok(())
+}
+
 #[tonic::async_trait]
 #[journey_macros::without_lifetime_bounds]
 impl AudienceService for AudienceApi {
@@ -57,12 +69,7 @@ impl AudienceService for AudienceApi {
         };
         let mut page = self.node.read(&scope, attempt).await?;
         if !may_see_personal_data(&request) {
-            page.sample.clear();
-            page.condition_error.clear();
-            if !page.address_hashes.is_empty() {
-                let mask = AddressMask::of(&self.node).await?;
-                mask.mask_hashes(&mut page.address_hashes);
-            }
+            redact(&self.node, &mut page).await?;
         }
         Ok(Response::new(page))
     }
@@ -78,6 +85,9 @@ impl AudienceService for AudienceApi {
             for group in &mut page.groups {
                 group.example_customer_id.clear();
                 group.example.clear();
+            }
+            if let Some(audience) = &mut page.audience {
+                redact(&self.node, audience).await?;
             }
         }
         Ok(Response::new(page))

@@ -4,6 +4,7 @@ mod footprint;
 mod prepare;
 
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use data_encoding::HEXLOWER;
@@ -24,6 +25,9 @@ use self::prepare::{Prepared, prepare_within};
 use crate::audit::audit_with;
 use crate::limits::IMAGE_NAME_SIZE_BYTES_MAX;
 use crate::request_memory::reservation_of;
+
+/// The part of the hash that an image's id has.
+const ID_HASH_SIZE_BYTES: usize = 16;
 
 /// Implements `ImageService`.
 #[derive(Debug, Clone)]
@@ -128,6 +132,30 @@ pub(crate) fn unreachable(node: &Node) -> Option<(&'static str, &'static str)> {
     Some((cause, missing.advice()))
 }
 
+/// The images in a template that are not in the library. Returns each path with a message and its fix.
+pub(crate) fn missing(node: &Node, source: &str) -> Vec<(String, String, &'static str)> {
+    let metadata = node.metadata().current();
+    let ids = source.split(IMAGE_PATH).skip(1).filter_map(|rest| {
+        let (hash, extension) = rest.split_at_checked(2 * ID_HASH_SIZE_BYTES)?;
+        let mut words = extension
+            .strip_prefix('.')?
+            .split(|letter: char| !letter.is_alphanumeric());
+        let extension = words.next()?;
+        let is_id = hash.chars().all(|digit| digit.is_ascii_hexdigit());
+        is_id.then(|| format!("{hash}.{extension}"))
+    });
+    let ids: BTreeSet<String> = ids
+        .filter(|id| images::read(&metadata, id).is_none())
+        .collect();
+    let found = ids.into_iter().map(|id| {
+        let path = format!("{IMAGE_PATH}{id}");
+        let message =
+            format!("the image `{path}` is not in the image library, so it does not load");
+        (path, message, "upload it again, or choose another image")
+    });
+    found.collect()
+}
+
 /// The workspaces of a new image: the requested workspace or, without one, those of the caller.
 fn owners(caller: &Workspaces, requested: &str) -> Result<Vec<String>, ServerError> {
     if requested.is_empty() {
@@ -160,7 +188,7 @@ fn id_of(image: &Prepared, workspaces: &[String]) -> String {
     for workspace in workspaces {
         hash.update(Sha256::digest(workspace));
     }
-    let hash = HEXLOWER.encode(&hash.finalize()[..16]);
+    let hash = HEXLOWER.encode(&hash.finalize()[..ID_HASH_SIZE_BYTES]);
     format!("{hash}.{}", image.extension)
 }
 

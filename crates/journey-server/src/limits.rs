@@ -80,6 +80,11 @@ pub(crate) const COMPARISON_PAGE_MAX: Duration = Duration::from_secs(1);
 /// Time limit of the search for the end of a send log before a journey goes live. An author waits
 /// for it, and the search of a complete log ends at the first recent row.
 pub(crate) const SEND_LOG_SEARCH_MAX: Duration = Duration::from_secs(10);
+/// Number of customers outside the audience that a proofreading skips between two yields. They take
+/// about as long as one copy.
+pub(crate) const PROOFREAD_SKIPS_PER_YIELD: u32 = 32;
+/// Maximum number of days of a warm-up that a proofreading returns: ten years.
+pub(crate) const PROOFREAD_WARM_UP_DAYS_MAX: usize = 3_653;
 /// Maximum length of the example of a proofreading problem. A render error can quote a long value.
 pub(crate) const PROOFREAD_EXAMPLE_CHARS_MAX: usize = 256;
 /// Interval at which a worker's credit is rebalanced across nodes. A broken stream to another node

@@ -66,6 +66,8 @@ fn add_warnings(node: &Node, sources: &[Source], report: &mut CheckReport, is_re
         {
             warnings.push((format!("{kind} `{id}` has an image, but {cause}"), advice));
         }
+        let missing = crate::images::missing(node, &document.source).into_iter();
+        warnings.extend(missing.map(|(_, message, advice)| (message, advice)));
         warnings.extend(missing_confirm_link(catalogs, kind, id));
         if kind == DocumentKind::Content {
             warnings.extend(missing_brand_field(catalogs, id));

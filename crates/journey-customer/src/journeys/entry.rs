@@ -2,6 +2,7 @@
 //! instances and versions. `rules` matches triggers, and `admission` applies the re-entry policy.
 
 mod admission;
+pub(super) mod dry_run;
 pub(crate) mod fact;
 pub(super) mod old_events;
 mod pending;

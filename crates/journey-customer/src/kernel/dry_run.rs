@@ -12,9 +12,9 @@ use super::decision::DecideContext;
 use super::fact::{Fact, FactBody};
 use super::state::CustomerState;
 use super::turn::{EvaluationSubject, Turn};
-use crate::journeys::{OperationCounts, OverrideFact, may_apply};
-use crate::messaging::message::proofread::proofread;
-use crate::messaging::{ProofreadCopy, Reach, claimed_address, reach};
+use crate::journeys::{OperationCounts, OverrideFact, is_underway, may_apply};
+use crate::messaging::message::proofread::review;
+use crate::messaging::{Reach, Review, broadcast_reach, claimed_address};
 
 impl CustomerState {
     /// Evaluates a condition on the customer as a turn would, and changes nothing.
@@ -40,20 +40,32 @@ impl CustomerState {
         holds
     }
 
-    /// Whether a message with this purpose would reach the customer on one of the channels.
+    /// Whether a broadcast with this purpose would reach the customer on one of the channels.
     #[must_use]
     pub fn reach(&self, purpose: &str, channels: &[Channel], context: &DecideContext<'_>) -> Reach {
         let context = DecideContext {
             stamp: context.stamp.max(self.stamp),
             ..*context
         };
-        reach(&Turn::open(self, &context), purpose, channels)
+        broadcast_reach(&Turn::open(self, &context), purpose, channels)
     }
 
-    /// Renders the customer's copy of a journey's first message, unless it would not reach the
-    /// customer.
-    #[must_use]
-    pub fn proofread(&self, plan: &Plan, context: &DecideContext<'_>) -> Option<ProofreadCopy> {
+    /// Reviews the first message of a journey with one trigger. Returns `None` for a customer outside
+    /// the audience, which is the `where` of the trigger.
+    ///
+    /// # Errors
+    /// When that condition fails for this customer.
+    pub fn review(
+        &self,
+        plan: &Plan,
+        context: &DecideContext<'_>,
+    ) -> Result<Option<Review>, EvaluationError> {
+        if let Some(audience) = plan.entry.first().and_then(|rule| rule.condition.as_ref())
+            && !is_underway(self, plan, context.catalog)
+            && !self.satisfies(audience, context)?
+        {
+            return Ok(None);
+        }
         let context = DecideContext {
             stamp: context.stamp.max(self.stamp),
             ..*context
@@ -63,7 +75,7 @@ impl CustomerState {
         if context.may_be_behind {
             turn.store_conditions_not_due();
         }
-        proofread(&mut turn, plan)
+        Ok(review(&mut turn, plan))
     }
 
     /// The address for which this customer's copy of a broadcast would compete with others.

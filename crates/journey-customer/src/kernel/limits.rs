@@ -359,3 +359,10 @@ pub const RUN_RECORDS_KEPT_FOR: TimeSpan = TimeSpan::from_days(90);
 /// Maximum size of a message name or a reason in a record of a parallel run. It equals the longest
 /// name in `parallel_run.messages`. A longer text is truncated.
 pub const RUN_TEXT_SIZE_BYTES_MAX: usize = 256;
+
+/// Maximum number of steps that a review runs for one customer before the message. It ends a loop.
+pub const REVIEW_STEPS_MAX: usize = 200;
+
+/// Maximum number of deferrals that a review follows for one message. Caps and quiet hours can defer
+/// it in turn.
+pub const REVIEW_DEFERRALS_MAX: usize = 8;

@@ -44,8 +44,8 @@ pub(super) use self::named_recipients::{permission_in, screen_copies};
 pub(super) use self::no_purpose::is_opted_out;
 pub(super) use self::quiet_hours::{next_quiet_hours, quiet_hours_at};
 pub use self::reach::Reach;
-pub(super) use self::reach::reach_in;
-pub(crate) use self::reach::{claimed_address, reach};
+pub(crate) use self::reach::{broadcast_reach, claimed_address};
+pub(super) use self::reach::{reach, reach_in, reaching_channel};
 pub use self::recipient::message_address;
 pub(super) use self::recipient::{
     address_named_by, address_on, address_traits, addresses_of, deliverable_traits,

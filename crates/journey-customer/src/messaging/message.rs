@@ -46,18 +46,26 @@ pub(crate) fn request_message<'a>(
     position: &Position<'a>,
     message: &'a MessageStep,
 ) -> Result<(), StepFailure> {
+    let intent = intent_at(turn, position, message);
+    if message.ask.is_some() {
+        let name = position.step.id.as_str();
+        let question = intent.scope.vars.get(name).cloned();
+        turn.write_variable(position.instance.number, name, question);
+    }
+    turn.queue_intent(intent);
+    Ok(())
+}
+
+/// The intent of an instance at a message step.
+fn intent_at<'a>(turn: &Turn<'a>, position: &Position<'a>, message: &'a MessageStep) -> Intent<'a> {
     let instance = &position.instance;
     let mut vars = instance.vars.clone();
     if let Some(ask) = &message.ask {
-        let (name, question) = (
-            position.step.id.as_str(),
-            Value::text(turn.state().next_question(ask).unwrap_or_default()),
-        );
-        vars.insert(name.to_owned(), question.clone());
-        turn.write_variable(instance.number, name, Some(question));
+        let question = Value::text(turn.state().next_question(ask).unwrap_or_default());
+        vars.insert(position.step.id.to_string(), question);
     }
     let requested_at = turn.overdue_since(instance.number);
-    turn.queue_intent(Intent {
+    Intent {
         instance: position.instance_ref(),
         plan: position.plan,
         step: position.step,
@@ -78,8 +86,7 @@ pub(crate) fn request_message<'a>(
         },
         gathered: None,
         depth: turn.depth(),
-    });
-    Ok(())
+    }
 }
 
 /// Handles a suppressed intent: continues at `refused`, or else at `next`. A suppressed fallback

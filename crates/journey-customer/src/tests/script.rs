@@ -479,7 +479,7 @@ impl World {
         self.in_context(|context| decide(&self.state, command, context))
     }
 
-    fn in_context<R>(&self, act: impl FnOnce(&DecideContext<'_>) -> R) -> R {
+    pub(super) fn in_context<R>(&self, act: impl FnOnce(&DecideContext<'_>) -> R) -> R {
         let context = DecideContext {
             stamp: self.now.max(self.state.stamp),
             catalog: self.catalog.within(&self.state.key.workspace),

@@ -11,7 +11,7 @@ use journey_customer::kernel::{
     CanaryPlaces, Command, CustomerState, DecideContext, Decision, ExpectedValues, Reply,
     preview_operation,
 };
-use journey_customer::messaging::{ProofreadCopy, Reach};
+use journey_customer::messaging::{Reach, Review};
 use journey_customer::profile::RowsOfIds;
 use journey_expression::{EvaluationError, Expression};
 use journey_model::{Catalog, Plan};
@@ -192,17 +192,23 @@ impl OperationPreview {
         state.reach(purpose, channels, &context)
     }
 
-    /// Renders the customer's copy of a journey's first message, unless it would not reach the
-    /// customer.
-    #[must_use]
-    pub fn proofread(&self, state: &CustomerState, plan: &Plan) -> Option<ProofreadCopy> {
+    /// Reviews a journey's first message. Returns `None` for a customer outside its audience.
+    ///
+    /// # Errors
+    /// When the condition of the audience fails for this customer.
+    pub fn review(
+        &self,
+        state: &CustomerState,
+        plan: &Plan,
+    ) -> Result<Option<Review>, EvaluationError> {
         let context = DecideContext {
             may_be_behind: self.n_sweeps < self.catalog.n_sweeps(),
+            n_sweeps: self.n_sweeps,
             ..self
                 .inputs
                 .context(&self.options, &self.catalog, state, self.stamp)
         };
-        state.proofread(plan, &context)
+        state.review(plan, &context)
     }
 
     /// Returns the result that [`Command::Expire`] would have for the customer.

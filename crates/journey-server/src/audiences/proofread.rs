@@ -1,12 +1,13 @@
-//! `Proofread`: renders a broadcast for its recipients in slot order, within the background budget,
-//! and groups their copies by problem.
+//! `Proofread`: reviews a broadcast in one pass over the customers, in slot order and within the
+//! background budget. Counts the recipients, and groups their copies by problem.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use journey_analysis::audiences::count::check_sendable;
+use journey_analysis::audiences::count::{add_reach, address_hash, check_sendable};
 use journey_analysis::requests::{admitted_workspace, no_journey};
 use journey_customer::kernel::CustomerState;
+use journey_customer::messaging::{ExpectedSend, ProofreadCopy, ReviewOutcome};
 use journey_model::{Catalog, EntryTrigger, Plan};
 use journey_node::catalogs;
 use journey_node::convert::customer_key;
@@ -18,14 +19,18 @@ use journey_node::router::scope::{RequestScope, peer_request};
 use journey_node::work_budget::WorkKind;
 use journey_partition::OperationPreview;
 use journey_proto::v1::audience_service_client::AudienceServiceClient;
-use journey_proto::v1::{ProblemGroup, ProofreadRequest, ProofreadResponse};
-use journey_types::{JourneyId, N_SLOTS, Slot, WorkspaceId, slot_of};
-use journey_wire::add_proofreading;
+use journey_proto::v1::{
+    BrokenLink, ChannelPace, ProblemGroup, ProofreadRequest, ProofreadResponse,
+};
+use journey_types::{Channel, JourneyId, N_SLOTS, Slot, WorkspaceId, slot_of};
+use journey_wire::{add_proofreading, timestamp_to_wire};
 use tokio::time::Instant;
 use tonic::Status;
 
+use super::pace;
 use crate::limits::{
-    COMPILE_MEMORY_BYTES, PROOFREAD_EXAMPLE_CHARS_MAX, PROOFREAD_PAGE_MAX, SCAN_MEMORY_BYTES,
+    COMPILE_MEMORY_BYTES, PROOFREAD_EXAMPLE_CHARS_MAX, PROOFREAD_PAGE_MAX,
+    PROOFREAD_SKIPS_PER_YIELD, SCAN_MEMORY_BYTES,
 };
 use crate::operations::edit::catalog_with;
 use crate::request_memory::admit_call;
@@ -40,6 +45,8 @@ struct Call<'c> {
     catalog: Arc<Catalog>,
     workspace: WorkspaceId,
     plan: Arc<Plan>,
+    /// The limits of the message's channels, without counts.
+    channels: Vec<ChannelPace>,
 }
 
 /// Proofreads one page of customers, or one customer.
@@ -71,7 +78,11 @@ pub(super) async fn page(
     if let Some(audience) = &plan.entry[0].condition {
         check_sendable(node, audience, node.catalog().within(&workspace))?;
     }
+    let channels = plan.messages().flat_map(|(_, message)| &message.channels);
+    let (policies, purpose) = (&own.policies, &plan.policy.purpose);
+    let channels = channels.map(|name| pace::of_channel(node, policies, &workspace, purpose, name));
     let call = Call {
+        channels: channels.collect(),
         node,
         scope,
         request,
@@ -79,7 +90,7 @@ pub(super) async fn page(
         workspace,
         plan,
     };
-    let mut page = ProofreadResponse::default();
+    let mut page = call.empty_page();
     let add = |more| {
         add_proofreading(&mut page, more);
         page.next_page_token.clone()
@@ -100,10 +111,44 @@ pub(super) async fn page(
     let end = slot_of_token(&page.next_page_token)?.map_or(N_SLOTS, Slot::get);
     page.progress = f64::from(end) / f64::from(N_SLOTS);
     page.untracked = own.is_untracked(&call.plan);
+    if let Some(audience) = &mut page.audience {
+        audience.progress = page.progress;
+    }
+    if request.page_token.is_empty() {
+        page.broken_links = broken_links(node, &own, &call.plan);
+    }
     Ok(page)
 }
 
+/// The broken links and missing images in the templates, which all copies share.
+fn broken_links(node: &Node, catalog: &Catalog, plan: &Plan) -> Vec<BrokenLink> {
+    let mut links: Vec<BrokenLink> = Vec::new();
+    let mut add = |url: &str, message: &str, fix: &str| {
+        if links.iter().all(|known| known.url != url) {
+            let (url, problem) = (url.to_owned(), format!("{message}; {fix}"));
+            links.push(BrokenLink { url, problem });
+        }
+    };
+    for (field, source) in catalog.message_sources(plan) {
+        for (range, message, fix) in journey_content::broken_links(field, source) {
+            add(&source[range], &message, &fix);
+        }
+        for (path, message, fix) in crate::images::missing(node, source) {
+            add(&path, &message, fix);
+        }
+    }
+    links
+}
+
 impl Call<'_> {
+    fn empty_page(&self) -> ProofreadResponse {
+        ProofreadResponse {
+            audience: Some(Default::default()),
+            channels: self.channels.clone(),
+            ..Default::default()
+        }
+    }
+
     /// The first slot, and the time for further ones.
     fn start(&self) -> Result<(Slot, Duration), ServerError> {
         let (id, token) = (&self.request.customer_id, &self.request.page_token);
@@ -133,8 +178,9 @@ impl Call<'_> {
         let preview = handle.preview(Arc::clone(&self.catalog)).await;
         let preview = Box::new(preview.map_err(|_| node.not_leader(partition))?);
         let mut scan = SlotScan::new(node, &handle, first, Some(deadline));
-        let (mut page, only) = (ProofreadResponse::default(), &self.request.customer_id);
+        let (mut page, only) = (self.empty_page(), &self.request.customer_id);
         let work = async {
+            let mut n_skipped = 0;
             while let Some(batch) = scan.next_batch().await? {
                 for customer in &batch {
                     let key = customer.key();
@@ -143,9 +189,13 @@ impl Call<'_> {
                         && let Some(state) = customer.state().map_err(internal)?
                         && state.is_person()
                     {
-                        self.add(&preview, &state, &mut page);
-                        // The budget can rest only between two polls.
-                        tokio::task::yield_now().await;
+                        n_skipped += 1;
+                        let is_member = self.add(&preview, &state, &mut page);
+                        if is_member || n_skipped == PROOFREAD_SKIPS_PER_YIELD {
+                            n_skipped = 0;
+                            // The budget can rest only between two polls.
+                            tokio::task::yield_now().await;
+                        }
                     }
                 }
             }
@@ -156,15 +206,69 @@ impl Call<'_> {
         Ok(page)
     }
 
-    /// Adds a customer's copy to a page, if the customer is a recipient.
-    fn add(&self, preview: &OperationPreview, state: &CustomerState, page: &mut ProofreadResponse) {
-        let (plan, audience) = (&*self.plan, self.plan.entry[0].condition.as_ref());
-        let matches = audience.is_none_or(|it| preview.satisfies(state, it) == Ok(true));
-        let Some(copy) = matches.then(|| preview.proofread(state, plan)).flatten() else {
-            return;
+    /// Adds a customer to a page. Returns whether the customer is in the audience.
+    fn add(
+        &self,
+        preview: &OperationPreview,
+        state: &CustomerState,
+        page: &mut ProofreadResponse,
+    ) -> bool {
+        self.add_queued(state, page);
+        let audience = page.audience.get_or_insert_default();
+        audience.scanned += 1;
+        let review = preview.review(state, &self.plan);
+        audience.failed += u64::from(review.is_err());
+        let Ok(Some(review)) = review else {
+            return false;
         };
+        audience.matching += 1;
+        match &review.outcome {
+            ReviewOutcome::Unreachable(reach) => add_reach(audience, *reach),
+            ReviewOutcome::Finished => audience.finished += 1,
+            ReviewOutcome::TimePassed => audience.time_passed += 1,
+            ReviewOutcome::OtherPath => audience.other_path += 1,
+            ReviewOutcome::Unsent => audience.unsent += 1,
+            ReviewOutcome::HeldBack => audience.held_back += 1,
+            ReviewOutcome::Sent(send) => {
+                add_reach(audience, send.reach);
+                audience
+                    .address_hashes
+                    .extend(send.address.map(address_hash));
+                add_send(page, send);
+            }
+        }
+        for step in review.assumed_steps.iter().map(ToString::to_string) {
+            if !page.assumed_steps.contains(&step) {
+                page.assumed_steps.push(step);
+            }
+        }
+        // An edit does not change the copies that have left.
+        let is_edit = !self.request.files.is_empty() && self.request.customer_id.is_empty();
+        let is_unaffected = is_edit && review.outcome == ReviewOutcome::Finished;
+        if let Some(copy) = review.copy.filter(|_| !is_unaffected) {
+            page.unsent += u64::from(!matches!(review.outcome, ReviewOutcome::Sent(_)));
+            self.add_copy(state, copy, page);
+        }
+        true
+    }
+
+    /// Counts the customer's messages of other journeys, which share the limits of their channel.
+    fn add_queued(&self, state: &CustomerState, page: &mut ProofreadResponse) {
+        for row in state.outbox.values() {
+            if row.journey != self.plan.journey
+                && !self.catalog.is_paused(&row.journey)
+                && let Some(channel) = row.destination.channel()
+                && let Some(pace) = pace_of(page, channel)
+            {
+                pace.queued += 1;
+            }
+        }
+    }
+
+    fn add_copy(&self, state: &CustomerState, copy: ProofreadCopy, page: &mut ProofreadResponse) {
+        let plan = &*self.plan;
         page.copies += 1;
-        page.unsent += u64::from(!copy.is_sent);
+        page.unchecked += u64::from(copy.is_unchecked);
         for (problem, detail) in &copy.problems {
             let code = problem.code();
             match page.groups.iter_mut().find(|it| it.problem == code) {
@@ -184,5 +288,31 @@ impl Call<'_> {
             let fields = journey_dry_run::compose_sample(catalog, &copy.channel, &stored, purpose);
             page.message.extend(fields);
         }
+    }
+}
+
+fn pace_of<'p>(page: &'p mut ProofreadResponse, channel: &Channel) -> Option<&'p mut ChannelPace> {
+    page.channels
+        .iter_mut()
+        .find(|pace| pace.channel == channel.as_str())
+}
+
+fn add_send(page: &mut ProofreadResponse, send: &ExpectedSend) {
+    if let Some(pace) = pace_of(page, &send.channel) {
+        pace.copies += 1;
+    }
+    if let Some(reason) = &send.deferred_by {
+        *page.deferred.entry(reason.clone()).or_default() += 1;
+    }
+    page.late += u64::from(send.is_late);
+    let at = timestamp_to_wire(send.at);
+    if page
+        .starts_at
+        .is_none_or(|start| at.seconds < start.seconds)
+    {
+        page.starts_at = Some(at);
+    }
+    if page.ends_at.is_none_or(|end| at.seconds > end.seconds) {
+        page.ends_at = Some(at);
     }
 }

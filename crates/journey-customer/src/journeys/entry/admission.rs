@@ -19,9 +19,11 @@ use crate::profile::HistoryFact;
 
 /// The reason code of an entry that a pause rejects.
 pub(super) const PAUSED: &str = "paused";
+/// The reason code of an entry whose instance would exit at once.
+pub(super) const EXIT_RULE: &str = "exit_rule";
 
 /// The decision on an entry whose rule matches.
-enum Admission {
+pub(super) enum Admission {
     /// The customer enters, after these instances have ended as restarted.
     Enter { restarting: Vec<InstanceNumber> },
     /// The entry is queued until a slot is free.
@@ -288,7 +290,7 @@ impl<'a> Turn<'a> {
     }
 
     /// Checks in order: operator controls, `never`, exit conditions, concurrency, the minimum gap.
-    fn admission(&self, candidate: Candidate<'a, '_>) -> Admission {
+    pub(super) fn admission(&self, candidate: Candidate<'a, '_>) -> Admission {
         let Candidate { plan, key, entry } = candidate;
         let reentry = plan.reentry;
         let memory = self.state.journeys.memories.get(&plan.journey);
@@ -322,7 +324,7 @@ impl<'a> Turn<'a> {
             return Admission::Refuse("reentry_never");
         }
         if self.would_exit_at_once(plan, subject) {
-            return Admission::Refuse("exit_rule");
+            return Admission::Refuse(EXIT_RULE);
         }
         let n_places = usize::try_from(reentry.concurrent).unwrap_or(usize::MAX);
         let mut restarting = Vec::new();
@@ -413,7 +415,7 @@ impl<'a> Turn<'a> {
         });
     }
 
-    fn enter(&mut self, candidate: Candidate<'a, '_>) {
+    pub(super) fn enter(&mut self, candidate: Candidate<'a, '_>) {
         let Candidate { plan, entry, key } = candidate;
         let stamp = self.stamp;
         let goals = plan.goals.iter().map(|goal| {

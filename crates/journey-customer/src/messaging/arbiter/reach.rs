@@ -1,9 +1,11 @@
 //! Predicts whether a message would reach a customer, with the checks of the dispatch gate.
 
+use std::slice::from_ref;
+
 use journey_types::{AddressId, Channel, Sequence};
 
 use super::gate::{Clearance, permission};
-use super::recipient::{normalized_address_on, uses_address};
+use super::recipient::{lacks_default_address, normalized_address_on, uses_address};
 use crate::insight::is_held_out;
 use crate::kernel::Turn;
 use crate::messaging::arbiter;
@@ -29,9 +31,32 @@ pub enum Reach {
 }
 
 /// The outcome on the best of the channels.
-pub(crate) fn reach(turn: &Turn<'_>, purpose: &str, channels: &[Channel]) -> Reach {
+pub(in crate::messaging) fn reach(turn: &Turn<'_>, purpose: &str, channels: &[Channel]) -> Reach {
     let outcomes = channels.iter().map(|it| reach_on(turn, purpose, it));
     outcomes.max().unwrap_or(Reach::NoAddress)
+}
+
+/// The outcome of a broadcast on the best of the channels.
+pub(crate) fn broadcast_reach(turn: &Turn<'_>, purpose: &str, channels: &[Channel]) -> Reach {
+    let outcomes = channels.iter().map(|channel| {
+        let outcome = reach_on(turn, purpose, channel);
+        if lacks_default_address(turn, channel) {
+            outcome.min(Reach::NoAddress)
+        } else {
+            outcome
+        }
+    });
+    outcomes.max().unwrap_or(Reach::NoAddress)
+}
+
+/// The first of the channels on which a broadcast reaches the customer.
+pub(in crate::messaging) fn reaching_channel<'c>(
+    turn: &Turn<'_>,
+    purpose: &str,
+    channels: &'c [Channel],
+) -> Option<&'c Channel> {
+    let mut channels = channels.iter();
+    channels.find(|channel| broadcast_reach(turn, purpose, from_ref(*channel)) >= Reach::Unverified)
 }
 
 /// The address that a broadcast would claim: that of the first channel that reaches the customer.
@@ -40,10 +65,7 @@ pub(crate) fn claimed_address(
     purpose: &str,
     channels: &[Channel],
 ) -> Option<AddressId> {
-    let channel = channels
-        .iter()
-        .find(|it| reach_on(turn, purpose, it) >= Reach::Unverified)?;
-    turn.claimed_id(channel)
+    turn.claimed_id(reaching_channel(turn, purpose, channels)?)
 }
 
 /// The outcome on one channel, for the recipient that the scope names or else for the customer. A
