@@ -1,5 +1,7 @@
 //! `journeyctl broadcast` on a node without a policy.
 
+mod review;
+
 use jiff::{SignedDuration, Timestamp};
 use journey_client::wire;
 use journey_edit::broadcast::{Audience, Broadcast};

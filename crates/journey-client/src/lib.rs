@@ -33,6 +33,7 @@ mod paging;
 pub mod parallel_run;
 pub mod received_words;
 pub mod report_table;
+pub mod review;
 mod source_words;
 mod worker;
 

@@ -13,6 +13,7 @@ use crate::graph::layouts::Layouts;
 use crate::import::uploads::Uploads;
 use crate::notices::Notices;
 use crate::published::Published;
+use crate::reviewed_addresses::ReviewedAddresses;
 
 /// Cheap to clone.
 #[derive(Debug, Clone)]
@@ -27,6 +28,8 @@ pub(crate) struct App {
     /// The URL of the node's public listener.
     pub(crate) public_url: Option<String>,
     pub(crate) notices: Arc<Notices>,
+    /// The addresses of the broadcast reviews in progress.
+    pub(crate) reviewed_addresses: Arc<ReviewedAddresses>,
     /// One permit for each stream that may be open.
     pub(crate) streams: Arc<Semaphore>,
     /// Pictures of journeys.

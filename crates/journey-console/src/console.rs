@@ -63,6 +63,7 @@ impl Console {
             is_demo: options.is_demo,
             public_url: options.public_url.clone(),
             notices: Arc::new(Notices::default()),
+            reviewed_addresses: Arc::default(),
             streams: Arc::new(Semaphore::new(STREAMS_MAX)),
             layouts: Arc::default(),
             analyses: Arc::new(Semaphore::new(ANALYSES_AT_ONCE_MAX)),

@@ -64,6 +64,7 @@ mod prose;
 mod published;
 mod queues;
 mod review;
+mod reviewed_addresses;
 mod risks;
 mod segment_builder;
 mod segments;

@@ -26,6 +26,9 @@ pub(crate) const CALLERS_KEPT_MAX: usize = 64;
 /// Maximum number of form results that are kept for display on the following page. The oldest
 /// result is evicted first.
 pub(crate) const NOTICES_MAX: usize = 256;
+/// Maximum number of unfinished broadcast reviews whose addresses are kept, at 8 bytes for each
+/// recipient. The oldest review is evicted first, and its count is then approximate.
+pub(crate) const REVIEWS_IN_PROGRESS_MAX: usize = 8;
 /// Maximum number of steps in a journey diagram. A larger diagram would be unreadable, so only the
 /// table of steps is shown.
 pub(crate) const STEPS_DRAWN_MAX: usize = 150;

@@ -129,6 +129,7 @@ async fn the_review_proofreads_every_copy() -> anyhow::Result<()> {
     tab.click("Back to review").await?;
     tab.click("Exclude: Blank value").await?;
     tab.wait_for_text("1 of 2 copies").await?;
+    assert_eq!(tab.text(".recipients b").await?, "1 recipient");
     tab.click("Send now").await?;
     assert_eq!(recipients(&world, "a", 5).await?, ["ann@example.org"]);
     Ok(())

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use journey_client::broadcast::{self, State};
+use journey_client::review::time_text;
 use journey_client::wire::diagnostic::Severity;
 use journey_client::{Client, wire};
 use journey_content::CopyProblem;
@@ -15,7 +16,7 @@ use serde_json::json;
 use super::{Status, proofread, settings_json};
 use crate::arguments::SendArguments;
 use crate::nodes::Nodes;
-use crate::output::{Output, confirm, people_text, remark, table_text};
+use crate::output::{Output, confirm, people_text, remark};
 use crate::{document_files, operation};
 
 pub(super) async fn run(
@@ -39,16 +40,16 @@ pub(super) async fn run(
         }
     }
     check_time(&settings)?;
-    for warning in warnings.into_iter().chain(own_warnings(&settings)) {
-        remark(format!("warning: {warning}"));
-    }
-    let counts = count(client, &settings).await?;
-    let (table, reviewed, n_sent) = review(client, &settings, &text, &counts).await;
-    let time = settings
+    let review = review(client, &settings, &text, warnings).await?;
+    let (table, reviewed, counts) = (review.text, review.json, review.counts);
+    let mut time = settings
         .schedule
         .as_ref()
         .map_or("now".to_owned(), |it| format!("at {it}"));
-    let recipients = people_text(n_sent);
+    if let Some(end) = review.ends_at {
+        time += &format!(", until about {}", time_text(end));
+    }
+    let recipients = people_text(counts.reachable);
     let intention = format!("send broadcast {} to {recipients} {time}", name_of(id));
     if arguments.dry_run {
         let text = format!("{table}\nwould {intention}");
@@ -61,7 +62,8 @@ pub(super) async fn run(
         return output.print(&with(settings_json(&settings), reviewed), text);
     }
     anyhow::ensure!(
-        n_sent + counts.paused > 0 || settings.schedule.is_some(),
+        // A concurrent command may have sent the broadcast during the review.
+        counts.reachable + counts.paused + counts.finished > 0 || settings.schedule.is_some(),
         "nobody would get this broadcast; check the audience, its consent to `{}`, and the proofreading",
         settings.purpose
     );
@@ -210,54 +212,59 @@ async fn count(
         deduplicate: true,
         ..Default::default()
     };
-    let counts = client.estimate_audience(request, Duration::MAX).await?;
-    if counts.failed > 0 {
-        let customers = people_text(counts.failed);
-        remark(format!(
-            "warning: the condition cannot be evaluated for {customers}"
-        ));
-    }
-    Ok(counts)
+    Ok(client.estimate_audience(request, Duration::MAX).await?)
 }
 
-/// Proofreads the broadcast. Returns the counts and problems as text and as JSON, and the number of
-/// customers who get a copy. A failure does not prevent a send, for example during an upgrade.
+/// The recipients, problems and duration of a broadcast.
+struct Review {
+    counts: wire::CountAudienceResponse,
+    ends_at: Option<journey_types::Timestamp>,
+    text: String,
+    json: serde_json::Value,
+}
+
+/// Reviews the documents of a new or edited broadcast, and prints the warnings. If the proofreading
+/// fails, for example during an upgrade, the review only counts the audience.
 async fn review(
     client: &Client,
     settings: &Broadcast,
     text: &str,
-    counts: &wire::CountAudienceResponse,
-) -> (String, serde_json::Value, u64) {
-    let (table, recipients) = breakdown(counts);
+    mut warnings: Vec<String>,
+) -> anyhow::Result<Review> {
     let request = broadcast::proofread_request(&settings.workspace, &settings.id, text);
-    let result = proofread::run(client, request).await;
-    let result = result.inspect_err(|it| remark(format!("warning: proofreading failed: {it}")));
-    let Ok(result) = result else {
-        return (table, json!({ "recipients": recipients }), counts.reachable);
+    let result = proofread::run(client, request).await.and_then(|result| {
+        let counts = result.audience.clone();
+        Ok((counts.context("some nodes run an earlier release")?, result))
+    });
+    let counts = match &result {
+        Ok((counts, _)) => counts.clone(),
+        Err(_) => count(client, settings).await?,
     };
-    let json = json!({ "recipients": recipients, "proofreading": proofread::json(&result) });
-    let n_sent = counts.reachable.min(result.copies - result.unsent);
-    (table + "\n" + &proofread::text(&result), json, n_sent)
-}
-
-/// The counts as a table and as JSON.
-fn breakdown(counts: &wire::CountAudienceResponse) -> (String, serde_json::Value) {
-    let mut columns = vec![
-        ("AUDIENCE", "matching", counts.matching),
-        ("RECIPIENTS", "reachable", counts.reachable),
-        ("NO CONSENT", "no_consent", counts.no_consent),
-        ("NO ADDRESS", "no_address", counts.no_address),
-        ("SUPPRESSED", "suppressed", counts.suppressed),
-        ("PAUSED", "paused", counts.paused),
-    ];
-    columns.extend((counts.held_out > 0).then_some(("HELD OUT", "held_out", counts.held_out)));
-    let duplicates = ("DUPLICATE ADDRESS", "duplicates", counts.duplicates);
-    columns.extend((counts.duplicates > 0).then_some(duplicates));
-    let headings: Vec<&str> = columns.iter().map(|(heading, ..)| *heading).collect();
-    let row = columns.iter().map(|(.., n)| n.to_string());
-    let table = table_text(&headings, vec![row.collect()]);
-    let json = columns.into_iter().map(|(_, key, n)| (key, json!(n)));
-    (table, json.collect())
+    let (table, recipients) = proofread::breakdown(&counts);
+    let mut review = Review {
+        counts,
+        ends_at: None,
+        text: table,
+        json: json!({ "recipients": recipients }),
+    };
+    match result {
+        Ok((_, result)) => {
+            // The text of the proofreading has these warnings.
+            warnings.retain(|text| result.broken_links.iter().all(|link| link.problem != *text));
+            review.ends_at = proofread::timing(&result).ends_at;
+            review.text = proofread::text(&result);
+            review.json["proofreading"] = proofread::json(&result);
+        }
+        Err(error) => warnings.push(format!("proofreading failed: {error}")),
+    }
+    if review.counts.failed > 0 {
+        let customers = people_text(review.counts.failed);
+        warnings.push(format!("the condition cannot be evaluated for {customers}"));
+    }
+    for warning in warnings.into_iter().chain(own_warnings(settings)) {
+        remark(format!("warning: {warning}"));
+    }
+    Ok(review)
 }
 
 fn with(mut json: serde_json::Value, mut review: serde_json::Value) -> serde_json::Value {

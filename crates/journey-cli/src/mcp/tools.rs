@@ -114,8 +114,9 @@ pub(super) const READ_ONLY: &[Tool] = &[
     SIMULATE,
     FORECAST,
     tool("proofread", "broadcast proofread",
-        "Renders a broadcast for every recipient, and counts the copies that fail, have a blank value or an \
-         empty link, take several SMS segments or are clipped. `skip_if` on the message step excludes them.", &[
+        "Reviews a broadcast. `recipients.reachable` is the number of messages that will leave. Also returns when \
+         the send ends, broken links, and the copies that fail, have a blank value or an empty link, take several \
+         SMS segments or are clipped. `skip_if` on the message step excludes such copies.", &[
         required("yaml", Yaml, Positional,
             "One journey with one `api` or `schedule` trigger and one message step, and its content if unpublished."),
         optional("customer", Text, Flag("--customer"), "Return only this customer's copy. Needs the role `care`."),

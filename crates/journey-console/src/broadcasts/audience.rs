@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use axum::extract::State;
 use journey_client::ClientError;
+use journey_client::review::exclusions;
 use journey_client::wire::{CountAudienceRequest, CountAudienceResponse};
 use journey_edit::broadcast::{Audience, Broadcast};
 use journey_model::SERVICE_PURPOSE;
@@ -121,29 +122,32 @@ pub(super) async fn recipients(
     app.client.estimate_audience(request, time_max).await
 }
 
-/// The number of recipients, and why the rest of the audience gets nothing.
+/// The count before a review, which knows nothing of the message.
 pub(super) fn breakdown(
     broadcast: &Broadcast,
     counted: Result<&CountAudienceResponse, &ClientError>,
 ) -> Html {
-    let counts = match counted {
-        Ok(counts) => counts,
-        Err(error) => return html! { p.callout.bad { (sentence(&error.to_string())) } },
-    };
-    let rows = [
-        ("In the audience", counts.matching),
-        ("No consent", counts.no_consent),
-        ("No address", counts.no_address),
-        ("Address suppressed", counts.suppressed),
-        ("Paused their messages", counts.paused),
-    ];
-    let held_out = (counts.held_out > 0).then_some(("Global holdout", counts.held_out));
-    let duplicates = (counts.duplicates > 0).then_some(("Duplicate address", counts.duplicates));
-    let rows = rows.into_iter().chain(held_out).chain(duplicates);
+    match counted {
+        Ok(counts) => recipient_table(broadcast, counts, "before exclusions and frequency caps"),
+        Err(error) => html! { p.callout.bad { (sentence(&error.to_string())) } },
+    }
+}
+
+/// The number of recipients with a remark, and why the rest of the audience gets nothing.
+pub(super) fn recipient_table(
+    broadcast: &Broadcast,
+    counts: &CountAudienceResponse,
+    remark: &str,
+) -> Html {
+    let reasons = exclusions(counts).into_iter();
+    let reasons = reasons.map(|reason| (reason.label, reason.count));
+    let rows = [("In the audience", counts.matching)]
+        .into_iter()
+        .chain(reasons);
     html! { div.recipients {
         p {
             b { @if counts.progress < 1.0 { "About " } (format::counted(counts.reachable, "recipient")) }
-            span.quiet { "after consent and suppression" }
+            span.quiet { (remark) }
         }
         table { tbody { @for (label, n) in rows {
             tr { th scope="row" { (label) } td.n { (format::count(n)) } }

@@ -26,8 +26,6 @@ use crate::page::Page;
 use crate::ui::{Icon, icon};
 use crate::visit::{Sent, Visit};
 
-/// The longest wait for an exact count. A larger audience is extrapolated.
-const REVIEW_COUNT_TIME_MAX: Duration = Duration::from_secs(5);
 /// The forecast of a large workspace is a sample. For an audience of fewer than one in this many
 /// customers, it is left out, because its error would contradict the exact count.
 const FORECAST_RARITY_MAX: u64 = 10;
@@ -48,7 +46,8 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     let wizard = Wizard::open(&app, &visit).await?;
     let broadcast = &wizard.broadcast;
     let mut findings = findings(&app, &wizard, visit.may_change()).await;
-    let counted = recipients(&app, broadcast, REVIEW_COUNT_TIME_MAX).await;
+    // A sample finds the blockers. The proofreading then has the exact count.
+    let counted = recipients(&app, broadcast, Duration::ZERO).await;
     let blocker = match &counted {
         Err(_) => Some("The recipients cannot be counted."),
         Ok(it) if it.reachable + it.paused > 0 || it.progress < 1.0 => None,
@@ -67,16 +66,14 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     let has_forecast = counted.as_ref().is_ok_and(|it| {
         it.scanned <= EXACT_CUSTOMERS_MAX.into() || it.matching >= it.scanned / FORECAST_RARITY_MAX
     });
+    let audience = if is_sendable {
+        Box::pin(proofread::panel(&app, &visit, &wizard)).await
+    } else {
+        html! { section.panel aria-label="Recipients" { (breakdown(broadcast, counted.as_ref())) } }
+    };
     let body = html! { div #review .halves {
         div.fields {
-            section.panel aria-label="Recipients" {
-                (breakdown(broadcast, counted.as_ref()))
-                p.hint {
-                    @if broadcast.schedule.is_some() { "The audience can change until the scheduled time. " }
-                    "Frequency caps and quiet hours can delay or skip further messages."
-                }
-            }
-            @if is_sendable { (proofread::panel(&wizard)) }
+            (audience)
             section.panel aria-label="Summary" {
                 (facts(broadcast, &names))
                 (list(&findings, &wizard))
