@@ -266,7 +266,7 @@ fn details(scenario: &Scenario, is_changed: bool) -> Vec<String> {
         ),
         table("Most messages", &["customer", "messages"], top.collect()),
         table(
-            "Parked instances (in a forecast, calls and tasks return null)",
+            "Parked instances (in a forecast, calls and tasks return no real result)",
             &["journey", "parked"],
             parked.collect(),
         ),

@@ -16,7 +16,7 @@ pub(super) const SAMPLING_TIME_MAX: Duration = Duration::from_secs(3);
 /// The days of events that "Repeat last week" repeats.
 pub(super) const WEEK_DAYS: u32 = 7;
 /// The usual cause of instances that are parked in a forecast, but not in reality.
-pub(super) const PARKED_HINT: &str = "In a forecast, calls and tasks return no result.";
+pub(super) const PARKED_HINT: &str = "In a forecast, calls and tasks return no real result.";
 /// Maximum number of rows in a table. A page has two tables for each day.
 pub(super) const ROWS_MAX: usize = 12;
 
