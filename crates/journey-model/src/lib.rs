@@ -79,7 +79,7 @@ pub use json_event::problem::{LineProblem, bad_id, occurred_at};
 pub use json_event::{IgnoredFields, JsonEventReader, LineDefaults};
 pub use plan::diff::differences;
 pub use plan::graph::{GraphStep, JourneyGraph, Transition};
-pub use plan::schedule::{CustomerRuns, RunCursor, Schedule, SchedulePublish};
+pub use plan::schedule::{CustomerRuns, IfPassed, RunCursor, Schedule, SchedulePublish};
 pub use plan::{
     Again, Ask, Assignment, CallStep, CustomerView, Delay, EmbeddedTest, EmitStep, EntryRule,
     EntryTrigger, Eta, EventListeners, EventMatch, EventReads, ExitRule, ExitTrigger, Expectation,

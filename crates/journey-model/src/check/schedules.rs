@@ -52,6 +52,13 @@ impl CheckedSchedule {
         self.format_runs(now, "%Y-%m-%dT%H:%M:%S", "%:z")
     }
 
+    /// Whether no run follows `now`, for a customer without a time zone.
+    #[must_use]
+    pub fn is_over(&self, now: Timestamp) -> bool {
+        let next = self.schedule.next_after(now, self.journey_zone.as_deref());
+        next.is_none() && self.schedule.is_single_run()
+    }
+
     /// The trigger and its next runs, as `check` prints them.
     #[must_use]
     pub fn render(&self, now: Timestamp) -> String {

@@ -22,7 +22,7 @@ use journey_types::Timestamp;
 pub(crate) use self::anniversary::Anniversary;
 use self::cron::Cron;
 use self::cron_syntax::Syntax;
-pub use self::customer_clock::{CustomerRuns, RunCursor, SchedulePublish};
+pub use self::customer_clock::{CustomerRuns, IfPassed, RunCursor, SchedulePublish};
 
 /// The value of `zone` that selects each customer's own time zone.
 pub(crate) const CUSTOMER_ZONE: &str = "customer";
@@ -34,6 +34,8 @@ pub struct Schedule {
     pub text: String,
     /// An IANA zone or `customer`. `None` means the journey's zone, or else UTC.
     pub zone: Option<String>,
+    /// Applies only to a single run in the customer's time zone.
+    pub if_passed: IfPassed,
     times: Times,
     surprises: Vec<ScheduleWarning>,
 }
@@ -69,6 +71,7 @@ impl Schedule {
         Ok(Self {
             text: text.to_owned(),
             zone,
+            if_passed: IfPassed::Skip,
             times,
             surprises,
         })
@@ -79,6 +82,7 @@ impl Schedule {
         Self {
             text: trait_name.to_owned(),
             zone: Some(CUSTOMER_ZONE.to_owned()),
+            if_passed: IfPassed::Skip,
             times: Times::Anniversary(anniversary),
             surprises: Vec::new(),
         }
@@ -88,6 +92,12 @@ impl Schedule {
     #[must_use]
     pub fn is_per_customer(&self) -> bool {
         self.zone.as_deref() == Some(CUSTOMER_ZONE)
+    }
+
+    /// Whether the schedule is one date and time.
+    #[must_use]
+    pub const fn is_single_run(&self) -> bool {
+        matches!(self.times, Times::Local(_) | Times::Instant(_))
     }
 
     pub(crate) const fn anniversary(&self) -> Option<Anniversary> {

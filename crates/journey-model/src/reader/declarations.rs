@@ -45,6 +45,6 @@ pub(crate) struct KnownPurposes {
     pub(crate) in_use: BTreeSet<String>,
     /// False if an offline check sees no declaration, because the policy may be in another file.
     pub(crate) is_complete: bool,
-    /// Whether the cluster's stored format is older than the labels of purposes.
+    /// Whether the cluster's stored format is older than the labels of purposes and `if_passed`.
     pub(crate) is_upgrading: bool,
 }

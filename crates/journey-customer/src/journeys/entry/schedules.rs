@@ -117,15 +117,19 @@ impl Turn<'_> {
         let traits = &self.state.profile.traits;
         let workspace_zone = Some(self.context.workspace_zone);
         let zone = resolve_zone(zone_of_traits(traits), plan.zone.as_deref(), workspace_zone);
-        let runs = plan.customer_schedule()?.for_customer(traits, zone);
+        let published = self.control(journey).and_then(|it| it.customer_schedule);
+        let published_at = published.filter(|it| it.key == trigger_key).map(|it| it.at);
+        let schedule = plan.customer_schedule()?;
+        let runs = schedule.for_customer(traits, zone, published_at);
         let key = runs
             .as_ref()
             .map_or(0, |runs| trigger_key ^ runs.date_key());
         let known = self.state.journeys.timers.get(journey);
         let mut timer = known.copied().unwrap_or_default();
-        let published = self.control(journey).and_then(|it| it.customer_schedule);
-        let published_at = published.filter(|it| it.key == trigger_key).map(|it| it.at);
         if timer.key != key {
+            if plan.repeats_run_after_edit() {
+                timer.cursor.local_time = Timestamp::default();
+            }
             // A run between the publish and the sweep's visit still counts.
             let since = unchanged_since.filter(|_| published_at.is_some());
             (timer.key, timer.cursor.since) = (key, since.unwrap_or(self.stamp));

@@ -39,8 +39,9 @@ pub(super) fn read(reader: &mut Reader<'_, '_>, node: &Node) -> Option<EntryRule
         && let Some(schedule) = fields.take("schedule")
     {
         let (zone, condition) = (fields.take("zone"), fields.take("where"));
+        let if_passed = fields.take("if_passed");
         fields.finish(reader.problems);
-        return read_schedule(reader, schedule, zone, condition);
+        return read_schedule(reader, schedule, zone, condition, if_passed);
     }
     if fields.has("anniversary") {
         return read_anniversary(reader, fields);

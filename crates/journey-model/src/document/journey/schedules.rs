@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use journey_expression::{DailyTime, Expression, Position, ZoneChoice, nearest, optional};
 use journey_types::Value;
 
-use crate::plan::schedule::{Anniversary, CUSTOMER_ZONE, Schedule};
+use crate::plan::schedule::{Anniversary, CUSTOMER_ZONE, IfPassed, Schedule};
 use crate::plan::{EntryRule, EntryTrigger};
 use crate::reader::{ExpressionSite, Fields, Reader};
 use crate::yaml::Node;
@@ -22,6 +22,7 @@ pub(super) fn read_schedule(
     node: &Node,
     zone: Option<&Node>,
     condition: Option<&Node>,
+    if_passed: Option<&Node>,
 ) -> Option<EntryRule> {
     let zone = optional(zone, |node| reader.zone_choice(node));
     let condition = read_condition(reader, condition);
@@ -30,7 +31,7 @@ pub(super) fn read_schedule(
         ZoneChoice::Customer => CUSTOMER_ZONE.to_owned(),
         ZoneChoice::Named(name) => name,
     });
-    let schedule = match Schedule::parse(text, zone) {
+    let mut schedule = match Schedule::parse(text, zone) {
         Ok(schedule) => schedule,
         Err(problem) => {
             let advice = "for example `0 9 * * mon`, or `2026-05-01 09:00` for a single run";
@@ -44,10 +45,37 @@ pub(super) fn read_schedule(
             .problems
             .warning(node.span.clone(), message, surprise.advice);
     }
+    if let Some(node) = if_passed {
+        schedule.if_passed = read_if_passed(reader, node, &schedule)?;
+    }
     Some(EntryRule {
         trigger: EntryTrigger::Schedule(schedule),
         condition: condition?,
     })
+}
+
+fn read_if_passed(
+    reader: &mut Reader<'_, '_>,
+    node: &Node,
+    schedule: &Schedule,
+) -> Option<IfPassed> {
+    let choice = reader.word(node, &IfPassed::ALL.map(|choice| (choice.word(), choice)))?;
+    let purposes = reader.known.purposes.as_ref();
+    let (message, advice) = if !schedule.is_per_customer() || !schedule.is_single_run() {
+        (
+            "`if_passed` applies only to a single run with `zone: customer`",
+            "remove `if_passed`",
+        )
+    } else if purposes.is_some_and(|known| known.is_upgrading) {
+        (
+            "`if_passed` needs stored format 6; run `journeyctl upgrade finalize`, or skip the customers whose time has passed",
+            "remove `if_passed` to skip them",
+        )
+    } else {
+        return Some(choice);
+    };
+    reader.problems.error(node.span.clone(), message, advice);
+    None
 }
 
 pub(super) fn read_anniversary(
@@ -130,6 +158,10 @@ pub(super) fn canonical(schedule: &Schedule, fields: &mut BTreeMap<String, Value
         return;
     }
     fields.insert("schedule".to_owned(), text);
+    if schedule.if_passed != IfPassed::Skip {
+        let choice = Value::text(schedule.if_passed.word());
+        fields.insert("if_passed".to_owned(), choice);
+    }
     if let Some(zone) = &schedule.zone {
         fields.insert("zone".to_owned(), Value::text(zone.as_str()));
     }

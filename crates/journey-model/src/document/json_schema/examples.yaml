@@ -552,6 +552,16 @@ tests:
       vars:
         score: 7
 ---
+journey: shop/sale
+workspace: shop
+entry:
+  - schedule: 2037-05-01 09:00
+    zone: customer
+    # When customers enter whose local time of a single run is over at the publish. Defaults to skip.
+    if_passed: next_day
+steps:
+  rest: { delay: 1d }
+---
 journey: shop/lapsed
 workspace: shop
 entry:

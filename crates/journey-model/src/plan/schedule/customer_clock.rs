@@ -6,12 +6,50 @@
 use std::collections::BTreeMap;
 
 use jiff::civil::{self, Date};
-use jiff::tz::TimeZone;
+use jiff::tz::{Offset, TimeZone};
 use journey_expression::{find_zone, instant_of};
 use journey_types::{TimeSpan, Timestamp, Value, find_trait, stored};
 use serde::{Deserialize, Serialize};
 
 use super::{Schedule, Times, anniversary, local_time};
+
+/// A partition adopts a publish a moment after its time. A customer whose trigger began to apply
+/// within this span counts as one who existed at the publish.
+const ADOPTION_SPAN: TimeSpan = TimeSpan::from_secs(60);
+/// The offset at which a local time passes last.
+const LAST_OFFSET: Offset = Offset::constant(-12);
+
+/// When a customer enters if the local time of a single run was already over at the publish.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum IfPassed {
+    /// When the customer's clock next shows the time of day.
+    NextDay,
+    /// At the publish.
+    Now,
+    /// Never.
+    Skip,
+}
+
+impl IfPassed {
+    /// Every choice.
+    pub const ALL: [Self; 3] = [Self::NextDay, Self::Now, Self::Skip];
+
+    /// The value of `if_passed` in a document.
+    #[must_use]
+    pub const fn word(self) -> &'static str {
+        match self {
+            Self::NextDay => "next_day",
+            Self::Now => "now",
+            Self::Skip => "skip",
+        }
+    }
+
+    /// The choice with this value of `if_passed`.
+    #[must_use]
+    pub fn of_word(word: &str) -> Option<Self> {
+        Self::ALL.into_iter().find(|choice| choice.word() == word)
+    }
+}
 
 /// How far a customer has advanced through the runs of a trigger.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -41,6 +79,8 @@ pub struct CustomerRuns {
     times: Times,
     zone: TimeZone,
     date: Option<Date>,
+    if_passed: IfPassed,
+    published_at: Option<Timestamp>,
 }
 
 impl Schedule {
@@ -50,6 +90,7 @@ impl Schedule {
         &self,
         traits: &BTreeMap<String, Value>,
         zone: &str,
+        published_at: Option<Timestamp>,
     ) -> Option<CustomerRuns> {
         let date = match self.anniversary() {
             Some(_) => anniversary::date_of(find_trait(traits, &self.text)?, zone),
@@ -59,6 +100,8 @@ impl Schedule {
             times: self.times,
             zone: find_zone(zone).unwrap_or(TimeZone::UTC),
             date,
+            if_passed: self.if_passed,
+            published_at,
         })
     }
 }
@@ -100,6 +143,21 @@ impl CustomerRuns {
         cursor
     }
 
+    /// The substitute for a single run that was over for this customer at the publish. A time that
+    /// was over in every zone has none, so publishing an old document enrolls nobody.
+    fn late_run(&self, local: civil::DateTime, since: Timestamp) -> Option<Timestamp> {
+        let last = instant_of(local, &TimeZone::fixed(LAST_OFFSET))?;
+        self.published_at
+            .filter(|at| *at < last && since <= at.plus(ADOPTION_SPAN))?;
+        match self.if_passed {
+            IfPassed::NextDay => std::iter::successors(Some(local), |day| day.tomorrow().ok())
+                .map_while(|day| instant_of(day, &self.zone))
+                .find(|at| *at > since),
+            IfPassed::Now => Some(since.plus(TimeSpan::from_ms(1))),
+            IfPassed::Skip => None,
+        }
+    }
+
     /// The first run that is not done, and the cursor after it.
     fn step(&self, cursor: RunCursor) -> Option<(Timestamp, RunCursor)> {
         let since = local_time(cursor.since, &self.zone)?;
@@ -108,7 +166,7 @@ impl CustomerRuns {
         let run_at = |local: civil::DateTime| {
             let local_time = instant_of(local, &TimeZone::UTC).filter(|_| local > done)?;
             Some((
-                instant(local)?,
+                instant(local).or_else(|| self.late_run(local, cursor.since))?,
                 RunCursor {
                     local_time,
                     ..cursor
@@ -130,6 +188,52 @@ impl CustomerRuns {
                     Some((at, RunCursor { year, ..cursor }))
                 })
             }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{BTreeMap, IfPassed, RunCursor, Schedule, Timestamp};
+
+    #[test]
+    fn a_time_that_has_passed_runs_once_for_the_customers_who_existed_at_the_publish() {
+        let at = |day_and_hour: &str| {
+            let instant: jiff::Timestamp = format!("2037-05-0{day_and_hour}:00Z").parse().unwrap();
+            Timestamp::from_unix_ms(instant.as_millisecond())
+        };
+        let just_after = Timestamp::from_unix_ms(at("1T03").unix_ms() + 1);
+        for (if_passed, zone, published, since, expected) in [
+            (
+                IfPassed::NextDay,
+                "Asia/Tokyo",
+                "1T03",
+                "1T03",
+                Some(at("2T00")),
+            ),
+            (
+                IfPassed::Now,
+                "Asia/Tokyo",
+                "1T03",
+                "1T03",
+                Some(just_after),
+            ),
+            (IfPassed::Skip, "Asia/Tokyo", "1T03", "1T03", None),
+            (IfPassed::Now, "UTC", "1T03", "1T03", Some(at("1T09"))),
+            (IfPassed::Now, "Asia/Tokyo", "1T03", "1T04", None),
+            (IfPassed::Now, "Asia/Tokyo", "3T03", "3T03", None),
+        ] {
+            let zone_key = Some("customer".to_owned());
+            let mut schedule = Schedule::parse("2037-05-01 09:00", zone_key).unwrap();
+            schedule.if_passed = if_passed;
+            let runs = schedule.for_customer(&BTreeMap::new(), zone, Some(at(published)));
+            let runs = runs.unwrap();
+            let cursor = RunCursor {
+                since: at(since),
+                ..RunCursor::default()
+            };
+            assert_eq!(runs.next(cursor), expected, "{if_passed:?} {zone} {since}");
+            assert_eq!(runs.next(runs.advance(cursor, at("9T00"))), None);
         }
     }
 }

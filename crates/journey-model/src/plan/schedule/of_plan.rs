@@ -3,8 +3,8 @@
 use journey_types::Timestamp;
 use sha2::{Digest as _, Sha256};
 
-use super::Schedule;
-use crate::plan::{EntryRule, EntryTrigger, Plan};
+use super::{IfPassed, Schedule, Times};
+use crate::plan::{Again, EntryRule, EntryTrigger, Plan};
 
 impl EntryRule {
     /// The schedule of a `schedule` or `anniversary` trigger.
@@ -43,11 +43,26 @@ impl Plan {
     pub fn run_name(&self, run_at: Timestamp, zone: &str) -> Option<String> {
         let zone = match self.customer_schedule() {
             Some(schedule) if schedule.anniversary().is_some() => return None,
+            // With `if_passed`, some customers have this run at another time.
+            Some(Schedule {
+                times: Times::Local(local),
+                if_passed: IfPassed::NextDay | IfPassed::Now,
+                ..
+            }) => return Some(local.to_string()),
             Some(_) => journey_expression::find_zone(zone)?,
             None => jiff::tz::TimeZone::UTC,
         };
         let run_at = jiff::Timestamp::from_millisecond(run_at.unix_ms()).ok()?;
         Some(zone.to_datetime(run_at).to_string())
+    }
+
+    /// Whether an edit of the trigger repeats its single run for the customers who had it, so that a
+    /// new `where` or an earlier time loses nobody. That is safe only without re-entry.
+    #[must_use]
+    pub fn repeats_run_after_edit(&self) -> bool {
+        let schedule = self.customer_schedule();
+        self.reentry.again == Again::Never
+            && schedule.is_some_and(|schedule| schedule.if_passed != IfPassed::Skip)
     }
 
     /// A hash of everything in the document that determines the runs of that trigger.
@@ -59,6 +74,15 @@ impl Plan {
         for part in [Some(&schedule.text), timing.as_ref(), self.zone.as_ref()] {
             hash.update(part.map_or("", String::as_str));
             hash.update([0]);
+        }
+        if schedule.if_passed != IfPassed::Skip {
+            hash.update(schedule.if_passed.word());
+        }
+        if self.repeats_run_after_edit() {
+            let rules = self.entry.iter().filter(|rule| rule.schedule().is_some());
+            for condition in rules.filter_map(|rule| rule.condition.as_ref()) {
+                hash.update(condition.source());
+            }
         }
         Some(u64::from_be_bytes(*hash.finalize().first_chunk()?))
     }
