@@ -61,16 +61,16 @@ pub fn compile_condition(source: &str, catalog: &Catalog) -> Result<Expression, 
     })
 }
 
-/// The first aggregate of a condition that no published document maintains for its whole window.
+/// The aggregates of a condition that no published document maintains for their whole window.
 pub fn unrecorded_history<'e>(
     condition: &'e Expression,
     catalog: &Catalog,
-) -> Option<&'e AggregateNeed> {
+) -> Vec<&'e AggregateNeed> {
     let is_recorded = |need: &AggregateNeed| {
         let mut specs = catalog.aggregates.values().flatten();
         specs.any(|it| it.id == need.id && it.window_max >= need.window)
     };
-    condition.aggregates().iter().find(|it| !is_recorded(it))
+    Vec::from_iter(condition.aggregates().iter().filter(|it| !is_recorded(it)))
 }
 
 /// Whether a filter names this id. `transactional:CONTENT` covers all purposes of the content.

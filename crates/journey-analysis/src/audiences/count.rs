@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use journey_customer::kernel::CustomerState;
 use journey_customer::messaging::Reach;
+use journey_customer::messaging::engagement::metric_named;
 use journey_expression::{AggregateNeed, Expression};
 use journey_model::Catalog;
 use journey_node::error::{ServerError, internal};
@@ -64,7 +65,13 @@ pub async fn page(
     let (condition, needs) = compile(node, request, &workspace)?;
     let mut backfill = None;
     if !needs.is_empty() {
-        let events = archived.collect(node, &workspace, &needs).await?;
+        // The customer remembers messages, so only events need the archive.
+        let mut of_events = needs.clone();
+        of_events.retain(|need| metric_named(need.event.as_str()).is_none());
+        let events = match of_events.as_slice() {
+            [] => Arc::default(),
+            of_events => archived.collect(node, &workspace, of_events).await?,
+        };
         backfill = Some(Backfill::new(&node.catalog(), &workspace, &needs, events));
     }
     let mut count = Count {
@@ -142,7 +149,9 @@ pub fn check_sendable(
     condition: &Expression,
     catalog: &Catalog,
 ) -> Result<(), ServerError> {
-    if let Some(need) = unrecorded_history(condition, catalog) {
+    // A turn counts the customer's own messages before it evaluates a condition.
+    let mut needs = unrecorded_history(condition, catalog).into_iter();
+    if let Some(need) = needs.find(|need| metric_named(need.event.as_str()).is_none()) {
         let reason = format!(
             "no published segment or journey counts `{}` events in this way; publish a segment \
              with this condition, and send to that segment",

@@ -68,7 +68,7 @@ pub(super) async fn search(
 
 fn compile(source: &str, catalog: &Catalog) -> Result<Expression, ServerError> {
     let condition = compile_condition(source, catalog)?;
-    let Some(need) = unrecorded_history(&condition, catalog) else {
+    let Some(need) = unrecorded_history(&condition, catalog).into_iter().next() else {
         return Ok(condition);
     };
     let text = format!(
