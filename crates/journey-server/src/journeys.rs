@@ -3,7 +3,7 @@
 pub(crate) mod going_live;
 pub(crate) mod inside;
 pub(crate) mod publish;
-mod published;
+pub(crate) mod published;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -32,7 +32,8 @@ use crate::limits::COMPILE_MEMORY_BYTES;
 use crate::operations::edit::pruning_report;
 use crate::request_memory::admit_call;
 use crate::{
-    approval, awaited_delivery, context, control, documents, enroll, message_links, skip_reasons,
+    approval, awaited_delivery, broadcasts, context, control, documents, enroll, message_links,
+    skip_reasons,
 };
 
 /// Implements `JourneyService`.
@@ -70,6 +71,7 @@ impl JourneyService for JourneyApi {
             &mut report,
         );
         message_links::review(&self.node, &sources, &mut report);
+        broadcasts::edits::add_error(&self.node, &sources, &mut report).await;
         report.warn_of_schedules(self.node.now());
         let mut risks = risks_to_wire(&report.risks);
         risks.extend(going_live::risks(&self.node, &report).await);

@@ -20,6 +20,7 @@ mod audiences;
 mod audit;
 mod awaited_delivery;
 mod backups;
+mod broadcasts;
 mod care;
 mod check_findings;
 mod cluster;

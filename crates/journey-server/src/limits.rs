@@ -311,3 +311,6 @@ pub(crate) const RESET_LINK_LIFETIME: TimeSpan = TimeSpan::from_hours(1);
 pub(crate) const COMPILE_MEMORY_BYTES: usize = 64 * 1024 * 1024;
 /// The estimated memory of a call that scans or samples customers, including its response.
 pub(crate) const SCAN_MEMORY_BYTES: usize = 8 * 1024 * 1024;
+/// Customers with open effects that are read in each partition to explain why a broadcast waits.
+/// Its page asks every two seconds, and the messages that stay behind soon fill the sample.
+pub(crate) const WAITING_CUSTOMERS_SAMPLED_MAX: usize = 64;

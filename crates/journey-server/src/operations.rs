@@ -7,7 +7,7 @@
 
 mod directives;
 pub(crate) mod edit;
-mod list;
+pub(crate) mod list;
 mod preview;
 pub(crate) mod retention;
 mod start;

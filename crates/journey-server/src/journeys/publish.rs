@@ -47,6 +47,7 @@ pub(crate) async fn publish(
     // The checks against this node come after those of the documents, and can add errors.
     crate::check_findings::refuse_errors(&report)?;
     refuse_deleted_workspaces(catalog, &report)?;
+    crate::broadcasts::edits::refuse(node, &report).await?;
     for document in report
         .documents
         .iter()

@@ -22,7 +22,7 @@ use crate::control::{instruction_to_wire, pause_to_wire};
 use crate::documents::workspace_of;
 
 /// The counts of one journey, summed over the partitions in scope.
-async fn counts_of(
+pub(crate) async fn counts_of(
     node: &Node,
     scope: &RequestScope,
     id: &JourneyId,
@@ -131,6 +131,14 @@ pub(super) async fn get(
     let plan = catalog.plan(&id, DefinitionVersion::new(version));
     let graph = plan.map(|plan| JourneyGraph::of(plan));
     let workspace = catalog.owners.of(DocumentKind::Journey, id.as_str());
+    let mut warnings = crate::message_links::of_journey(node, &catalog, &id);
+    if counts.active > 0 {
+        // An explanation that is unavailable must not hide the journey.
+        let waits = Box::pin(crate::broadcasts::waits::explain(node, scope, &id)).await;
+        let mut waits = waits.unwrap_or_default();
+        waits.retain(|wait| !warnings.contains(wait));
+        warnings.extend(waits);
+    }
     Ok(wire::GetJourneyResponse {
         journey: Some(wire::Journey {
             version,
@@ -140,7 +148,7 @@ pub(super) async fn get(
         }),
         source: document.source.clone(),
         graph: graph.as_ref().map(graph_to_wire),
-        warnings: crate::message_links::of_journey(node, &catalog, &id),
+        warnings,
         partitions_missing: Vec::new(),
         respects_opt_outs: plan
             .is_some_and(|plan| catalog.around(workspace).respects_opt_outs(plan)),

@@ -299,6 +299,7 @@ pub(super) async fn plan(
     let effect = preview::page(node, scope, &draft, &request.page_token, call).await?;
     let mut risks = risks_to_wire(&edit.report.risks);
     if request.page_token.is_empty() && !scope.is_forwarded {
+        crate::broadcasts::edits::refuse(node, &edit.report).await?;
         risks.extend(going_live::risks(node, &edit.report).await);
     }
     Ok(wire::PlanEditResponse {

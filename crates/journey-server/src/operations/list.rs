@@ -74,7 +74,7 @@ pub(super) async fn list(
 }
 
 /// Returns the progress of an operation, or `None` if a partition does not respond in time.
-pub(super) async fn progress(node: &Node, number: u32) -> Option<wire::Operation> {
+pub(crate) async fn progress(node: &Node, number: u32) -> Option<wire::Operation> {
     let listed = tokio::time::timeout(
         STATUS_POLL_ANSWER_MAX,
         list(node, &RequestScope::default(), number),
