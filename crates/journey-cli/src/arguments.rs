@@ -2,7 +2,7 @@
 
 mod audit;
 mod backup;
-mod broadcast;
+pub(crate) mod broadcast;
 mod cluster;
 mod config;
 mod connector;
@@ -52,7 +52,7 @@ use journey_types::TimeSpan;
 
 pub(crate) use self::audit::{AuditCommand, KnownEntry};
 pub(crate) use self::backup::BackupCommand;
-pub(crate) use self::broadcast::{BroadcastCommand, SendArguments};
+pub(crate) use self::broadcast::BroadcastCommand;
 pub(crate) use self::cluster::{
     ClockCommand, ClusterCommand, FinalizeArguments, JobCommand, NodeChoice, NodeCommand,
     PartitionCommand, PurposeChoiceName, UpgradeCommand,

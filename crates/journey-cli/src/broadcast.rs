@@ -1,11 +1,13 @@
 //! `journeyctl broadcast`: lists, shows and cancels broadcasts.
 
+mod edit;
+mod flags;
 mod proofread;
 mod send;
 
 use std::process::ExitCode;
 
-use journey_client::broadcast::{self, Results, State};
+use journey_client::broadcast::{self, ReasonKind, Results, State};
 use journey_client::{Client, wire};
 use journey_edit::broadcast::{Broadcast, PREFIX, name_of};
 use journey_edit::document;
@@ -26,6 +28,8 @@ pub(crate) async fn run(
         BroadcastCommand::Send(arguments) => {
             send::run(&arguments, nodes, workspace, output).await?
         }
+        BroadcastCommand::Edit(arguments) => edit::edit(&arguments, nodes, output).await?,
+        BroadcastCommand::Resend(arguments) => edit::resend(&arguments, nodes, output).await?,
         BroadcastCommand::Proofread { file, id, customer } => {
             let mut request = wire::ProofreadRequest {
                 workspace: workspace.to_owned(),
@@ -73,9 +77,13 @@ pub(crate) async fn run(
 #[derive(Debug)]
 struct Status {
     journey: wire::Journey,
+    /// The journey as it was published.
+    source: String,
     settings: Broadcast,
     /// `None` for a journey with settings that a broadcast does not have.
     state: Option<State>,
+    /// The node's warnings, including why messages wait.
+    warnings: Vec<String>,
 }
 
 impl Status {
@@ -99,11 +107,14 @@ impl Status {
         let value = document(&found.source, "journey", id)?.value;
         let (journey, settings) = (found.journey.unwrap_or_default(), Broadcast::of(&value));
         let (now, missing) = (jiff::Timestamp::now(), client.partitions_missing());
-        let state = State::of(&journey, operations, settings.open_until(), now, &missing);
+        let open_until = settings.open_until(broadcast::published_at(&journey));
+        let state = State::of(&journey, operations, open_until, now, &missing);
         Ok(Self {
             state: settings.describes(&value).then_some(state),
             journey,
+            source: found.source,
             settings,
+            warnings: found.warnings,
         })
     }
 
@@ -130,6 +141,7 @@ impl Status {
         json["published_at"] = instant(self.journey.published_at.as_ref()).into();
         json["entered"] = self.journey.entered.into();
         json["waiting"] = self.journey.active.into();
+        json["warnings"] = self.warnings.clone().into();
         json
     }
 }
@@ -147,7 +159,8 @@ fn settings_json(settings: &Broadcast) -> serde_json::Value {
         "where": settings.audience.condition,
         "channels": settings.channels,
         "schedule": schedule.map(|it| {
-            json!({ "at": it.time.to_string(), "time_zone": it.zone, "local": it.is_local })
+            json!({ "at": it.time.to_string(), "time_zone": it.zone, "local": it.is_local,
+                "if_passed": it.is_local.then(|| it.if_passed.word()) })
         }),
         "exclude": Vec::from_iter(settings.excluded.iter().map(|it| it.code())),
         "over": settings.spread.to_string(),
@@ -166,16 +179,20 @@ async fn list(client: &Client, output: Output) -> anyhow::Result<()> {
     let broadcasts: Vec<_> = statuses.iter().map(Status::json).collect();
     let json = json!({ "broadcasts": broadcasts });
     let json = partial::json(&json, &client.partitions_missing())?;
+    let is_waiting = |status: &Status| status.journey.active > 0 && !status.warnings.is_empty();
     let row = |status: &Status| {
-        vec![
+        let mut cells = vec![
             name_of(&status.settings.id).to_owned(),
             status.state_name().to_owned(),
             status.time(),
             status.journey.entered.to_string(),
             status.settings.title.clone(),
-        ]
+        ];
+        cells.extend(is_waiting(status).then(|| status.warnings.join(". ")));
+        cells
     };
-    let headings = ["NAME", "STATE", "TIME", "ENTERED", "TITLE"];
+    let mut headings = vec!["NAME", "STATE", "TIME", "ENTERED", "TITLE"];
+    headings.extend(statuses.iter().any(is_waiting).then_some("WARNINGS"));
     let empty = "no broadcasts; `journeyctl broadcast send` sends one";
     output.print_list(&json, &headings, statuses.iter().map(row), empty)
 }
@@ -183,7 +200,7 @@ async fn list(client: &Client, output: Output) -> anyhow::Result<()> {
 async fn show(client: &Client, id: &str, output: Output) -> anyhow::Result<()> {
     let status = Status::read(client, id).await?;
     let results = Results::read(client, id).await?;
-    let reasons = broadcast::skip_reasons(client, id).await?;
+    let reasons = broadcast::reasons(client, id).await?;
     let n_before = results.conversions_before_message;
     let revenue_before = results.revenue_before_message_millionths as f64 / 1e6;
     let counts = [
@@ -210,8 +227,6 @@ async fn show(client: &Client, id: &str, output: Output) -> anyhow::Result<()> {
     for (name, amount) in amounts {
         json["results"][name] = amount.into();
     }
-    let reason = |it: &wire::ObstacleCount| json!({ "code": it.code, "detail": it.detail, "text": it.text, "count": it.count });
-    json["skip_reasons"] = reasons.iter().map(reason).collect();
     let audience = match status.settings.audience.expression() {
         all if all.is_empty() => "all customers".to_owned(),
         expression => expression,
@@ -220,12 +235,34 @@ async fn show(client: &Client, id: &str, output: Output) -> anyhow::Result<()> {
     let header = format!("{line}\naudience: {audience}\npurpose: {purpose}\ntime: {time}");
     let mut rows = Vec::from(counts.map(|(name, n)| vec![name.to_owned(), n.to_string()]));
     rows.extend(amounts.map(|(name, amount)| vec![name.to_owned(), format!("{amount:.2}")]));
-    let mut lines = vec![header, table_text(&["METRIC", "TOTAL"], rows)];
-    if !reasons.is_empty() {
-        let rows = reasons
+    let mut lines = vec![header];
+    lines.extend((status.warnings.iter()).map(|warning| format!("warning: {warning}")));
+    lines.push(table_text(&["METRIC", "TOTAL"], rows));
+    lines.extend(
+        ReasonKind::ALL
             .into_iter()
-            .map(|it| vec![it.count.to_string(), it.text]);
-        lines.push(table_text(&["CUSTOMERS", "SKIP REASON"], rows.collect()));
-    }
+            .filter_map(|kind| add_reasons(&mut json, kind, &reasons)),
+    );
     output.print_lines(&partial::json(&json, &client.partitions_missing())?, lines)
+}
+
+/// Adds the reasons of one kind to the JSON, and returns their table if there are any.
+fn add_reasons(
+    json: &mut serde_json::Value,
+    kind: ReasonKind,
+    reasons: &[wire::ObstacleCount],
+) -> Option<String> {
+    let (key, heading) = match kind {
+        ReasonKind::Skip => ("skip_reasons", "SKIP REASON"),
+        ReasonKind::Failure => ("failures", "BOUNCE OR FAILURE"),
+        ReasonKind::Delay => ("delays", "DELAY"),
+        ReasonKind::Notice => ("notices", "NOTICE"),
+    };
+    let reasons = kind.select(reasons);
+    let to_json = |one: &&wire::ObstacleCount| json!({ "code": one.code, "detail": one.detail, "text": one.text, "count": one.count });
+    json[key] = reasons.iter().map(to_json).collect();
+    let rows = reasons
+        .iter()
+        .map(|one| vec![one.count.to_string(), one.text.clone()]);
+    (!reasons.is_empty()).then(|| table_text(&["CUSTOMERS", heading], rows.collect()))
 }

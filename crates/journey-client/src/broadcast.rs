@@ -1,6 +1,6 @@
 //! Sends and cancels broadcasts and reads their status, for the console and the CLI.
 //!
-//! Every call can be repeated. A publish never replaces a document, a launch has an idempotency
+//! Every call can be repeated. Only an edit replaces a document, a launch has an idempotency
 //! key, and the journey itself admits each customer only once.
 
 mod results;
@@ -11,8 +11,8 @@ use journey_content::CopyProblem;
 use journey_proto::v1 as wire;
 use ring::digest::{SHA256, digest};
 
-pub use self::results::{Results, WHOLE_RANGE, skip_reasons};
-pub use self::state::State;
+pub use self::results::{ReasonKind, Results, WHOLE_RANGE, reasons};
+pub use self::state::{State, published_at};
 use crate::Pages;
 use crate::client::Client;
 use crate::error::ClientError;
@@ -76,6 +76,19 @@ pub async fn plan(client: &Client, text: &str) -> Result<Option<String>, Publish
         return Err(PublishError::Exists { kind, id });
     }
     Ok((!plan.documents.is_empty()).then_some(plan.plan_id))
+}
+
+/// Publishes the changed documents of a published broadcast.
+///
+/// # Errors
+/// If the broadcast no longer allows the change, or the call fails.
+pub async fn publish_edit(client: &Client, text: &str, by: &str) -> Result<(), ClientError> {
+    let request = wire::PublishEditRequest {
+        files: files(text),
+        by: by.to_owned(),
+        ..Default::default()
+    };
+    client.publish_edit(request).await.map(drop)
 }
 
 /// Approves the publish, on a cluster that requires a second person for it.

@@ -4,6 +4,7 @@
 
 mod audience;
 mod create;
+pub(crate) mod edit;
 mod facts;
 mod list;
 mod proofread;
@@ -36,6 +37,8 @@ pub(crate) fn routes() -> Router<App> {
             "/console/broadcasts/{name}/duplicate",
             change(create::duplicate),
         )
+        .route("/console/broadcasts/{name}/edit", change(edit::open))
+        .route("/console/broadcasts/{name}/resend", change(create::resend))
         .route(
             NEW_BROADCAST,
             view(create::page).merge(change(create::create)),

@@ -13,6 +13,7 @@
 
 mod audience;
 mod goal;
+mod message;
 mod schedule;
 mod steps;
 
@@ -23,6 +24,7 @@ use journey_types::{ChannelKind, JourneyId, TimeSpan};
 
 pub use self::audience::Audience;
 pub use self::goal::Goal;
+pub use self::message::{copy_message, set_body, set_subject};
 pub use self::schedule::{Schedule, zone_names};
 pub use self::steps::N_BATCHES;
 use crate::document::{append, document, replace};
@@ -208,8 +210,20 @@ impl Broadcast {
 
     /// The time after which the schedule enrolls no more customers.
     #[must_use]
-    pub fn open_until(&self) -> Option<Timestamp> {
-        self.schedule.as_ref().map(Schedule::open_until)
+    pub fn open_until(&self, published_at: Timestamp) -> Option<Timestamp> {
+        Some(self.schedule.as_ref()?.open_until(published_at))
+    }
+
+    /// A copy for the customers who were sent this broadcast, and neither opened nor clicked it.
+    #[must_use]
+    pub fn resend(&self, id: &str) -> Self {
+        Self {
+            id: id.to_owned(),
+            title: format!("{} (resend)", self.display_name()),
+            audience: Audience::non_openers_of(&self.id),
+            schedule: None,
+            ..self.clone()
+        }
     }
 
     /// Returns the text of the journey, followed by a copy of the content document `message`.
@@ -221,11 +235,7 @@ impl Broadcast {
             ("content", self.id.as_str().into()),
             ("workspace", self.workspace.as_str().into()),
         ]);
-        for key in ["traits", "learn_tones", "variants"] {
-            if let Some(value) = message.get(key) {
-                content.set(key, value.clone());
-            }
-        }
+        copy_message(message, &mut content);
         let broadcast = Self {
             channels: channels_of(message),
             ..self.clone()

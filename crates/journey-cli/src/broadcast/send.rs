@@ -8,16 +8,27 @@ use journey_client::review::time_text;
 use journey_client::wire::diagnostic::Severity;
 use journey_client::{Client, wire};
 use journey_content::CopyProblem;
-use journey_edit::broadcast::{Audience, Broadcast, Goal, Schedule, check_message, name_of};
+use journey_edit::broadcast::{Broadcast, Goal, check_message, name_of};
 use journey_edit::{Value, document};
 use journey_model::{SERVICE_PURPOSE, document_format};
 use serde_json::json;
 
-use super::{Status, proofread, settings_json};
-use crate::arguments::SendArguments;
+use super::{Status, flags, proofread, settings_json};
+use crate::arguments::broadcast::{ConfirmArguments, MessageArguments, SendArguments};
 use crate::nodes::Nodes;
 use crate::output::{Output, confirm, people_text, remark};
 use crate::{document_files, operation};
+
+/// A broadcast to review and publish.
+pub(super) struct Submission {
+    pub(super) settings: Broadcast,
+    /// The content document.
+    pub(super) message: Value,
+    /// The journey and its content as YAML.
+    pub(super) text: String,
+    /// The published settings, if this is an edit.
+    pub(super) replaces: Option<Broadcast>,
+}
 
 pub(super) async fn run(
     arguments: &SendArguments,
@@ -25,21 +36,37 @@ pub(super) async fn run(
     workspace: &str,
     output: Output,
 ) -> anyhow::Result<()> {
-    let mut settings = settings(arguments, workspace)?;
-    let client = &nodes.connect().await?;
-    let message = message(arguments, client).await?;
+    let settings = settings(arguments, workspace)?;
+    let message = message(&arguments.message, &nodes.connect().await?).await?;
+    let submission = Submission {
+        text: settings.documents(&message)?,
+        settings,
+        message,
+        replaces: None,
+    };
+    submit(submission, &arguments.confirm, nodes, output).await
+}
+
+pub(super) async fn submit(
+    submission: Submission,
+    arguments: &ConfirmArguments,
+    nodes: &Nodes,
+    output: Output,
+) -> anyhow::Result<()> {
+    let (mut settings, message) = (submission.settings, submission.message);
+    let (client, replaces) = (&nodes.connect().await?, submission.replaces.as_ref());
     check_message(&message)?;
     settings.channels = journey_edit::broadcast::channels_of(&message);
-    let (text, id) = (settings.documents(&message)?, &settings.id);
+    let (text, id) = (submission.text, &settings.id);
     let warnings = validate(client, &text).await?;
-    if broadcast::plan(client, &text).await?.is_none() {
+    if replaces.is_none() && broadcast::plan(client, &text).await?.is_none() {
         let status = Status::read(client, id).await?;
         if status.state != Some(State::Ready) {
             remark(format!("{} already; nothing was changed", status.line()));
             return output.print_json_only(&status.json());
         }
     }
-    check_time(&settings)?;
+    check_time(&settings, replaces)?;
     let review = review(client, &settings, &text, warnings).await?;
     let (table, reviewed, counts) = (review.text, review.json, review.counts);
     let mut time = settings
@@ -50,7 +77,8 @@ pub(super) async fn run(
         time += &format!(", until about {}", time_text(end));
     }
     let recipients = people_text(counts.reachable);
-    let intention = format!("send broadcast {} to {recipients} {time}", name_of(id));
+    let verb = replaces.map_or("send", |_| "send the changed");
+    let intention = format!("{verb} broadcast {} to {recipients} {time}", name_of(id));
     if arguments.dry_run {
         let text = format!("{table}\nwould {intention}");
         return output.print(&with(settings_json(&settings), reviewed), text);
@@ -70,22 +98,34 @@ pub(super) async fn run(
     if !arguments.yes {
         confirm(&intention)?;
     }
-    start(nodes, &settings, &text, &arguments.requested_by).await?;
+    start(nodes, &settings, replaces, &text, &arguments.requested_by).await?;
     if output.is_json() {
         return output.json(&with(Status::read(client, id).await?.json(), reviewed));
     }
     output.text(&match &settings.schedule {
+        _ if replaces.is_some_and(|old| old.schedule == settings.schedule) => {
+            format!("broadcast {} is changed", name_of(id))
+        }
         Some(schedule) => format!("broadcast {} is scheduled for {schedule}", name_of(id)),
         None => format!("broadcast {} has started", name_of(id)),
     })
 }
 
 /// Publishes the broadcast. Without a schedule, launches it and waits until the audience has entered.
-async fn start(nodes: &Nodes, settings: &Broadcast, text: &str, by: &str) -> anyhow::Result<()> {
+async fn start(
+    nodes: &Nodes,
+    settings: &Broadcast,
+    replaces: Option<&Broadcast>,
+    text: &str,
+    by: &str,
+) -> anyhow::Result<()> {
     let (client, id) = (&nodes.connect().await?, &settings.id);
-    check_time(settings)?;
-    broadcast::publish(client, text, by).await?;
-    if settings.schedule.is_none() {
+    check_time(settings, replaces)?;
+    match replaces {
+        Some(_) => broadcast::publish_edit(client, text, by).await?,
+        None => drop(broadcast::publish(client, text, by).await?),
+    }
+    if settings.schedule.is_none() && replaces.is_none_or(|old| old.schedule.is_some()) {
         let launched = broadcast::launch(client, id, &settings.audience.expression(), by).await;
         let hint = "the broadcast is published but may not have started; repeat the command";
         if let Some(number) = launched.context(hint)? {
@@ -96,9 +136,6 @@ async fn start(nodes: &Nodes, settings: &Broadcast, text: &str, by: &str) -> any
 }
 
 fn settings(arguments: &SendArguments, workspace: &str) -> anyhow::Result<Broadcast> {
-    let zone = arguments.time_zone.as_deref().unwrap_or("UTC");
-    let schedule = arguments.at.as_ref();
-    let schedule = schedule.map(|at| Schedule::parse(at, zone, arguments.local));
     let goal = arguments.goal.clone().map(|event| Goal {
         event,
         within: arguments.within.to_string(),
@@ -108,11 +145,8 @@ fn settings(arguments: &SendArguments, workspace: &str) -> anyhow::Result<Broadc
     let is_excluded = |it: &CopyProblem| arguments.exclude.iter().any(|code| code == it.code());
     Ok(Broadcast {
         purpose: arguments.purpose.clone(),
-        audience: Audience {
-            segments: arguments.segments.iter().map(ToString::to_string).collect(),
-            condition: arguments.condition.clone().unwrap_or_default(),
-        },
-        schedule: schedule.transpose()?,
+        audience: flags::audience(&arguments.audience).unwrap_or_default(),
+        schedule: flags::schedule(&arguments.time, None)?,
         spread: arguments.over.unwrap_or_default(),
         goal,
         excluded: CopyProblem::ALL.into_iter().filter(is_excluded).collect(),
@@ -121,7 +155,21 @@ fn settings(arguments: &SendArguments, workspace: &str) -> anyhow::Result<Broadc
 }
 
 /// The content document to copy.
-async fn message(arguments: &SendArguments, client: &Client) -> anyhow::Result<Value> {
+async fn message(arguments: &MessageArguments, client: &Client) -> anyhow::Result<Value> {
+    let Some((format, body)) = body(arguments)? else {
+        return published_content(client, arguments.content.as_deref().unwrap_or_default()).await;
+    };
+    let subject = arguments.subject.clone().unwrap_or_default();
+    let variant = Value::map([
+        ("channel", "email".into()),
+        ("subject", subject.into()),
+        (format, body.into()),
+    ]);
+    Ok(Value::map([("variants", vec![variant].into())]))
+}
+
+/// The format and the text of the file that a flag names.
+pub(super) fn body(arguments: &MessageArguments) -> anyhow::Result<Option<(&'static str, String)>> {
     let files = [
         ("markdown", &arguments.markdown),
         ("html", &arguments.html),
@@ -143,17 +191,12 @@ async fn message(arguments: &SendArguments, client: &Client) -> anyhow::Result<V
                 actual.to_uppercase()
             );
         }
-        let variant = Value::map([
-            ("channel", "email".into()),
-            (
-                "subject",
-                arguments.subject.clone().unwrap_or_default().into(),
-            ),
-            (format, body.replace("\r\n", "\n").into()),
-        ]);
-        return Ok(Value::map([("variants", vec![variant].into())]));
+        return Ok(Some((format, body.replace("\r\n", "\n"))));
     }
-    let id = arguments.content.as_deref().unwrap_or_default();
+    Ok(None)
+}
+
+pub(super) async fn published_content(client: &Client, id: &str) -> anyhow::Result<Value> {
     let request = wire::GetDocumentRequest {
         kind: "content".to_owned(),
         id: id.to_owned(),
@@ -182,8 +225,10 @@ async fn validate(client: &Client, text: &str) -> anyhow::Result<Vec<String>> {
     Ok(warnings)
 }
 
-fn check_time(settings: &Broadcast) -> anyhow::Result<()> {
+/// The published time can have passed, as when a broadcast is paused.
+fn check_time(settings: &Broadcast, replaces: Option<&Broadcast>) -> anyhow::Result<()> {
     match &settings.schedule {
+        _ if replaces.is_some_and(|old| old.schedule == settings.schedule) => Ok(()),
         Some(schedule) => Ok(schedule.check(jiff::Timestamp::now())?),
         None => Ok(()),
     }

@@ -1,4 +1,4 @@
-//! The results of a broadcast: the totals of its report, and the reasons for skipped messages.
+//! The results of a broadcast: the totals of its report, and why messages were skipped, late or lost.
 
 use journey_proto::v1 as wire;
 
@@ -77,6 +77,18 @@ impl Results {
         })
     }
 
+    /// Warns if a resend to the customers who did not open would include customers who did.
+    #[must_use]
+    pub const fn resend_warning(&self) -> Option<&'static str> {
+        match self.opened {
+            0 => Some(
+                "the original has no recorded opens: open tracking was off, or nobody has opened \
+                 it yet, so every recipient without a recorded click gets it again",
+            ),
+            _ => None,
+        }
+    }
+
     /// The revenue in currency units.
     #[must_use]
     pub fn revenue(&self) -> f64 {
@@ -84,11 +96,41 @@ impl Results {
     }
 }
 
+/// The effect of a reason on a customer's message.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ReasonKind {
+    /// The message was not meant to be sent.
+    Skip,
+    /// The message bounced, or could not be rendered or sent.
+    Failure,
+    /// The message was deferred, and may have been sent since.
+    Delay,
+    /// The message was not prevented, as with an invalid time zone.
+    Notice,
+}
+
+impl ReasonKind {
+    /// Every kind, in the order in which they are shown.
+    pub const ALL: [Self; 4] = [Self::Skip, Self::Failure, Self::Delay, Self::Notice];
+
+    /// The reasons of this kind.
+    #[must_use]
+    pub fn select(self, reasons: &[wire::ObstacleCount]) -> Vec<&wire::ObstacleCount> {
+        let kind_of = |reason: &wire::ObstacleCount| match reason.code.as_str() {
+            "message_lost" | "step_failed" | "parked" => Self::Failure,
+            "message_deferred" => Self::Delay,
+            "zone_unknown" | "history_saturated" | "goal_value_invalid" => Self::Notice,
+            _ => Self::Skip,
+        };
+        Vec::from_iter(reasons.iter().filter(|reason| kind_of(reason) == self))
+    }
+}
+
 /// The reasons why customers in the audience got no message, or got it late.
 ///
 /// # Errors
 /// If the call fails.
-pub async fn skip_reasons(
+pub async fn reasons(
     client: &Client,
     journey: &str,
 ) -> Result<Vec<wire::ObstacleCount>, ClientError> {
@@ -107,4 +149,26 @@ pub async fn skip_reasons(
         _ => true,
     });
     Ok(reasons)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{ReasonKind, wire};
+
+    #[test]
+    fn a_bounce_and_a_deferral_are_no_skip_reasons() {
+        let codes = [
+            "message_refused",
+            "message_lost",
+            "message_deferred",
+            "zone_unknown",
+        ];
+        let reasons = codes.map(|code| wire::ObstacleCount {
+            code: code.to_owned(),
+            ..Default::default()
+        });
+        for (kind, reason) in ReasonKind::ALL.into_iter().zip(&reasons) {
+            assert_eq!(kind.select(&reasons), [reason], "{kind:?}");
+        }
+    }
 }

@@ -43,6 +43,15 @@ impl State {
         }
     }
 
+    /// Whether the message can still be changed, because some copies have not left.
+    #[must_use]
+    pub const fn is_editable(self) -> bool {
+        matches!(
+            self,
+            Self::Ready | Self::Scheduled | Self::Sending | Self::Paused
+        )
+    }
+
     /// Like [`Self::of`] at the current time, and lists the operations itself.
     ///
     /// # Errors
@@ -98,6 +107,13 @@ impl State {
             Self::Sent
         }
     }
+}
+
+/// When the newest version of a journey was published.
+#[must_use]
+pub fn published_at(journey: &wire::Journey) -> Timestamp {
+    let seconds = journey.published_at.map_or(0, |at| at.seconds);
+    Timestamp::from_second(seconds).unwrap_or_default()
 }
 
 /// An operation before the publish belongs to a deleted journey with the same id.

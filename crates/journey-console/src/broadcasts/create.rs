@@ -1,7 +1,7 @@
-//! Starts, duplicates and discards the draft of a broadcast.
+//! Starts and discards the draft of a broadcast: a blank one, a duplicate or a resend.
 
 use jiff::Timestamp;
-use journey_client::broadcast::get;
+use journey_client::broadcast::{Results, get};
 use journey_client::wire::{GetCallerRequest, GetDocumentRequest};
 use journey_edit::broadcast::{Broadcast, DEFAULT_PURPOSE, id_of, unused_id};
 use journey_edit::{Value, document};
@@ -9,10 +9,10 @@ use journey_model::Catalog;
 use journey_types::WorkspaceId;
 use maud::html;
 
-use super::wizard::Wizard;
+use super::wizard::{Step, Wizard};
 use super::{BROADCASTS, NEW_BROADCAST, draft_address};
 use crate::app::App;
-use crate::drafts;
+use crate::drafts::{self, OpenDraft};
 use crate::fault::Fault;
 use crate::live::Done;
 use crate::message_editor::variants::blank_content;
@@ -67,6 +67,29 @@ pub(super) fn title_of(sent: &Sent) -> Result<&str, Fault> {
 
 /// Copies a published broadcast.
 pub(super) async fn duplicate(app: App, sent: Sent) -> Result<Done, Fault> {
+    let (broadcast, message) = read(&app, &sent).await?;
+    start(&app, copy_of(broadcast), &message).await
+}
+
+/// Copies a published broadcast for the customers who did not open it, and opens its message.
+pub(super) async fn resend(app: App, sent: Sent) -> Result<Done, Fault> {
+    let (original, message) = read(&app, &sent).await?;
+    let results = Results::read(&app.client, &original.id).await?;
+    let mut resend = original.resend("");
+    let draft = save(&app, &mut resend, &message).await?;
+    let next = Step::Message.address(&draft.id, &resend.id);
+    let text = "This draft goes to the customers who did not open or click the original.";
+    Ok(Done::well(
+        next,
+        match results.resend_warning() {
+            Some(warning) => format!("{text} Warning: {warning}."),
+            None => format!("{text} You can change the subject."),
+        },
+    ))
+}
+
+/// The settings and the content of the published broadcast that the path names.
+async fn read(app: &App, sent: &Sent) -> Result<(Broadcast, Value), Fault> {
     let id = id_of(sent.visit.part("name"))?;
     let source = get(&app.client, &id).await?.source;
     let broadcast = Broadcast::of(&document(&source, "journey", &id)?.value);
@@ -77,7 +100,7 @@ pub(super) async fn duplicate(app: App, sent: Sent) -> Result<Done, Fault> {
     };
     let content = app.client.get_document(request).await?.document;
     let message = document(&content.unwrap_or_default().source, "content", &id)?.value;
-    start(&app, copy_of(broadcast), &message).await
+    Ok((broadcast, message))
 }
 
 /// Copies a draft whose name has been taken.
@@ -98,13 +121,18 @@ fn copy_of(mut broadcast: Broadcast) -> Broadcast {
     broadcast
 }
 
-/// Gives the broadcast an unused id, and opens its draft.
+/// Opens a new draft at its first step.
 async fn start(app: &App, mut broadcast: Broadcast, message: &Value) -> Result<Done, Fault> {
+    let draft = save(app, &mut broadcast, message).await?;
+    Ok(Done::quiet(draft_address(&draft.id)))
+}
+
+/// Gives the broadcast an unused id, and creates its draft.
+async fn save(app: &App, broadcast: &mut Broadcast, message: &Value) -> Result<OpenDraft, Fault> {
     let mut taken = drafts::taken_ids(app, "journey").await?;
     taken.extend(drafts::taken_ids(app, "content").await?);
     broadcast.id = unused_id(&broadcast.title, |id| taken.contains(id));
-    let draft = drafts::create(app, broadcast.documents(message)?).await?;
-    Ok(Done::quiet(draft_address(&draft.id)))
+    drafts::create(app, broadcast.documents(message)?).await
 }
 
 /// The purpose that is selected at first. It is never `service`, which ignores unsubscribes.

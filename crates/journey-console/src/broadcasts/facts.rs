@@ -2,8 +2,10 @@
 
 use journey_client::broadcast::State;
 use journey_edit::broadcast::Broadcast;
+use journey_edit::condition::message_name;
 use maud::{Html, html};
 
+use super::address_of;
 use crate::condition::describe;
 use crate::graph::duration_words;
 use crate::message_editor::variants::channel_name;
@@ -11,6 +13,7 @@ use crate::operations::Names;
 
 pub(super) fn facts(broadcast: &Broadcast, names: &Names) -> Html {
     let audience = &broadcast.audience;
+    let original = audience.resent_broadcast();
     let channels: Vec<&str> = broadcast
         .channels
         .iter()
@@ -19,14 +22,17 @@ pub(super) fn facts(broadcast: &Broadcast, names: &Names) -> Html {
     html! { dl.facts {
         dt { "Audience" }
         dd {
-            @if audience.segments.is_empty() {
+            @if let Some(id) = original {
+                "Customers who were sent " a href=(address_of(id)) { (message_name(id)) }
+                " and did not open or click it"
+            } @else if audience.segments.is_empty() {
                 @if audience.condition.is_empty() { "All customers" } @else { "Customers" }
             } @else { "Members of " }
             @for (idx, segment) in audience.segments.iter().enumerate() {
                 @if idx > 0 { " or " }
                 (names.segment_link(segment))
             }
-            @if !audience.condition.is_empty() { " who match: " (describe(&audience.condition)) }
+            @if original.is_none() && !audience.condition.is_empty() { " who match: " (describe(&audience.condition)) }
         }
         @if broadcast.workspace != "default" { dt { "Workspace" } dd { (broadcast.workspace) } }
         dt { "Purpose" } dd { (broadcast.purpose) }
@@ -41,6 +47,10 @@ pub(super) fn facts(broadcast: &Broadcast, names: &Names) -> Html {
                 None => { "Immediately" }
             }
             @if broadcast.spread.ms() > 0 { ", spread over " (duration_words(&broadcast.spread.to_string())) }
+        }
+        @if let Some(schedule) = broadcast.schedule.as_ref().filter(|schedule| schedule.is_local) {
+            dt { "If passed" }
+            dd { "Customers whose time has already passed " (schedule.passed_outcome()) }
         }
         @if !broadcast.excluded.is_empty() {
             dt { "Excluded copies" }

@@ -12,11 +12,12 @@ use maud::{Html, html};
 
 use super::facts::tag;
 use super::wizard::broadcast_in;
-use super::{NEW_BROADCAST, address_of, draft_address};
+use super::{NEW_BROADCAST, address_of, draft_address, edit};
 use crate::app::App;
 use crate::fault::Fault;
 use crate::format::{count, instant};
 use crate::journeys::report::Rates;
+use crate::message_editor::preview::sentence;
 use crate::page::{Page, Section};
 use crate::ui::{Icon, empty, heading, icon};
 use crate::visit::Visit;
@@ -26,8 +27,8 @@ use crate::{drafts, links};
 const ROWS_WITH_RESULTS_MAX: usize = 25;
 
 pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
-    let drafts = drafts::all(&app).await?;
-    let drafts = drafts
+    let all_drafts = drafts::all(&app).await?;
+    let drafts = all_drafts
         .iter()
         .filter(|it| it.bases.is_empty() && it.text.contains(PREFIX));
     let drafts: Vec<_> = drafts
@@ -44,6 +45,10 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     let newest = journeys.iter().take(ROWS_WITH_RESULTS_MAX);
     let reports: Vec<_> = newest.map(|it| read(&app, &it.id)).collect();
     let results = join_all(reports).await;
+    let notes = journeys
+        .iter()
+        .map(|journey| notes(&app, journey, &all_drafts));
+    let notes = join_all(Vec::from_iter(notes)).await;
     let missing = app.client.partitions_missing();
     let create = html! { @if visit.may_change() {
         a.button.first href=(NEW_BROADCAST) { (icon(Icon::Plus)) "New broadcast" }
@@ -70,7 +75,7 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
                 } }
                 @for (idx, journey) in journeys.iter().enumerate() {
                     @let results = results.get(idx).and_then(|it| it.as_ref().ok());
-                    (row(journey, &documents, &operations, results, &missing))
+                    (row(journey, &documents, &operations, results, &missing, &notes[idx]))
                 }
             }
         } } }
@@ -83,12 +88,31 @@ async fn read(app: &App, id: &str) -> Result<(Results, Rates), Fault> {
     Ok((results, Rates::read(app, id, Default::default()).await?))
 }
 
+/// An unpublished edit, and the reasons why messages wait. The row is shown even without them.
+async fn notes(app: &App, journey: &wire::Journey, drafts: &[wire::Draft]) -> Html {
+    let mut bases = drafts.iter().flat_map(|draft| &draft.bases);
+    let has_draft = bases.any(|base| base.id == journey.id);
+    let is_edited = has_draft
+        && (edit::unpublished(app, &journey.id).await).is_ok_and(|drafts| !drafts.is_empty());
+    let found = match journey.active {
+        0 => None,
+        _ => broadcast::get(&app.client, &journey.id).await.ok(),
+    };
+    html! {
+        @if is_edited { " " span.tag.warn { "Unpublished changes" } }
+        @for warning in found.iter().flat_map(|found| &found.warnings) {
+            p.hint { (sentence(warning)) }
+        }
+    }
+}
+
 fn row(
     journey: &wire::Journey,
     documents: &[PublishedDocument],
     operations: &[wire::Operation],
     results: Option<&(Results, Rates)>,
     missing: &[u32],
+    notes: &Html,
 ) -> Html {
     let mut journeys = documents
         .iter()
@@ -105,10 +129,11 @@ fn row(
         } };
     };
     let now = Timestamp::now();
-    let state = State::of(journey, operations, settings.open_until(), now, missing);
+    let open_until = settings.open_until(broadcast::published_at(journey));
+    let state = State::of(journey, operations, open_until, now, missing);
     html! { tr {
         th scope="row" { a href=(address_of(&journey.id)) { (settings.display_name()) } }
-        td { (tag(state)) }
+        td { (tag(state)) (notes) }
         td { @match &settings.schedule {
             Some(schedule) => { (schedule) }
             None => { (instant(journey.published_at.as_ref())) }

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use journey_client::Client;
-use journey_client::broadcast::{self, Results, State};
+use journey_client::broadcast::{self, ReasonKind, Results, State};
 use journey_client::wire::{self, ControlJourneyRequest};
 use journey_edit::broadcast::{Broadcast, id_of};
 use journey_edit::document;
@@ -11,7 +11,7 @@ use maud::{Html, html};
 
 use super::audience::recipients;
 use super::facts::{facts, tag};
-use super::{BROADCASTS, address_of};
+use super::{BROADCASTS, address_of, edit};
 use crate::address::path;
 use crate::app::App;
 use crate::fault::Fault;
@@ -22,7 +22,7 @@ use crate::message_editor::preview::sentence;
 use crate::page::{Page, Section};
 use crate::ui::heading;
 use crate::visit::{Sent, Visit};
-use crate::{drafts, links, prose};
+use crate::{links, prose};
 
 /// Each refresh asks every partition five times.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(2);
@@ -33,33 +33,42 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     let (journey, settings, warnings) = read(&app.client, &visit).await?;
     let id = &settings.id;
     let (now, missing) = (jiff::Timestamp::now(), app.client.partitions_missing());
-    let open_until = settings.open_until();
+    let open_until = settings.open_until(broadcast::published_at(&journey));
     let state = State::of(&journey, &listed.operations, open_until, now, &missing);
     let has_results = journey.entered > 0 || state == State::Sent;
     let results = Results::read(&app.client, id).await?;
-    let reasons = broadcast::skip_reasons(&app.client, id).await?;
+    let reasons = broadcast::reasons(&app.client, id).await?;
     let names = crate::operations::Names::load(&app).await;
     let rates = Rates::read(&app, id, Default::default()).await?;
-    let actions = html! { @if visit.may_change() { (controls(id, state, journey.active > 0)) } };
+    let unpublished = edit::unpublished(&app, id).await?;
+    let actions = html! { @if visit.may_change() {
+        @if results.sent > 0 && matches!(state, State::Sent | State::Stopped) {
+            form method="post" action={ (address_of(id)) "/resend" } data-enhance {
+                button { "Resend to non-openers" }
+            }
+        }
+        (controls(id, state, journey.active > 0))
+    } };
     let main = html! {
         p { a href=(BROADCASTS) { "All broadcasts" } }
         (heading(settings.display_name(), "", &actions))
-        p #state { (tag(state)) " " span.quiet { (explanation(state, &journey)) } }
+        p #state { (tag(state)) " " span.quiet { (explanation(state, &journey, &settings)) } }
+        div { @for draft in &unpublished { (edit::notice(draft, state)) } }
         div { (prose::warnings(&warnings)) @if has_results { (cards(&results, &rates, &settings)) (rates.links_panel()) } }
         div.halves {
             section.panel aria-label="Details" {
                 h2 { "Details" }
                 (facts(&settings, &names))
+                @if visit.may_change() && state.is_editable() { (edit_buttons(id, journey.entered > 0)) }
                 div.actions {
                     a.button href=(crate::messages::versions::address_of(id, if has_results { "sent" } else { "" })) { "View message" }
-                    @if visit.may_change() && matches!(state, State::Scheduled | State::Paused) {
-                        (drafts::edit_button("content", id))
-                    }
                     a.button href=(path(&["console", "journeys", id, "report"])) { "Report" }
                     a.button href=(path(&["console", "journeys", id])) { "Journey" }
                 }
             }
-            @if has_results { (skip_reasons(&reasons)) }
+            @if has_results { div.fields {
+                @for kind in ReasonKind::ALL { (reasons_panel(kind, &kind.select(&reasons))) }
+            } }
         }
     };
     let page = Page::new(Section::Broadcasts, settings.display_name(), main);
@@ -128,14 +137,22 @@ async fn read(
     Ok((found.journey.unwrap_or_default(), settings, found.warnings))
 }
 
-fn explanation(state: State, journey: &wire::Journey) -> Html {
+fn explanation(state: State, journey: &wire::Journey, settings: &Broadcast) -> Html {
+    let is_local = settings
+        .schedule
+        .as_ref()
+        .is_some_and(|schedule| schedule.is_local);
     let published = instant(journey.published_at.as_ref());
     let pause_reason = journey.paused.as_ref().map_or("", |it| it.reason.as_str());
     html! { @match state {
         State::Ready => { "The broadcast is published, but sending has not started." }
-        State::Scheduled => { "You can edit the message or cancel until it is sent." }
-        State::Sending => { (counted(journey.active, "customer")) " in progress." }
-        State::Paused => { "Nothing is sent until you resume. " (pause_reason) }
+        State::Scheduled => { "You can change the message, the time and the audience, or cancel." }
+        State::Sending => {
+            (counted(journey.active, "customer")) " in progress."
+            @if is_local { " Further customers enter when their local time comes." }
+            @if settings.spread.ms() > 0 { " Later batches wait for their turn." }
+        }
+        State::Paused => { "Nothing is sent until you resume. An edit reaches every message that has not left. " (pause_reason) }
         State::Sent => { "Confirmed " (published) "." }
         State::Cancelled => { "Nothing was sent." }
         State::Unknown => { "Messages may be waiting in an unavailable partition." }
@@ -144,6 +161,16 @@ fn explanation(state: State, journey: &wire::Journey) -> Html {
                 (counted(journey.active, "customer")) " still in progress. If this number does not "
                 "fall to zero, select Stop to withdraw the remaining messages."
             }
+        }
+    } }
+}
+
+fn edit_buttons(id: &str, has_started: bool) -> Html {
+    html! { form.actions method="post" action={ (address_of(id)) "/edit" } {
+        button.first name="step" value="message" { "Edit message" }
+        @if !has_started {
+            button name="step" value="schedule" { "Change time" }
+            button name="step" value="audience" { "Change audience" }
         }
     } }
 }
@@ -200,10 +227,17 @@ fn cards(results: &Results, rates: &Rates, settings: &Broadcast) -> Html {
     }
 }
 
-fn skip_reasons(reasons: &[wire::ObstacleCount]) -> Html {
-    html! { section.panel aria-label="Skip reasons" {
-        h2 { "Skip reasons" }
-        @if reasons.is_empty() { p.quiet { "No message was skipped or delayed." } } @else {
+fn reasons_panel(kind: ReasonKind, reasons: &[&wire::ObstacleCount]) -> Html {
+    let title = match kind {
+        ReasonKind::Skip => "Skip reasons",
+        _ if reasons.is_empty() => return html! {},
+        ReasonKind::Failure => "Bounces and failures",
+        ReasonKind::Delay => "Delays",
+        ReasonKind::Notice => "Notices",
+    };
+    html! { section.panel aria-label=(title) {
+        h2 { (title) }
+        @if reasons.is_empty() { p.quiet { "No message was skipped." } } @else {
             table {
                 thead { tr { th { "Reason" } th { "Example" } th.n { "Customers" } } }
                 tbody { @for reason in reasons { tr {

@@ -62,6 +62,7 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     let warnings = condition::warnings(&app, &wizard.draft.text, &suggestions).await;
     let names = crate::operations::Names::load(&app).await;
     let tracking = condition::tracking::note(&app, &wizard.draft.text).await?;
+    let notes = super::edit::review_notes(&app, &wizard).await?;
     let is_sendable = visit.may_change() && findings.errors.is_empty() && !findings.is_taken;
     let has_forecast = counted.as_ref().is_ok_and(|it| {
         it.scanned <= EXACT_CUSTOMERS_MAX.into() || it.matching >= it.scanned / FORECAST_RARITY_MAX
@@ -78,7 +79,7 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
                 (facts(broadcast, &names))
                 (list(&findings, &wizard))
                 @for it in &warnings { (it.callout()) }
-                (tracking)
+                (tracking) (notes)
                 @if visit.may_change() { (button(&findings, &wizard)) }
             }
             @if is_sendable && has_forecast { (forecast_of(&wizard)) }
@@ -117,6 +118,9 @@ pub(super) async fn send(app: App, sent: Sent) -> Result<Done, Fault> {
     let wizard = Wizard::of(draft)?;
     let (settings, text) = (&wizard.broadcast, &wizard.draft.text);
     let by = sent.visit.user().unwrap_or_default();
+    if wizard.is_edit() {
+        return super::edit::publish(&app, &wizard, by).await;
+    }
     if broadcast::plan(&app.client, text).await?.is_some() {
         check_message(&wizard.message)?;
         // A condition that cannot be counted yet would select the wrong customers.
@@ -167,7 +171,7 @@ async fn findings(app: &App, wizard: &Wizard, may_change: bool) -> Findings {
             .errors
             .push((error.to_string(), Some(Step::Message)));
     }
-    if let Some(schedule) = &wizard.broadcast.schedule {
+    if let Some(schedule) = wizard.new_schedule() {
         match schedule.check(now) {
             Ok(()) => findings.warnings.extend(schedule.passed_zones(now)),
             Err(error) => findings
@@ -204,7 +208,7 @@ async fn findings(app: &App, wizard: &Wizard, may_change: bool) -> Findings {
         };
         // Sending repeats this call, and reports its failure.
         let plan = app.client.plan_edit(request).await.unwrap_or_default();
-        findings.is_taken = plan.documents.iter().any(|it| !it.is_new);
+        findings.is_taken = !wizard.is_edit() && plan.documents.iter().any(|it| !it.is_new);
         findings.needs_approval = plan.requires_approval;
     }
     findings
@@ -224,6 +228,7 @@ fn list(findings: &Findings, wizard: &Wizard) -> Html {
 
 fn button(findings: &Findings, wizard: &Wizard) -> Html {
     let (symbol, label) = match wizard.broadcast.schedule {
+        _ if wizard.is_edit() && !wizard.removes_schedule() => (Icon::Edit, "Publish changes"),
         Some(_) => (Icon::Clock, "Schedule broadcast"),
         None => (Icon::Send, "Send now"),
     };

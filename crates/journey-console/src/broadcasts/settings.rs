@@ -2,6 +2,7 @@
 
 use jiff::Timestamp;
 use journey_edit::broadcast::{Broadcast, Goal, N_BATCHES, Schedule, zone_names};
+use journey_model::IfPassed;
 use journey_types::TimeSpan;
 use maud::{Html, html};
 
@@ -22,9 +23,17 @@ const TIMINGS: [(&str, &str, &str); 3] = [
     (
         "local",
         "In each customer's time zone",
-        "When the customer's own clock shows the time. Customers for whom that time has already \
-         passed do not get the message.",
+        "When the customer's own clock shows the time.",
     ),
+];
+/// The choices for the customers whose local time has passed.
+const IF_PASSED: [(&str, &str); 3] = [
+    (
+        IfPassed::NextDay.word(),
+        "Send at that time on the next day",
+    ),
+    (IfPassed::Now.word(), "Send at once"),
+    (IfPassed::Skip.word(), "Do not send"),
 ];
 /// The periods that are offered for spreading.
 const SPREADS: [(&str, &str); 7] = [
@@ -56,6 +65,8 @@ pub(super) async fn schedule(app: App, visit: Visit) -> Result<Page, Fault> {
         &zones,
         schedule.map_or(visit.time_zone(), |it| &it.zone),
     );
+    let if_passed = schedule.map_or(Schedule::IF_PASSED, |schedule| schedule.if_passed);
+    let if_passed = select("if_passed", &IF_PASSED, if_passed.word());
     let spreads = select("spread", &SPREADS, &wizard.broadcast.spread.to_string());
     let pace = format!("Spreading sends the messages in {N_BATCHES} batches of about equal size.");
     let fields = html! {
@@ -78,6 +89,9 @@ pub(super) async fn schedule(app: App, visit: Visit) -> Result<Page, Fault> {
                 "whose own is unknown."
             }
         }
+        div.when-local {
+            (field("If passed", "For customers whose clock is already past that time when you confirm.", &if_passed))
+        }
         (field("Pace", &pace, &spreads))
     };
     Ok(page(&wizard, Step::Schedule, &visit, &fields))
@@ -91,8 +105,12 @@ pub(super) async fn save_schedule(app: App, sent: Sent) -> Result<Done, Fault> {
             (_, "", _) | (_, _, "") => return Err(Fault::unusable("Enter a date and a time.")),
             (timing, date, time) => {
                 let time = format!("{date} {time}");
-                let schedule = Schedule::parse(&time, sent.field("zone"), timing == "local")?;
+                let mut schedule = Schedule::parse(&time, sent.field("zone"), timing == "local")?;
                 schedule.check(Timestamp::now())?;
+                let choice = IfPassed::of_word(sent.field("if_passed"));
+                if let Some(choice) = choice.filter(|_| schedule.is_local) {
+                    schedule.if_passed = choice;
+                }
                 Some(schedule)
             }
         };

@@ -1,6 +1,6 @@
 //! What the steps of the wizard share: the broadcast in a draft, the header and the form.
 
-use journey_edit::broadcast::Broadcast;
+use journey_edit::broadcast::{Broadcast, Schedule};
 use journey_edit::{Value, document, documents};
 use maud::{Html, html};
 
@@ -63,7 +63,7 @@ impl Step {
 }
 
 /// The broadcast in a text, unless it has changes that the wizard cannot show.
-pub(super) fn broadcast_in(text: &str) -> Option<Broadcast> {
+pub(crate) fn broadcast_in(text: &str) -> Option<Broadcast> {
     // The review shows only the journey and its content, so it must not publish a third document.
     let documents = documents(text).ok().filter(|it| it.len() == 2)?;
     let mut journeys = documents.iter().filter(|it| it.kind == "journey");
@@ -78,6 +78,15 @@ pub(super) fn broadcast_in(text: &str) -> Option<Broadcast> {
 pub(crate) fn sender_of(text: &str, content_id: &str) -> Option<Broadcast> {
     let found = is_broadcast(content_id).then(|| broadcast_in(text));
     found.flatten().filter(|it| it.id == content_id)
+}
+
+/// The published broadcast that a draft started from.
+fn published_in(draft: &OpenDraft, id: &str) -> Option<Broadcast> {
+    let mut bases = draft.bases.iter();
+    let base = bases.find(|base| base.kind == "journey" && base.id == id)?;
+    Some(Broadcast::of(
+        &document(&base.source, "journey", id).ok()?.value,
+    ))
 }
 
 /// A draft of a broadcast.
@@ -102,6 +111,26 @@ impl Wizard {
             broadcast,
             message,
         })
+    }
+
+    /// Whether the draft changes a published broadcast.
+    pub(super) fn is_edit(&self) -> bool {
+        published_in(&self.draft, &self.broadcast.id).is_some()
+    }
+
+    /// The schedule, unless it is the published one, whose time can have passed.
+    pub(super) fn new_schedule(&self) -> Option<&Schedule> {
+        let published = published_in(&self.draft, &self.broadcast.id);
+        let published = published.and_then(|published| published.schedule);
+        let schedule = self.broadcast.schedule.as_ref();
+        schedule.filter(|schedule| Some(*schedule) != published.as_ref())
+    }
+
+    /// Whether the draft turns a scheduled broadcast into one that is sent now.
+    pub(super) fn removes_schedule(&self) -> bool {
+        let published = published_in(&self.draft, &self.broadcast.id);
+        self.broadcast.schedule.is_none()
+            && published.is_some_and(|published| published.schedule.is_some())
     }
 
     pub(super) fn address(&self, step: Step) -> String {
@@ -153,16 +182,26 @@ pub(crate) fn header(
     current: Step,
     may_change: bool,
 ) -> Html {
+    let (subtitle, discard_effect) = match published_in(draft, &broadcast.id) {
+        Some(_) => (
+            "Unpublished changes. They apply when you confirm the review.",
+            "This deletes the changes. The broadcast stays as it is.",
+        ),
+        None => (
+            "Broadcast draft. Nothing is sent until you confirm the review.",
+            "This deletes the draft and its message.",
+        ),
+    };
     let actions = html! { @if may_change { details.confirmation {
         summary { "Discard" }
         form.panel method="post" action=(step_address(&draft.id, "discard")) data-enhance {
             (drafts::revision_field(draft))
-            p { "This deletes the draft and its message." }
+            p { (discard_effect) }
             button.danger { "Discard draft" }
         }
     } } };
     html! {
-        (heading(broadcast.display_name(), "Broadcast draft. Nothing is sent until you confirm the review.", &actions))
+        (heading(broadcast.display_name(), subtitle, &actions))
         nav aria-label="Broadcast steps" { ol.wizard { @for step in Step::ALL { li {
             a href=(step.address(&draft.id, &broadcast.id))
                 aria-current=[(step == current).then_some("step")] { (step.label()) }

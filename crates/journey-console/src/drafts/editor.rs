@@ -54,11 +54,13 @@ pub(super) fn main_document(documents: &[Document]) -> Option<&Document> {
     journey.or(documents.first())
 }
 
-/// Whether the document is a broadcast that has not been sent.
+/// Whether the document is a new broadcast, or an edit that the wizard can show.
 pub(super) fn is_broadcast(draft: &OpenDraft, document: &Document) -> bool {
     let mut bases = draft.bases.iter();
     let is_new = bases.all(|it| it.kind != "journey");
-    is_new && document.kind == "journey" && document.id.starts_with("broadcast/")
+    document.kind == "journey"
+        && document.id.starts_with("broadcast/")
+        && (is_new || crate::broadcasts::wizard::broadcast_in(&draft.text).is_some())
 }
 
 /// The name of a draft.

@@ -13,6 +13,7 @@ use super::{
     OpenDraft, delete, explained, last_change, list, open, open_unchanged, published, revision_of,
 };
 use crate::app::App;
+use crate::broadcasts::{self, wizard::Step};
 use crate::fault::Fault;
 use crate::live::{Done, change, view};
 use crate::page::{Page, Section};
@@ -38,6 +39,12 @@ pub(crate) fn routes() -> Router<App> {
 
 async fn edit(app: App, sent: Sent) -> Result<Done, Fault> {
     let (kind, id) = (sent.visit.asked("kind"), sent.visit.asked("id"));
+    if kind == "content"
+        && broadcasts::is_broadcast(id)
+        && let Some(done) = broadcasts::edit::open_step(&app, id, Step::Message).await?
+    {
+        return Ok(done);
+    }
     let mut documents = published::with_contents(&app.client, kind, id).await?;
     // A tenant's draft must not hold a message that other workspaces share.
     let workspace = documents[0].workspace.clone();

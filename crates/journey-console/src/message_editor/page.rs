@@ -44,9 +44,7 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     };
     let rendering = Rendering::read(&app, subject, |name| visit.asked(name)).await?;
     let suggestions = condition::suggestions(&app).await;
-    // The change of a published broadcast is reviewed like that of any journey.
     let broadcast = wizard::sender_of(&draft.text, selection.content);
-    let broadcast = broadcast.filter(|it| draft.bases.iter().all(|base| base.id != it.id));
     let (form, may_change) = (
         Form::new(&app, &visit, subject, rendering),
         visit.may_change(),

@@ -2,6 +2,8 @@
 
 /// The end of a test for membership in a segment.
 const IN_SEGMENTS: &str = "\" in customer.segments";
+/// The start of a `history` filter for the messages of one journey.
+const JOURNEY_FILTER: &str = "event.properties.?journey.orValue('') == '";
 
 /// The members of any of the segments who match the condition. An empty part excludes nobody.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -13,6 +15,27 @@ pub struct Audience {
 }
 
 impl Audience {
+    /// The customers who were sent a broadcast, and neither opened nor clicked it. The metrics do not
+    /// count machine opens and clicks.
+    pub(super) fn non_openers_of(id: &str) -> Self {
+        let last = |metric: &str| {
+            format!("history.last(\"journeyd.message_{metric}\", \"{JOURNEY_FILTER}{id}'\")")
+        };
+        let [sent, opened, clicked] = ["sent", "opened", "clicked"].map(last);
+        Self {
+            segments: Vec::new(),
+            condition: format!("{sent} != null && {opened} == null && {clicked} == null"),
+        }
+    }
+
+    /// The id of the original, if this is the audience of a resend.
+    #[must_use]
+    pub fn resent_broadcast(&self) -> Option<&str> {
+        let (_, rest) = self.condition.split_once(JOURNEY_FILTER)?;
+        let (id, _) = rest.split_once('\'')?;
+        (*self == Self::non_openers_of(id)).then_some(id)
+    }
+
     /// The whole audience as one expression. It is empty for all customers.
     #[must_use]
     pub fn expression(&self) -> String {

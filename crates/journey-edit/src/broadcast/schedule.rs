@@ -6,6 +6,7 @@ use jiff::civil::DateTime;
 use jiff::fmt::temporal::Pieces;
 use jiff::tz::{Offset, TimeZone, TimeZoneDatabase};
 use jiff::{SignedDuration, Timestamp};
+use journey_model::IfPassed;
 
 use crate::error::EditError;
 use crate::value::Value;
@@ -14,6 +15,8 @@ use crate::value::Value;
 const LEAD_TIME: SignedDuration = SignedDuration::from_secs(30);
 /// How long after its time a run counts as in progress. The API does not report its scan.
 const SCAN_TIME: SignedDuration = SignedDuration::from_mins(1);
+/// The longest time until a clock shows the same time of day again.
+const LONGEST_DAY: SignedDuration = SignedDuration::from_hours(25);
 /// The offsets at which a local time comes first and last.
 const FIRST_OFFSET: Offset = Offset::constant(14);
 const LAST_OFFSET: Offset = Offset::constant(-12);
@@ -29,6 +32,8 @@ pub struct Schedule {
     pub zone: String,
     /// Whether each customer's own time zone applies.
     pub is_local: bool,
+    /// With `is_local`, when a customer whose time has already passed gets the message.
+    pub if_passed: IfPassed,
 }
 
 /// The time zones to offer: UTC, and those that are named after a place.
@@ -44,6 +49,9 @@ pub fn zone_names() -> Vec<String> {
 }
 
 impl Schedule {
+    /// The default choice. It loses no recipient, and sends nothing at night.
+    pub const IF_PASSED: IfPassed = IfPassed::NextDay;
+
     /// Reads a time such as `2037-05-01 09:00`.
     ///
     /// # Errors
@@ -68,6 +76,7 @@ impl Schedule {
             time: local,
             zone: name.to_owned(),
             is_local,
+            if_passed: Self::IF_PASSED,
         })
     }
 
@@ -105,10 +114,21 @@ impl Schedule {
         let sign = if minutes < 0 { '-' } else { '+' };
         Some(format!(
             "This time has already passed at UTC{sign}{:02}:{:02} and further east. Customers in \
-             those time zones are included in the count, but will not get the message.",
+             those time zones {}.",
             minutes.abs() / 60,
-            minutes.abs() % 60
+            minutes.abs() % 60,
+            self.passed_outcome()
         ))
+    }
+
+    /// Completes a sentence about the customers whose local time has passed.
+    #[must_use]
+    pub const fn passed_outcome(&self) -> &'static str {
+        match self.if_passed {
+            IfPassed::NextDay => "get the message at that time on the next day",
+            IfPassed::Now => "get the message at once",
+            IfPassed::Skip => "will not get the message",
+        }
     }
 
     /// The instant in [`Self::zone`].
@@ -118,20 +138,31 @@ impl Schedule {
         instant.unwrap_or(Timestamp::MAX)
     }
 
-    pub(super) fn open_until(&self) -> Timestamp {
-        let last = if self.is_local {
-            self.at_offset(LAST_OFFSET)
-        } else {
+    pub(super) fn open_until(&self, published_at: Timestamp) -> Timestamp {
+        let has_passed = self.at_offset(FIRST_OFFSET) <= published_at;
+        let last = if !self.is_local {
             self.instant()
+        } else if has_passed && self.if_passed == IfPassed::NextDay {
+            let next_day = published_at.checked_add(LONGEST_DAY);
+            (self.at_offset(LAST_OFFSET)).max(next_day.unwrap_or(Timestamp::MAX))
+        } else {
+            self.at_offset(LAST_OFFSET)
         };
         last.checked_add(SCAN_TIME).unwrap_or(Timestamp::MAX)
     }
 
     pub(super) fn of(trigger: &Value, journey_zone: &str) -> Option<Self> {
+        let is_local = trigger.get("zone").and_then(Value::as_text) == Some("customer");
+        let if_passed = trigger.get("if_passed").and_then(Value::as_text);
         Some(Self {
             time: local_time(trigger.get("schedule")?.as_text()?)?,
             zone: journey_zone.to_owned(),
-            is_local: trigger.get("zone").and_then(Value::as_text) == Some("customer"),
+            is_local,
+            if_passed: match if_passed.and_then(IfPassed::of_word) {
+                Some(choice) => choice,
+                None if is_local => IfPassed::Skip,
+                None => Self::IF_PASSED,
+            },
         })
     }
 
@@ -139,6 +170,9 @@ impl Schedule {
         let mut trigger = Value::map([("schedule", self.text().into())]);
         if self.is_local {
             trigger.set("zone", "customer".into());
+        }
+        if self.is_local && self.if_passed != IfPassed::Skip {
+            trigger.set("if_passed", self.if_passed.word().into());
         }
         trigger
     }

@@ -1,10 +1,12 @@
 //! Broadcasts are valid documents, and are read back as they were written.
 
 use jiff::Timestamp;
-use journey_model::{Catalog, Source, check};
+use journey_model::{Catalog, IfPassed, Source, check};
 use journey_types::TimeSpan;
 
-use super::{Audience, Broadcast, Goal, Schedule, check_message, id_of, unused_id};
+use super::{
+    Audience, Broadcast, Goal, Schedule, check_message, id_of, set_body, set_subject, unused_id,
+};
 use crate::document::document;
 use crate::value::Value;
 
@@ -44,7 +46,13 @@ fn every_change_of_settings_is_valid_and_is_read_back() {
                     ---\nsegment: uk\nwhen: has(customer.traits.uk)\n";
     let text = plain.documents(&message("Hi", "Hello")).unwrap();
     let mut text = format!("# Kept\n{text}{segments}");
-    for broadcast in [plain.clone(), elaborate(false), elaborate(true), plain] {
+    let local = IfPassed::ALL.map(|if_passed| {
+        let mut broadcast = elaborate(true);
+        broadcast.schedule.as_mut().unwrap().if_passed = if_passed;
+        broadcast
+    });
+    let others = [elaborate(false), plain.resend(ID), plain.clone()];
+    for broadcast in [plain].into_iter().chain(local).chain(others) {
         text = broadcast.write(&text).unwrap();
         let report = check(&[Source::new("test", &text)], &Catalog::default());
         assert!(report.is_publishable(), "{}\n{text}", report.render());
@@ -88,7 +96,35 @@ fn a_time_that_has_passed_is_rejected_or_reported() {
     assert_eq!(local.passed_zones(at("2037-04-30T18:59:00Z")), None);
     let passed = local.passed_zones(at("2037-05-01T03:40:00Z")).unwrap();
     assert!(passed.contains("UTC+05:30 and further east"), "{passed}");
-    assert_eq!(local.open_until(), at("2037-05-01T21:01:00Z"));
+    let open_until = |published_at| local.open_until(at(published_at));
+    assert_eq!(
+        open_until("2037-04-30T18:59:00Z"),
+        at("2037-05-01T21:01:00Z")
+    );
+    assert_eq!(
+        open_until("2037-05-01T03:40:00Z"),
+        at("2037-05-02T04:41:00Z")
+    );
+}
+
+#[test]
+fn a_resend_names_its_original_until_its_audience_changes() {
+    let mut audience = elaborate(true).resend("broadcast/again").audience;
+    assert_eq!(audience.resent_broadcast(), Some(ID));
+    audience.condition += " || true";
+    assert_eq!(audience.resent_broadcast(), None);
+}
+
+#[test]
+fn one_subject_does_not_replace_several() {
+    let mut content = message("Hi", "Hello");
+    set_subject(&mut content, "Again").unwrap();
+    set_body(&mut content, "html", "<p>Bye</p>").unwrap();
+    set_body(&mut content, "markdown", "Bye").unwrap();
+    assert_eq!(content, message("Again", "Bye"));
+    let variant = content.get("variants").unwrap().items()[0].clone();
+    content.set("variants", vec![variant.clone(), variant].into());
+    assert!(set_subject(&mut content, "Hi").is_err());
 }
 
 #[test]
