@@ -56,7 +56,11 @@ pub(crate) async fn subscribers() -> anyhow::Result<World> {
     Ok(world)
 }
 
-async fn subscribe(world: &World, id: &str, overrides: &[(&str, &str)]) -> anyhow::Result<()> {
+pub(crate) async fn subscribe(
+    world: &World,
+    id: &str,
+    overrides: &[(&str, &str)],
+) -> anyhow::Result<()> {
     let email = format!("{id}@example.org");
     let traits = [&[("email", email.as_str()), ("country", "UK")], overrides].concat();
     let traits: Vec<_> = traits
@@ -94,6 +98,21 @@ pub(crate) async fn recipients(world: &World, name: &str, n: u64) -> anyhow::Res
     let mut recipients: Vec<String> = emails.into_iter().map(|it| it.recipient).collect();
     recipients.sort();
     Ok(recipients)
+}
+
+/// The effect id of the customer's newest email in the inbox.
+pub(crate) async fn effect_id(world: &World, customer: &str) -> anyhow::Result<String> {
+    let search = format!("{customer}@");
+    let request = wire::ListInboxEmailsRequest { search };
+    let id = world.client.list_inbox_emails(request).await?.emails[0].id;
+    let request = wire::GetInboxEmailRequest { id };
+    let email = world.client.get_inbox_email(request).await?.email;
+    let mut headers = email.unwrap_or_default().headers.into_iter();
+    let token = headers.find(|it| it.name == "X-Journeyd-Message-Token");
+    let request = wire::ResolveMessageTokenRequest {
+        message_token: token.unwrap().value,
+    };
+    Ok(world.client.resolve_message_token(request).await?.effect_id)
 }
 
 fn send(name: &str, options: &[&str]) -> Vec<String> {

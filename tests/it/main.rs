@@ -45,6 +45,8 @@ mod bad_input;
 #[cfg(long_tests)]
 mod bpic;
 #[cfg(long_tests)]
+mod broadcast_edits;
+#[cfg(long_tests)]
 mod care;
 #[cfg(long_tests)]
 mod cdnow;

@@ -75,6 +75,17 @@ async fn schedule_a_newsletter() -> anyhow::Result<()> {
     second.click("Schedule broadcast").await?;
     second.wait_for_text("already confirmed").await?;
 
+    tab.click("Edit message").await?;
+    tab.fill("Subject", "Spring has come").await?;
+    tab.click("Continue").await?;
+    tab.click("Broadcasts").await?;
+    tab.wait_for_text("Unpublished changes").await?;
+    tab.click("March news").await?;
+    tab.click("Review and publish").await?;
+    tab.wait_for_text("1 recipient").await?;
+    tab.click("Publish changes").await?;
+    tab.wait_for_text("The changes are published").await?;
+
     tab.click("Duplicate").await?;
     tab.click("Review").await?;
     tab.click("Schedule broadcast").await?;
@@ -99,6 +110,8 @@ async fn schedule_a_newsletter() -> anyhow::Result<()> {
     tab.wait_for("document.querySelector('#results b')?.innerText === '1'")
         .await?;
     tab.wait_for_text("has no consent for this purpose").await?;
+    let inbox = world.client.list_inbox_emails(Default::default()).await?;
+    assert_eq!(inbox.emails[0].subject, "Spring has come");
     tab.check_accessibility().await
 }
 

@@ -5,6 +5,7 @@ use journey_types::Value;
 use tests::{Browser, Tab, http_get, wait_until};
 
 use super::open;
+use crate::broadcasts::effect_id;
 use crate::world::{World, accept, counts, event, event_with, publish};
 
 const DOCUMENTS: &str = r#"
@@ -65,21 +66,6 @@ async fn send_offer() -> anyhow::Result<World> {
         accept(&world.client, reaction).await?;
     }
     Ok(world)
-}
-
-/// The id of the customer's only email.
-async fn effect_id(world: &World, customer: &str) -> anyhow::Result<String> {
-    let search = format!("{customer}@");
-    let request = wire::ListInboxEmailsRequest { search };
-    let id = world.client.list_inbox_emails(request).await?.emails[0].id;
-    let request = wire::GetInboxEmailRequest { id };
-    let email = world.client.get_inbox_email(request).await?.email;
-    let mut headers = email.unwrap_or_default().headers.into_iter();
-    let token = headers.find(|it| it.name == "X-Journeyd-Message-Token");
-    let request = wire::ResolveMessageTokenRequest {
-        message_token: token.unwrap().value,
-    };
-    Ok(world.client.resolve_message_token(request).await?.effect_id)
 }
 
 async fn words(tab: &Tab<'_>, selector: &str) -> anyhow::Result<String> {
