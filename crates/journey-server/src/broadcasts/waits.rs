@@ -115,10 +115,10 @@ impl Broadcast<'_> {
         n_open: i64,
     ) -> Vec<String> {
         let steps = self.plan.steps.iter();
-        let steps = steps
-            .filter(|step| matches!(step.kind, StepKind::Message(_) | StepKind::Experiment(_)));
-        let at_steps = steps.filter_map(|step| Some(counts.steps.get(&step.id)?.now()));
-        let mut n_unexplained = at_steps.sum::<u64>().cast_signed() - n_open;
+        let delays = steps.filter(|step| matches!(step.kind, StepKind::Delay(_)));
+        let n_delayed = delays.filter_map(|step| Some(counts.steps.get(&step.id)?.now()));
+        let n_due = counts.active().saturating_sub(n_delayed.sum());
+        let mut n_unexplained = n_due.cast_signed() - n_open;
         if n_unexplained <= 0 {
             return Vec::new();
         }
@@ -191,11 +191,11 @@ impl Broadcast<'_> {
                  add a connector, or start a worker"
             ));
         }
-        let rule = rule.filter(|_| self.plan.policy.purpose != SERVICE_PURPOSE);
         let rate = rule.and_then(|rule| rule.rate);
         limits.extend(rate.map(|rate| {
             format!("messages wait for the rate limit of the channel `{channel}`, {rate}")
         }));
+        let rule = rule.filter(|_| self.plan.policy.purpose != SERVICE_PURPOSE);
         if let Some(warm_up) = rule.and_then(|rule| rule.warm_up) {
             let (progress, _) = Progress::read(&node.metadata().current(), channel, node.now());
             limits.extend(warm_up.limit(progress.n_days).map(|limit| {
