@@ -1,6 +1,8 @@
 //! `ListMessages` and `GetMessage`: the message log, read from each customer's recent messages
 //! and message history.
 
+use std::borrow::Cow;
+
 use futures::future::BoxFuture;
 use journey_analysis::customer::explain::messages::{MessageView, statuses};
 use journey_analysis::requests::{admitted_workspace, published_id, selects};
@@ -14,7 +16,7 @@ use journey_node::paging::{Page, not_of_this_list, page_size, token_parts, token
 use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
 use journey_transport::CallChannel;
-use journey_types::{EffectKey, JourneyId, Timestamp, WorkspaceId};
+use journey_types::{EffectKey, JourneyId, WorkspaceId};
 use journey_wire::{message_status_to_wire, timestamp_to_wire};
 use tonic::{Request, Response, Status};
 
@@ -31,7 +33,7 @@ pub(super) fn of_customer(
     let catalog = node.catalog();
     let view = view(node, &catalog, state);
     check_filters(request)?;
-    let mut messages = matching(view, request);
+    let mut messages = matching(node, view, request);
     if !request.journey.is_empty() && messages.is_empty() {
         check_journey(&catalog, &state.key.workspace, &request.journey)?;
     }
@@ -60,9 +62,9 @@ pub(super) async fn of_journey(
     check_filters(request)?;
     check_journey(&node.catalog(), &workspace, &request.journey)?;
     let selection = JourneyLog {
+        node,
         request,
         workspace,
-        now: node.now(),
     };
     let (groups, next_page_token) = pages::page(
         node,
@@ -92,40 +94,37 @@ pub(super) fn get(
         name: effect.to_owned(),
         hint: "it may have left the message log; `journeyctl message list` shows the log",
     })?;
-    let text = Text::of(view, key, &message);
-    let again = text
-        .is_none()
-        .then(|| node.render_sent(state, &message))
-        .flatten();
+    let text = Text::of(node, view, key, &message);
+    let (entry, is_stored) = (text.as_ref().and_then(|text| text.entry), text.is_some());
     let shown = text.or_else(|| {
         let plan = view.catalog.newest_plan(&message.journey);
         Some(Text {
-            rendered: again.as_ref()?,
+            rendered: Cow::Owned(node.render_sent(state, &message)?),
             address: None,
             needs_unsubscribe: plan.is_some_and(|plan| plan.policy.purpose != SERVICE_PURPOSE),
             entry: None,
         })
     });
+    let is_rendered_again = !is_stored && shown.is_some();
     let rendered = shown.zip(message.channel.as_ref()).map(|(text, channel)| {
         let links = node.public_url().map(|_| MessageLinks::sample());
         view.catalog.compose(Composition {
             channel,
-            rendered: text.rendered,
+            rendered: &text.rendered,
             links: links.as_ref(),
             needs_unsubscribe: links.is_some() && text.needs_unsubscribe,
         })
     });
-    let entry = text.and_then(|it| it.entry);
     let is_email = message
         .channel
         .as_ref()
         .is_some_and(|it| view.catalog.policies.is_email(it));
     Ok(wire::GetMessageResponse {
-        message: Some(to_wire(view, key, &message)),
+        message: Some(to_wire(node, view, key, &message)),
         rendered: rendered.unwrap_or_default(),
         expires_at: entry.map(|it| timestamp_to_wire(it.until)),
         layout_changed: is_email && entry.is_some_and(|it| has_newer_layout(node, view, it)),
-        is_rendered_again: again.is_some(),
+        is_rendered_again,
     })
 }
 
@@ -171,6 +170,7 @@ fn check_filters(request: &wire::ListMessagesRequest) -> Result<(), ServerError>
 
 /// The customer's messages that match the filters, with the newest status first.
 fn matching(
+    node: &Node,
     view: MessageView<'_>,
     request: &wire::ListMessagesRequest,
 ) -> Vec<wire::CustomerMessage> {
@@ -180,7 +180,9 @@ fn matching(
             && (request.statuses.is_empty() || request.statuses.contains(&status))
     };
     let messages = statuses(view).filter(|(_, it)| is_match(it));
-    let mut messages: Vec<_> = messages.map(|(key, it)| to_wire(view, key, &it)).collect();
+    let mut messages: Vec<_> = messages
+        .map(|(key, it)| to_wire(node, view, key, &it))
+        .collect();
     messages.sort_by(|one, other| place(other).cmp(&place(one)));
     messages
 }
@@ -199,11 +201,13 @@ fn place(message: &wire::CustomerMessage) -> (i64, usize, &str) {
 }
 
 fn to_wire(
+    node: &Node,
     view: MessageView<'_>,
     key: EffectKey,
     message: &TrackedMessage,
 ) -> wire::CustomerMessage {
-    let (text, details) = (Text::of(view, key, message), message.details());
+    let (text, details) = (Text::of(node, view, key, message), message.details());
+    let text = text.as_ref();
     wire::CustomerMessage {
         customer_id: view.state.key.customer.to_string(),
         journey: message.journey.to_string(),
@@ -224,10 +228,9 @@ fn to_wire(
     }
 }
 
-/// The stored fields of a message.
-#[derive(Clone, Copy)]
+/// The fields of a logged message, or those that an unsent one would get now.
 struct Text<'t> {
-    rendered: &'t Rendered,
+    rendered: Cow<'t, Rendered>,
     address: Option<&'t str>,
     needs_unsubscribe: bool,
     /// `None` if the text comes from the outbox or from a dead letter.
@@ -235,12 +238,17 @@ struct Text<'t> {
 }
 
 impl<'t> Text<'t> {
-    fn of(view: MessageView<'t>, key: EffectKey, message: &'t TrackedMessage) -> Option<Self> {
+    fn of(
+        node: &Node,
+        view: MessageView<'t>,
+        key: EffectKey,
+        message: &'t TrackedMessage,
+    ) -> Option<Self> {
         // A parked customer, or one on a held cluster, deletes an expired entry late.
         let entry = message.log.as_deref();
         if let Some(entry) = entry.filter(|it| it.until >= view.now && !it.rendered.is_empty()) {
             return Some(Self {
-                rendered: &entry.rendered,
+                rendered: Cow::Borrowed(&entry.rendered),
                 address: entry.address.as_deref(),
                 needs_unsubscribe: !entry.is_service,
                 entry: Some(entry),
@@ -258,15 +266,16 @@ impl<'t> Text<'t> {
             .get(&key)
             .map(|it| &**it)
             .or(dead_letter)?;
+        let rendered = (view.state).text_of(row, &node.catalog(), node.cluster_key(), view.now)?;
         Some(Self {
-            rendered: &row.message()?.rendered,
+            rendered: Cow::Owned(rendered),
             address: row.recipient_address(),
             needs_unsubscribe: row.purpose != SERVICE_PURPOSE,
             entry: None,
         })
     }
 
-    fn subject(self) -> Option<String> {
+    fn subject(&self) -> Option<String> {
         let mut fields = ["subject", "title"].into_iter();
         let (name, text) = fields.find_map(|it| self.rendered.get_key_value(it))?;
         readable(&[(name.clone(), text.clone())].into()).remove(name)
@@ -291,9 +300,9 @@ fn has_newer_layout(node: &Node, view: MessageView<'_>, entry: &LogEntry) -> boo
 }
 
 struct JourneyLog<'r> {
+    node: &'r Node,
     request: &'r wire::ListMessagesRequest,
     workspace: WorkspaceId,
-    now: Timestamp,
 }
 
 impl Selection for JourneyLog<'_> {
@@ -312,9 +321,9 @@ impl Selection for JourneyLog<'_> {
         let view = MessageView {
             state,
             catalog: source.catalog,
-            now: self.now,
+            now: self.node.now(),
         };
-        let messages = matching(view, self.request);
+        let messages = matching(self.node, view, self.request);
         (!messages.is_empty()).then(|| group(messages))
     }
 
