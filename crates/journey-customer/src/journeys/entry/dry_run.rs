@@ -112,7 +112,7 @@ fn next_run<'a>(turn: &Turn<'a>, plan: &Plan) -> DryRun<'a> {
                 since: now,
                 ..RunCursor::default()
             };
-            let runs = schedule.for_customer(traits, zone);
+            let runs = schedule.for_customer(traits, zone, Some(now));
             let is_late = is_shared_run && schedule.next_after(now, Some(zone)).is_none();
             (runs.and_then(|runs| runs.next(cursor)), is_late)
         }
