@@ -3,6 +3,8 @@
 //! Such a member may be a stranger whose address the customer has typed. Its data appears only in
 //! messages to its own addresses and to staff, and it leaves when the customer's address changes.
 
+use std::sync::Arc;
+
 use journey_model::SERVICE_PURPOSE;
 use journey_types::{AddressId, CustomerId, Sequence};
 
@@ -12,7 +14,7 @@ use crate::identity::fact::{IdentityFact, set_holdings};
 use crate::identity::state::Member;
 use crate::kernel::{CustomerState, FactBody, RelayBody, Turn};
 use crate::messaging::owner::joining_address_id;
-use crate::messaging::{AddressFact, ContactFact};
+use crate::messaging::{AddressFact, ContactFact, Messages};
 
 impl CustomerState {
     /// The members whose address the customer has not proved.
@@ -25,11 +27,21 @@ impl CustomerState {
     /// such members. Use it for everything that the customer sees.
     #[must_use]
     pub fn without_unproved(&self) -> Option<Self> {
-        self.unproved_members().next()?;
+        let members = self.unproved_members();
+        let joined_at = members.map(|(_, member)| member.since).min()?;
         let mut holdings = Holdings::of(self);
         for (id, _) in self.unproved_members() {
             holdings.split_off(id);
         }
+        // A message to a member's address can quote the member in its subject.
+        let redact = |messages: &mut Messages| {
+            let later = messages.values_mut();
+            for message in later.filter(|message| message.since >= joined_at) {
+                Arc::make_mut(message).redact();
+            }
+        };
+        redact(&mut holdings.contact.messages);
+        holdings.contact.rewrite_history(redact);
         let mut visible = self.clone();
         set_holdings(&mut visible, holdings);
         // Segments were evaluated on the data of both.

@@ -268,6 +268,25 @@ fn a_queued_email_does_not_carry_unproved_data_to_the_next_address() {
 }
 
 #[test]
+fn the_customer_cannot_read_the_subject_of_a_message_to_an_unproved_address() {
+    let mut people = after("SUBSCRIBER; dan identify email=ann@x.org; dan issue");
+    let claim = Command::Claim {
+        effect: *people.states["dan"].outbox.keys().next().unwrap(),
+        until: people.now.plus(journey_types::TimeSpan::from_secs(60)),
+        worker: String::new(),
+    };
+    people.command("dan", &claim).unwrap();
+    let visible = people.states["dan"].without_unproved().unwrap();
+    let subjects = [&people.states["dan"], &visible].map(|state| {
+        let messages = state.contact.messages.values();
+        messages
+            .map(|message| message.subject())
+            .collect::<String>()
+    });
+    assert_eq!(subjects, ["Hello", ""]);
+}
+
+#[test]
 fn a_refusal_follows_the_customer_only_from_the_first_address() {
     let refusal = "email:ann@x.org unsubscribed";
     let people = after(&format!(
