@@ -120,3 +120,14 @@ fn a_message_counts_until_it_has_left() {
     world.script("claim\nclaim\nack");
     assert_eq!(review(&world).outcome, ReviewOutcome::Finished);
 }
+
+#[test]
+fn a_copy_that_has_left_keeps_its_address() {
+    let mut world = shop(SEND, "Sale", "");
+    let address = expected_send(&world).address;
+    assert!(address.is_some() && review(&world).served_address.is_none());
+    world.script(&format!("enroll {JOURNEY} \n claim \n ack"));
+    let review = review(&world);
+    assert_eq!(review.outcome, ReviewOutcome::Finished);
+    assert_eq!(review.served_address, address);
+}

@@ -208,7 +208,7 @@ impl OperationPreview {
                 .inputs
                 .context(&self.options, &self.catalog, state, self.stamp)
         };
-        state.review(plan, &context)
+        self.with_messages(state).review(plan, &context)
     }
 
     /// Returns the result that [`Command::Expire`] would have for the customer.

@@ -222,6 +222,9 @@ impl Call<'_> {
             return false;
         };
         audience.matching += 1;
+        // A waiting copy with this address then counts as a duplicate.
+        let served = review.served_address.map(address_hash);
+        audience.address_hashes.extend(served);
         match &review.outcome {
             ReviewOutcome::Unreachable(reach) => add_reach(audience, *reach),
             ReviewOutcome::Finished => audience.finished += 1,

@@ -3,6 +3,7 @@
 
 use journey_content::{CopyProblem, Rendered, SKIP_REASON};
 use journey_model::{Plan, SERVICE_PURPOSE};
+use journey_types::report::Metric;
 use journey_types::{AddressId, Channel, StepId, Timestamp, find_trait};
 
 use super::intent_at;
@@ -21,6 +22,8 @@ pub struct Review {
     pub copy: Option<ProofreadCopy>,
     /// The steps before the message whose result is unknown, such as calls.
     pub assumed_steps: Vec<StepId>,
+    /// The address to which the customer's copy of a broadcast has left. No other copy goes there.
+    pub served_address: Option<AddressId>,
 }
 
 /// Whether a customer gets a message. The first reason that applies counts.
@@ -110,11 +113,21 @@ pub(crate) fn review<'a>(turn: &mut Turn<'a>, plan: &'a Plan) -> Option<Review> 
         (true, EntryStatus::TimePassed) => ReviewOutcome::TimePassed,
         (true, EntryStatus::Open | EntryStatus::Queued) => outcome,
     };
+    let is_served = plan.is_broadcast() && run.status == EntryStatus::Closed;
     Some(Review {
+        served_address: is_served.then(|| served_address(turn, plan)).flatten(),
         outcome,
         copy,
         assumed_steps: run.assumed_steps,
     })
+}
+
+fn served_address(turn: &Turn<'_>, plan: &Plan) -> Option<AddressId> {
+    let mut messages = turn.state().contact.messages.values();
+    let dispatched = messages.find(|message| {
+        message.journey == plan.journey && message.metrics & Metric::Dispatched.bit() != 0
+    });
+    turn.claimed_id(dispatched?.channel.as_ref()?)
 }
 
 /// The outcome and the copy of a reachable customer who gets to the message.
