@@ -17,6 +17,9 @@ use crate::live::Done;
 use crate::message_editor::preview::sentence;
 use crate::visit::Sent;
 
+pub(super) const STALE_DRAFT: &str = "The broadcast was changed elsewhere after this draft was \
+                                      started. Discard the draft, and edit the broadcast again.";
+
 /// Opens the step that the form names, in the draft of the broadcast.
 pub(super) async fn open(app: App, sent: Sent) -> Result<Done, Fault> {
     let step = match sent.field("step") {
@@ -134,17 +137,23 @@ pub(super) async fn review_notes(app: &App, wizard: &Wizard) -> Result<Html, Fau
     })
 }
 
+/// Whether publishing the draft would undo a later change of the broadcast.
+pub(super) async fn is_stale(app: &App, draft: &OpenDraft) -> Result<bool, Fault> {
+    for base in &draft.bases {
+        let live = published::read(&app.client, &base.kind, &base.id, 0).await?;
+        let live = published::base_of(live);
+        if live.version != base.version && is_changed(draft, &live) {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
 /// Publishes the edit. A broadcast that no longer has a schedule starts now.
 pub(super) async fn publish(app: &App, wizard: &Wizard, by: &str) -> Result<Done, Fault> {
     let (client, draft, settings) = (&app.client, &wizard.draft, &wizard.broadcast);
-    for base in &draft.bases {
-        let live = published::read(client, &base.kind, &base.id, 0).await?;
-        let live = published::base_of(live);
-        if live.version != base.version && is_changed(draft, &live) {
-            let text = "The broadcast was changed elsewhere after this draft was started. Discard \
-                        the draft, and edit the broadcast again.";
-            return Err(Fault::conflict(text));
-        }
+    if is_stale(app, draft).await? {
+        return Err(Fault::conflict(STALE_DRAFT));
     }
     journey_edit::broadcast::check_message(&wizard.message)?;
     if let Some(schedule) = wizard.new_schedule() {

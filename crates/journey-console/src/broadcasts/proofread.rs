@@ -177,7 +177,7 @@ fn results(wizard: &Wizard, total: &ProofreadResponse) -> Html {
                             aria-label={ "Show example: " (problem.label()) } { "Show example" }
                     } }
                     @if problem == CopyProblem::RenderFailed && !group.excluded {
-                        span.hint { "Unless you exclude them, these copies fail and wait for a retry." }
+                        span.hint { "Unless you exclude them, these copies count as failed. They are not sent later." }
                     }
                 }
                 (switch(wizard, problem))

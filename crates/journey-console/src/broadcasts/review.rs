@@ -46,6 +46,10 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     let wizard = Wizard::open(&app, &visit).await?;
     let broadcast = &wizard.broadcast;
     let mut findings = findings(&app, &wizard, visit.may_change()).await;
+    if wizard.is_edit() && super::edit::is_stale(&app, &wizard.draft).await? {
+        let text = super::edit::STALE_DRAFT.to_owned();
+        findings.errors.push((text, None));
+    }
     // A sample finds the blockers. The proofreading then has the exact count.
     let counted = recipients(&app, broadcast, Duration::ZERO).await;
     let blocker = match &counted {

@@ -61,8 +61,7 @@ pub(crate) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
         (table)
         p.hint {
             "The list can be shorter than the number. It covers one workspace, shows a customer with "
-            "several messages once, and omits erased customers. A customer also leaves the list after "
-            "10 newer messages, unless a policy keeps a message log. A published segment keeps its members."
+            "several messages once, and omits erased customers. A published segment keeps its members."
         }
     };
     Ok(Page::new(section, name, main).help("docs/journeys/reports.md#email-report"))
