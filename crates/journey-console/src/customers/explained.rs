@@ -61,7 +61,13 @@ fn one(journey: &JourneyExplanation, is_open: bool, names: &Names) -> Html {
     };
     let all = journey.sentences.iter();
     let all: Vec<String> = all
-        .map(|it| in_words(it, &journey.journey, names))
+        .map(|sentence| {
+            in_words(
+                &with_sent_subjects(sentence, journey),
+                &journey.journey,
+                names,
+            )
+        })
         .collect();
     let (first, others) = match all.split_first() {
         Some((first, others)) => (first.as_str(), others),
@@ -74,6 +80,25 @@ fn one(journey: &JourneyExplanation, is_open: bool, names: &Names) -> Html {
             p.quiet { "Journey " (links::titled_journey(&journey.journey, name)) }
         }
     }
+}
+
+/// Names each message by the subject that it was sent with. The content's current one may differ.
+fn with_sent_subjects(sentence: &str, journey: &JourneyExplanation) -> String {
+    let mut sentence = sentence.to_owned();
+    for message in &journey.messages {
+        let mut others = journey.messages.iter();
+        let is_clear = others
+            .all(|other| other.content != message.content || other.subject == message.subject);
+        // The activity has the subject of each message.
+        let name = match message.subject.replace('`', "'") {
+            _ if !is_clear => format!("“{}”", message.content),
+            subject if subject.is_empty() => continue,
+            subject => format!("“{subject}”"),
+        };
+        let named = format!("Message `{}` was", message.content);
+        sentence = sentence.replace(&named, &format!("Message {name} was"));
+    }
+    sentence
 }
 
 /// A sentence of the node, which is written for the command line, in the terms of the console. The

@@ -64,7 +64,7 @@ fn of_journey(view: MessageView<'_>, journey: &JourneyId) -> Vec<wire::CustomerM
     listed
         .filter(|(idx, (effect, _))| is_listed(*idx, effect))
         .map(|(_, (effect, message))| wire::CustomerMessage {
-            subject: replaced_subject(view.catalog, message).unwrap_or_default(),
+            subject: message.subject(),
             ..view.to_wire(*effect, message)
         })
         .collect()
