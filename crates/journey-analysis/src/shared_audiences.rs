@@ -43,6 +43,12 @@ pub async fn warn(
             continue;
         }
         for (rival, channel) in rivals(journey) {
+            // Two broadcasts are sent once each, so neither can take precedence.
+            let is_broadcast =
+                |id: &JourneyId| id.as_str().starts_with(JourneyId::BROADCAST_PREFIX);
+            if is_broadcast(journey) && is_broadcast(rival) {
+                continue;
+            }
             let n_shared = people.iter().filter(|it| knows(it, rival)).count();
             let share = (n_shared * 100 + people.len() / 2) / people.len();
             if share < SHARED_AUDIENCE_PERCENT_MIN {
