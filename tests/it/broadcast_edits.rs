@@ -8,6 +8,7 @@ use journey_types::Value;
 use tests::wait_until;
 
 use crate::broadcasts::{effect_id, recipients, skip_three_hours, subscribe, subscribers};
+use crate::identities::said;
 use crate::world::{World, accept, event_with, publish};
 
 /// Runs `journeyctl broadcast` with words that contain no spaces.
@@ -116,7 +117,15 @@ async fn a_customer_whose_local_time_has_passed_is_not_lost() -> anyhow::Result<
     )?;
     let send = format!("send now --segment uk --content news {time} --if-passed now --yes");
     broadcast(&world, &send)?;
-    broadcast(&world, "edit now --all --subject Now --yes")?;
+    let edit = [
+        "broadcast",
+        "edit",
+        "now",
+        "--all",
+        "--subject=Now",
+        "--yes",
+    ];
+    world.ctl.json(&edit)?;
     assert_eq!(inbox(&world, 1).await?, ["abroad@example.org Now"]);
 
     let day_ms = SignedDuration::from_hours(24).as_millis().to_string();
@@ -124,6 +133,7 @@ async fn a_customer_whose_local_time_has_passed_is_not_lost() -> anyhow::Result<
         .node
         .set_environment("JOURNEY_TEST_CLOCK_AHEAD_MS", &day_ms);
     world.crash().await?;
+    said(&world.ctl, &["node", "clock", "accept"]).await?;
     recipients(&world, "next", 5).await?;
     recipients(&world, "now", 5).await?;
     let expected = [
