@@ -323,7 +323,7 @@ impl<'a> Turn<'a> {
             || self.context.restore.is_held;
         let needs_scope = reads_scope && !has_fallback && !is_digest;
         let scope = if renders_at_claim {
-            step_data::scope_at_grant(intent, &self.state.profile)
+            step_data::scope_at_grant(intent, &self.state)
         } else {
             Arc::clone(&intent.scope)
         };

@@ -4,6 +4,7 @@
 //! the message names. The grant therefore pins the values that the journey's `update` steps write.
 
 use std::borrow::Cow;
+use std::cell::LazyCell;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -11,7 +12,7 @@ use journey_expression::Scope;
 use journey_model::{Place, StepKind};
 use journey_types::{CustomerEvent, DEFAULT_TRAITS, Value};
 
-use crate::kernel::{EvaluationSubject, Turn};
+use crate::kernel::{CustomerState, EvaluationSubject, Turn};
 use crate::messaging::effect::FallbackScope;
 use crate::messaging::intent::Intent;
 use crate::profile::Profile;
@@ -20,33 +21,45 @@ use crate::profile::Profile;
 const TRAIT_PREFIX: &str = "traits.";
 const LIFECYCLE: &str = "lifecycle";
 
-/// The scope that a queued message stores.
-pub(super) fn scope_at_grant(intent: &Intent<'_>, profile: &Profile) -> Arc<FallbackScope> {
-    let mut pinned = intent.scope.pinned.clone();
+/// The scope that a queued message stores. It outlives a split, so it pins no value of an unproved
+/// member.
+pub(super) fn scope_at_grant(intent: &Intent<'_>, state: &CustomerState) -> Arc<FallbackScope> {
+    let (mut scope, visible) = (
+        Arc::clone(&intent.scope),
+        LazyCell::new(|| state.without_unproved()),
+    );
     for step in &intent.plan.steps {
         let StepKind::Update(assignments) = &step.kind else {
             continue;
         };
         for assignment in assignments {
-            let (key, value) = match &assignment.place {
-                Place::Trait(name) => (
-                    [TRAIT_PREFIX, name].concat(),
-                    profile.traits.get(name).cloned(),
-                ),
-                Place::Lifecycle => (
-                    LIFECYCLE.to_owned(),
-                    profile.lifecycle.as_deref().map(Value::text),
-                ),
-                Place::Var(_) | Place::Interest(_) => continue,
-            };
-            pinned.insert(key, value.unwrap_or_default());
+            let pin_of = |state: &CustomerState| pin(&assignment.place, &state.profile);
+            if let Some(own) = pin_of(state)
+                && (*visible)
+                    .as_ref()
+                    .is_none_or(|visible| pin_of(visible).as_ref() == Some(&own))
+            {
+                Arc::make_mut(&mut scope).pinned.extend([own]);
+            }
         }
     }
-    let mut scope = Arc::clone(&intent.scope);
-    if pinned != scope.pinned {
-        Arc::make_mut(&mut scope).pinned = pinned;
-    }
     scope
+}
+
+/// The key and the current value of a place in the profile.
+fn pin(place: &Place, profile: &Profile) -> Option<(String, Value)> {
+    let (key, value) = match place {
+        Place::Trait(name) => (
+            [TRAIT_PREFIX, name].concat(),
+            profile.traits.get(name).cloned(),
+        ),
+        Place::Lifecycle => (
+            LIFECYCLE.to_owned(),
+            profile.lifecycle.as_deref().map(Value::text),
+        ),
+        Place::Var(_) | Place::Interest(_) => return None,
+    };
+    Some((key, value.unwrap_or_default()))
 }
 
 /// Pins the traits that a transactional call has set, which the next call can replace.

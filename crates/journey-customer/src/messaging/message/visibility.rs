@@ -37,7 +37,6 @@ pub(super) fn restrict<'a>(
     }
     let is_of_member = |number| is_of_unproved(turn, number);
     let mut intent = intent.clone();
-    Arc::make_mut(&mut intent.scope).pinned.clear();
     if is_of_member(intent.instance.number) {
         intent.scope = Arc::new(FallbackScope {
             key: None,
