@@ -293,6 +293,7 @@ fn every_kind_of_fact_has_its_golden_bytes() {
         .chain(reservations::facts())
         .chain(parallel_runs::facts())
         .chain(message_history::facts())
+        .chain([renderings::send_claimed()])
         .chain(contact::facts().into_iter().map(|(_, body)| body))
         .collect();
     let departures = facts.iter().filter_map(|fact| match fact {

@@ -1,5 +1,6 @@
 //! Rendering at the claim and delegated send claims, which stored format 6 adds.
 
+use journey_customer::kernel::FactBody;
 use journey_customer::messaging::{
     AddressChange, AddressFact, AddressLookup, EffectFact, Holder, Rendering, SendClaim,
 };
@@ -14,6 +15,13 @@ use crate::{decode_entry, encode_entry, stored};
 
 fn bytes_of(message: &impl Message) -> String {
     hex(&stored::encode(None, |out| message.write_fields(out)))
+}
+
+pub(super) fn send_claimed() -> FactBody {
+    FactBody::Address(AddressFact::SendClaimed {
+        address: AddressId::new([7; 10]),
+        claim: SendClaim { send: 1, sender: 2 },
+    })
 }
 
 #[test]
@@ -36,12 +44,10 @@ fn a_claim_has_its_rendering() {
             rendering: Some(Box::new(rendering)),
         }
         .into(),
-        AddressFact::SendClaimed {
-            address: AddressId::new([7; 10]),
-            claim: SendClaim { send: 1, sender: 2 },
-        }
-        .into(),
+        send_claimed(),
     ]);
+    let claimed = format!("0a0a{}120408011002", "07".repeat(10));
+    assert!(hex(&encode_entry(&turn)).contains(&claimed));
     let stored = through::<durable::JournalEntry>(&encode_entry(&turn));
     assert_eq!(decode_entry(&stored).unwrap(), turn);
 }

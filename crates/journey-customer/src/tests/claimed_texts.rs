@@ -129,7 +129,7 @@ fn a_message_fails_if_no_version_renders_at_its_claim() {
 
 #[test]
 fn a_message_log_gets_the_whole_text() {
-    let policy = "policy: log\nmessage_log: { keep_for: 7d }\n---";
+    let policy = "policy: log\nmessage_log: { keep_for: 7d, purposes: [service] }\n---";
     let mut world = queued(
         &format!("{policy}{JOURNEY}"),
         "Hello {{ customer.traits.name }}",

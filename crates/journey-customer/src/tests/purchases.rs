@@ -147,7 +147,7 @@ fn silence_alone_moves_a_customer_into_a_segment_and_a_journey() {
     }
     assert!(before.churn_risk > 0.5, "{before:?}");
     assert_eq!(n_entries(&world), 1);
-    let outbox = format!("{:?}", world.state.outbox);
+    let outbox = format!("{:?}", world.texts());
     assert!(
         outbox.contains("Value 1") || outbox.contains("Value 2"),
         "{outbox}"

@@ -48,7 +48,7 @@ fn later_dates_and_templates_follow_repeated_reschedules() {
         journal.contains("#1 dates shift by 2d, by operation 2"),
         "{journal}"
     );
-    let rows = format!("{:?}", world.facts);
+    let rows = format!("{:?}", world.texts());
     assert!(rows.contains("2026-02-15 (5d), was 2026-02-10"), "{rows}");
 }
 

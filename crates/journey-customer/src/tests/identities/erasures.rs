@@ -66,7 +66,9 @@ verified: [app]
 journey: hello
 entry: [ { event: hello } ]
 key: event.properties.k
-steps: { wait: { message: { content: hello, channels: [push], await: sent }, next: end } }
+steps:
+  wait: { message: { content: hello, channels: [push], await: sent }, next: forget }
+  forget: { update: { traits.name: 'null' } }
 ---
 content: hello
 variants: [ { channel: push, body: \"Hello {{ customer.traits.name | default('there') }}\" } ]
@@ -86,7 +88,8 @@ fn erasing_either_customer_redacts_ids_and_messages_of_the_other() {
         people.script(&format!(
             "{other} hello k=own; {merge} split; z seen; {other} merge z"
         ));
-        assert!(text_of(&people.states["z"]).contains("Hello secret"));
+        // The journey updates the name, so its queued messages have their own copy.
+        assert!(people.texts("z").contains(&"Hello secret".to_owned()));
         people.script(&format!("{erased} erase"));
         expect_nowhere(&people, "secret");
 

@@ -25,7 +25,7 @@ fn day(number: u8) -> Timestamp {
 /// A daily broadcast that was delivered and opened.
 fn broadcast(number: u8) -> (EffectKey, Arc<TrackedMessage>) {
     let after = |secs| Some(day(number).plus(TimeSpan::from_secs(secs)));
-    let id = format!("broadcast/issue-{number}");
+    let id = format!("broadcast/issue_{number}");
     let message = TrackedMessage {
         status: MessageStatus::Delivered,
         since: after(5).unwrap(),
