@@ -17,7 +17,7 @@ use journey_types::{
 use super::{catalog, key, options, purchase};
 use crate::core::Input;
 use crate::solo::{AnsweredEffects, SoloOptions, SoloPartition};
-use crate::{ReplicaOptions, SnapshotReceiver, SnapshotSender, partition_tree};
+use crate::{Replica, ReplicaOptions, SnapshotReceiver, SnapshotSender, partition_tree};
 
 const SHOP: &str = "
 identity: house
@@ -160,7 +160,7 @@ impl Shop {
     }
 
     fn n_message_rows(&self) -> usize {
-        let tree = partition_tree(self.engine.as_ref(), PartitionId::new(0)).unwrap();
+        let tree = self.engine.tree("solo").unwrap();
         let rows = Scan::prefix(tree.as_ref(), &Table::Timeline.key().finish());
         let numbers = rows.map(|row| u64::from_be_bytes(*row.unwrap().0.last_chunk().unwrap()));
         numbers
@@ -267,27 +267,27 @@ fn stored_format_5_has_no_history_and_no_details() {
 
 #[test]
 fn a_snapshot_has_the_history_and_a_recount_keeps_its_statuses() {
-    let mut shop = Shop::after_tips("ann", StoredFormat::NEWEST);
-    let before = shop.messages("ann");
-    shop.engine = Arc::new(MemoryEngine::new(STATE_VALUE_SIZE_BYTES_MAX));
-    let mut receiver = SnapshotReceiver::open(ReplicaOptions {
+    let shop = Shop::after_tips("ann", StoredFormat::NEWEST);
+    let (before, now) = (shop.messages("ann"), shop.solo.now());
+    let engine = Arc::new(MemoryEngine::new(STATE_VALUE_SIZE_BYTES_MAX));
+    let options = || ReplicaOptions {
         partition: PartitionId::new(0),
         cluster_key: ClusterKey::new([1; 16]),
-        engine: shop.engine.clone(),
-        tree: shop.engine.tree("unused").unwrap(),
+        engine: engine.clone(),
+        tree: partition_tree(engine.as_ref(), PartitionId::new(0)).unwrap(),
         row_size_bytes_max: STATE_VALUE_SIZE_BYTES_MAX,
         customers_size_bytes_max: 1 << 20,
-    })
-    .unwrap();
+    };
+    let mut receiver = SnapshotReceiver::open(options()).unwrap();
     receiver.recount_messages();
     let mut sender = SnapshotSender::open(shop.solo.replica()).unwrap();
     while let Some(chunk) = sender.next_chunk().unwrap() {
         receiver.take(&chunk).unwrap();
     }
     receiver.install().unwrap();
-    shop.restart();
-    assert_eq!(shop.messages("ann"), before);
-    let replica = shop.solo.replica().lock();
+    let mut replica = Replica::open(options()).unwrap();
+    let ann = replica.remembered(&key("ann"), now).unwrap().unwrap();
+    assert_eq!(ann.state.all_messages(&shop.catalog, now), before);
     let mut statuses = replica
         .counts()
         .values()
