@@ -244,25 +244,10 @@ fn entries_of_the_first_release_are_read() {
     }
 }
 
-#[test]
-fn every_kind_of_fact_has_its_golden_bytes() {
-    fn seen<'k, T: Kinds + 'k>(kinds: impl Iterator<Item = &'k T>) -> BTreeSet<u32> {
-        kinds
-            .map(|kind| {
-                let mut out = Writer::new(None);
-                out.shared_events = Some(Default::default());
-                kind.write_kind(&mut out);
-                let bytes = out.into_bytes();
-                let mut rest = bytes.as_slice();
-                u32::try_from(journey_types::take_varint(&mut rest).unwrap() >> 3).unwrap()
-            })
-            .collect()
-    }
-    fn all<T: Kinds>() -> BTreeSet<u32> {
-        T::kinds().into_iter().collect()
-    }
+/// The facts of all golden files.
+fn golden_facts() -> Vec<FactBody> {
     let facts = facts::facts().into_iter().chain(pauses::facts());
-    let facts: Vec<FactBody> = facts
+    facts
         .chain(skip_reasons::facts())
         .chain(experiments::facts())
         .map(|(_, body)| body)
@@ -295,7 +280,27 @@ fn every_kind_of_fact_has_its_golden_bytes() {
         .chain(message_history::facts())
         .chain([renderings::send_claimed()])
         .chain(contact::facts().into_iter().map(|(_, body)| body))
-        .collect();
+        .collect()
+}
+
+#[test]
+fn every_kind_of_fact_has_its_golden_bytes() {
+    fn seen<'k, T: Kinds + 'k>(kinds: impl Iterator<Item = &'k T>) -> BTreeSet<u32> {
+        kinds
+            .map(|kind| {
+                let mut out = Writer::new(None);
+                out.shared_events = Some(Default::default());
+                kind.write_kind(&mut out);
+                let bytes = out.into_bytes();
+                let mut rest = bytes.as_slice();
+                u32::try_from(journey_types::take_varint(&mut rest).unwrap() >> 3).unwrap()
+            })
+            .collect()
+    }
+    fn all<T: Kinds>() -> BTreeSet<u32> {
+        T::kinds().into_iter().collect()
+    }
+    let facts = golden_facts();
     let departures = facts.iter().filter_map(|fact| match fact {
         FactBody::Instance(InstanceFact::StepMoved { how, .. }) => Some(how),
         _ => None,
