@@ -47,12 +47,12 @@ pub use self::contact::{
     CountedMessage, DeviceEntry, Digest, LogEntry, MessageDetails, SendRecord, Suppression,
     TrackedMessage,
 };
-pub use self::effect::fact::{EffectFact, MessageGranted, Rendering, WorkEmitted};
+pub use self::effect::fact::{EffectFact, MessageGranted, WorkEmitted};
 pub use self::effect::link_wait::UnsubscribeSource;
 pub use self::effect::retry::{DeliverySettings, RetryBudget};
 pub use self::effect::{
     Assignee, Attempt, BatchedMessage, DigestItems, EffectBody, EffectStatus, FallbackScope,
-    MessageBody, MessageRef, Outbox, OutboxRow, Outcome, Recipient, WorkBody, WorkKind,
+    MessageBody, MessageRef, Outbox, OutboxRow, Outcome, Recipient, Rendering, WorkBody, WorkKind,
 };
 pub use self::incident::fact::IncidentFact;
 pub use self::incident::{

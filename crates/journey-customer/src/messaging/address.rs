@@ -33,7 +33,7 @@ use journey_types::{
 pub use self::normalize::Address;
 pub use self::request::{AddressChange, AddressRequest, AddressStatus, FileChunk};
 use super::contact::ConsentScope;
-use crate::kernel::limits::ADDRESS_OPT_OUTS_MAX;
+use crate::kernel::limits::{ADDRESS_CLAIMS_MAX, ADDRESS_OPT_OUTS_MAX};
 use crate::kernel::{Empty, Measure, MeasureInMemory, RECORD_SIZE_BYTES};
 
 /// The state part for addresses. A customer uses `book`; an address record uses the other fields.
@@ -118,6 +118,14 @@ pub struct SendClaim {
     pub send: u64,
     /// The keyed hash of the identifier whose message goes to the address.
     pub sender: u64,
+}
+
+/// Appends a claim unless its send has a winner, and evicts the oldest one beyond the limit.
+fn add_claim(claims: &mut Vec<SendClaim>, claim: SendClaim) {
+    if claims.iter().all(|winner| winner.send != claim.send) {
+        claims.push(claim);
+        claims.drain(..claims.len().saturating_sub(ADDRESS_CLAIMS_MAX));
+    }
 }
 
 /// The address of a record and its restrictions.

@@ -18,7 +18,7 @@ use journey_types::{ContentId, DefinitionVersion, JourneyId, NO_ANSWER_PREFIX, T
 pub(crate) use self::row::{ADDRESS_TRAITS, UNREACHABLE};
 pub use self::row::{
     Assignee, BatchedMessage, DigestItems, EffectBody, EffectStatus, FallbackScope, MessageBody,
-    Outbox, OutboxRow, Recipient, WorkBody, WorkKind,
+    Outbox, OutboxRow, Recipient, Rendering, WorkBody, WorkKind,
 };
 use crate::kernel::Measure;
 use crate::kernel::stored_constants::{ATTEMPTS_KEPT_FIRST, ATTEMPTS_KEPT_LAST};

@@ -15,17 +15,9 @@
 use journey_types::{AddressId, CustomerId, StoredFormat, Timestamp};
 
 use super::fact::AddressFact;
-use super::{AddressChange, Holder, SendClaim};
-use crate::kernel::limits::{ADDRESS_CLAIMS_MAX, CLAIMS_RETURN_WAIT_MAX};
+use super::{AddressChange, Holder};
+use crate::kernel::limits::CLAIMS_RETURN_WAIT_MAX;
 use crate::kernel::{Rejection, Turn};
-
-/// Appends a claim unless its send has a winner, and evicts the oldest one beyond the limit.
-pub(super) fn add_claim(claims: &mut Vec<SendClaim>, claim: SendClaim) {
-    if claims.iter().all(|winner| winner.send != claim.send) {
-        claims.push(claim);
-        claims.drain(..claims.len().saturating_sub(ADDRESS_CLAIMS_MAX));
-    }
-}
 
 /// In a record: delegates the claims to the sender if no other customer has the address. Otherwise,
 /// recalls them, and returns the delegate that must be notified.

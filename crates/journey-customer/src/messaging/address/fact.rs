@@ -2,8 +2,7 @@
 
 use journey_types::{AddressId, Channel, CustomerId};
 
-use super::delegation::add_claim;
-use super::{AddressBook, AddressRecord, Holder, SendClaim, SuppressionReason};
+use super::{AddressBook, AddressRecord, Holder, SendClaim, SuppressionReason, add_claim};
 use crate::kernel::{CustomerState, FactMeta};
 
 /// An address book or an address record changed.

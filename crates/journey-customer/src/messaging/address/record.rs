@@ -4,12 +4,12 @@ use std::sync::Arc;
 
 use journey_types::{Channel, CustomerId, StoredFormat, Timestamp};
 
-use super::delegation::{self, add_claim};
 use super::fact::AddressFact;
 use super::{
     AddressChange, AddressLookup, AddressRecord, AddressRequest, AddressStatus, AddressSuppression,
     FileChunk, Holder, Restrictions, SuppressionReason,
 };
+use super::{add_claim, delegation};
 use crate::kernel::limits::ADDRESS_HOLDERS_MAX;
 use crate::kernel::{Rejection, RelayBody, RelayMessage, Reply, Turn};
 

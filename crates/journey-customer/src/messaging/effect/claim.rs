@@ -11,7 +11,7 @@ use crate::kernel::limits::WORKER_NAME_SIZE_BYTES_MAX;
 use crate::kernel::{Rejection, Reply, Turn};
 use crate::messaging::arbiter;
 use crate::messaging::incident::dead_letters;
-use crate::messaging::message::rulings::SkipCause;
+use crate::messaging::message::skip_cause::SkipCause;
 use crate::messaging::message::{self, GateResult, Text};
 
 /// Grants the claim if the effect is claimable and, on a channel, the oldest. An obsolete effect is

@@ -8,7 +8,9 @@ use journey_types::{
     JourneyId, StepId, Timestamp, Value,
 };
 
-use super::{Assignee, DigestItems, FallbackScope, MessageRef, Outcome, Recipient, WorkKind};
+use super::{
+    Assignee, DigestItems, FallbackScope, MessageRef, Outcome, Recipient, Rendering, WorkKind,
+};
 use crate::kernel::{Count, FactMeta, InstanceRef, Measure, PositionRef, RECORD_SIZE_BYTES};
 
 /// A change in the lifecycle of an effect.
@@ -113,25 +115,6 @@ pub enum EffectFact {
         /// address. Since stored format 6.
         clears_text: bool,
     },
-}
-
-/// The text of a message as its claim has rendered it.
-#[derive(Debug, Clone, PartialEq)]
-pub struct Rendering {
-    /// The content version.
-    pub content_version: ContentVersion,
-    /// The locale of the variant; `None` for the default variant.
-    pub locale: Option<String>,
-    /// A draft, or else the rendered text of each field.
-    pub rendered: BTreeMap<String, String>,
-    /// The traits that the content lists, without the addresses.
-    pub traits: BTreeMap<String, Value>,
-}
-
-impl Measure for Rendering {
-    fn size_bytes(&self) -> usize {
-        RECORD_SIZE_BYTES + self.rendered.size_bytes() + self.traits.size_bytes()
-    }
 }
 
 /// The body of [`EffectFact::MessageGranted`]. The fact's own sequence names the effect.

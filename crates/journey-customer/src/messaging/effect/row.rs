@@ -9,7 +9,6 @@ use journey_types::{
     MessageToken, StepId, TimeSpan, Timestamp, TokenLookup, Value,
 };
 
-use super::fact::Rendering;
 use super::{Attempt, MessageRef};
 use crate::journeys::EntrySource;
 use crate::kernel::{InstanceRef, Measure, MeasureInMemory, PositionRef, RECORD_SIZE_BYTES};
@@ -23,6 +22,25 @@ pub(crate) const UNREACHABLE: &str = "unreachable";
 
 /// Effects without a terminal outcome, by the fact that emitted them.
 pub type Outbox = BTreeMap<EffectKey, Arc<OutboxRow>>;
+
+/// The text of a message as its claim has rendered it.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Rendering {
+    /// The content version.
+    pub content_version: ContentVersion,
+    /// The locale of the variant; `None` for the default variant.
+    pub locale: Option<String>,
+    /// A draft, or else the rendered text of each field.
+    pub rendered: BTreeMap<String, String>,
+    /// The traits that the content lists, without the addresses.
+    pub traits: BTreeMap<String, Value>,
+}
+
+impl Measure for Rendering {
+    fn size_bytes(&self) -> usize {
+        RECORD_SIZE_BYTES + self.rendered.size_bytes() + self.traits.size_bytes()
+    }
+}
 
 /// An effect without a terminal outcome.
 #[derive(Debug, Clone, PartialEq)]

@@ -9,7 +9,7 @@ use journey_content::{Content, DIGEST_BODY_HTML};
 use journey_model::{MessageStep, StepKind};
 use journey_types::{CapId, Channel, Timestamp, Value};
 
-use super::rulings::SkipCause;
+use super::skip_cause::SkipCause;
 use crate::journeys::Departure;
 use crate::kernel::{EvaluationSubject, Turn};
 use crate::messaging::arbiter::{self, Clearance, Dispatch, Reason};

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use journey_content::{Content, CopyProblem, LocaleFit, PUBLIC_REASON, Rendered, SKIP_REASON};
 use journey_types::{Channel, ContentId, ContentVersion, Value, find_trait};
 
-use super::rulings::SkipCause;
+use super::skip_cause::SkipCause;
 use super::step_data;
 use crate::kernel::limits::{RENDERED_SIZE_BYTES_MAX, STATUS_REASON_SIZE_BYTES_MAX};
 use crate::kernel::{Measure as _, Turn};

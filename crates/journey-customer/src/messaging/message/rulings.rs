@@ -10,6 +10,7 @@ use journey_types::{
 };
 
 use super::rendering::RenderedMessage;
+use super::skip_cause::SkipCause;
 use super::step_data;
 use crate::insight::{Habit, LearningFact};
 use crate::journeys::{ArmedTimer, ArmedTimers, Departure, EntrySource, TimerKind};
@@ -21,40 +22,6 @@ use crate::messaging::intent::{Intent, IntentOrigin};
 use crate::messaging::message;
 use crate::messaging::parallel_run::RunRecordKind;
 use crate::messaging::receipts::status::SkippedMessage;
-use crate::messaging::transactional::ADDRESS_SUPPRESSED;
-
-/// Why an intent does not become a message.
-pub(crate) enum SkipCause {
-    /// A rule of the arbiter skips it.
-    Rule(Reason),
-    /// Every address of a transactional message is suppressed.
-    AddressSuppressed,
-    /// The content skips the message, with the author's explanation, or the step's `skip_if` does.
-    ContentSkipped(String),
-    /// The content does not render, with the error.
-    RenderFailed(String),
-}
-
-impl SkipCause {
-    /// The stored form: the code, then any detail after a colon.
-    pub(in crate::messaging) fn code(&self) -> String {
-        match self {
-            Self::Rule(reason) => reason.code(),
-            Self::AddressSuppressed => ADDRESS_SUPPRESSED.to_owned(),
-            Self::ContentSkipped(detail) => format!("content_skipped: {detail}"),
-            Self::RenderFailed(detail) => format!("render_failed: {detail}"),
-        }
-    }
-
-    const fn status(&self) -> MessageStatus {
-        match self {
-            Self::RenderFailed(_) => MessageStatus::Failed,
-            Self::Rule(_) | Self::AddressSuppressed | Self::ContentSkipped(_) => {
-                MessageStatus::Suppressed
-            }
-        }
-    }
-}
 
 impl<'a> Turn<'a> {
     /// Queues an intent for the next round of the arbiter.

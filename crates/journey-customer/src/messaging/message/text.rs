@@ -10,10 +10,10 @@ use journey_content::Rendered;
 use journey_model::{Catalog, StepKind};
 use journey_types::{Channel, ClusterKey, StoredFormat, Timestamp};
 
-use super::rulings::SkipCause;
+use super::skip_cause::SkipCause;
 use crate::insight::Learned;
 use crate::kernel::{CustomerState, Measure as _, Turn};
-use crate::messaging::effect::fact::Rendering;
+use crate::messaging::effect::Rendering;
 use crate::messaging::effect::{ADDRESS_TRAITS, MessageBody, OutboxRow};
 use crate::messaging::intent::{Batched, Intent, IntentOrigin};
 

@@ -23,7 +23,7 @@ use crate::messaging::incident::fact::IncidentFact;
 use crate::messaging::incident::{Closing, IncidentRef};
 use crate::messaging::intent::{CHANNELS_VARIABLE, EXPIRY_VARIABLE, Intent, IntentOrigin};
 use crate::messaging::message;
-use crate::messaging::message::rulings::SkipCause;
+use crate::messaging::message::skip_cause::SkipCause;
 use crate::profile::IngestMode;
 
 /// Returns `Duplicate` for a known request, even if its content has been deleted since.
