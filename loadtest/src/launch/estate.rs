@@ -162,10 +162,10 @@ fn launch_in(data_dir: &Path, prefix: &[OsString], config: toml::Table) -> Launc
     Launch {
         program_prefix: prefix.to_vec(),
         what: ServerKind::Node,
+        has_public_listener: config.contains_key("public"),
         config,
         data_dir: Some(data_dir.to_owned()),
         more: Vec::new(),
-        has_public_listener: false,
     }
 }
 
