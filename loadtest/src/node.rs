@@ -181,21 +181,33 @@ impl Drop for NodeUnderTest {
     }
 }
 
+/// This executable, or for a node the `journeyd` that `LOADTEST_JOURNEYD` names.
+fn program(launch: &Launch) -> anyhow::Result<Command> {
+    let is_node = launch.what == ServerKind::Node;
+    if let Some(path) = std::env::var_os("LOADTEST_JOURNEYD").filter(|_| is_node) {
+        return Ok(Command::new(path));
+    }
+    let mut command = Command::new(std::env::current_exe().context("locating this executable")?);
+    command.args(&launch.program_prefix);
+    if is_node {
+        command.args(["node", "--"]);
+    }
+    Ok(command)
+}
+
 fn spawn(
     launch: &Launch,
     data_dir: &Path,
     listen: &str,
     http: &str,
 ) -> anyhow::Result<ServerProcess> {
-    let program = std::env::current_exe().context("locating this executable")?;
-    let mut command = Command::new(program);
-    command.args(&launch.program_prefix);
+    let mut command = program(launch)?;
     match launch.what {
         ServerKind::Baseline => {
             command.args(["floor-server", "--data-dir"]).arg(data_dir);
         }
         ServerKind::Node => {
-            command.args(["node", "--", "start", "--listen", listen]);
+            command.args(["start", "--listen", listen]);
             command
                 .args(["--http-listen", http, "--data-dir"])
                 .arg(data_dir);
