@@ -74,7 +74,7 @@ pub(crate) const WAL_FRAME_SIZE_BYTES_TARGET: usize = 1024 * 1024;
 /// Bytes of zeros preallocated beyond the end of the log. An fsync takes half the time if the file
 /// has not grown since the previous one. The amount is small because one commit must wait while the
 /// zeros are written.
-pub(crate) const WAL_ZEROED_AHEAD_BYTES: usize = 256 * 1024;
+pub(crate) const WAL_ZEROED_AHEAD_BYTES: u64 = 256 * 1024;
 
 /// The oldest segment is compacted immediately when its live data is at most its size divided by
 /// this value. Such data is typically votes, and the entries of groups that rarely write.

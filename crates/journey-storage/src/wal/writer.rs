@@ -87,10 +87,20 @@ impl Writer {
         self.file.write_at(frame, self.end - self.start)?;
         self.end += frame.len() as u64;
         if self.end >= self.zeroed_to {
-            let zeros = vec![0; WAL_ZEROED_AHEAD_BYTES];
-            self.file.write_at(&zeros, self.end - self.start)?;
-            self.zeroed_to = self.end + zeros.len() as u64;
+            self.zero_ahead()?;
         }
+        Ok(())
+    }
+
+    /// Writes zeros one page at a time. Linux caches a large write as one folio, and then counts the
+    /// whole folio as written whenever a commit changes a part of it.
+    fn zero_ahead(&mut self) -> Result<(), StorageError> {
+        const PAGE: [u8; 4096] = [0; _];
+        for offset in (0..WAL_ZEROED_AHEAD_BYTES).step_by(PAGE.len()) {
+            let position = self.segment_size_bytes() + offset;
+            self.file.write_at(&PAGE, position)?;
+        }
+        self.zeroed_to = self.end + WAL_ZEROED_AHEAD_BYTES;
         Ok(())
     }
 }
