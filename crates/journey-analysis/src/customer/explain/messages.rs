@@ -196,7 +196,7 @@ pub(super) fn sentence(message: &wire::CustomerMessage) -> String {
     if !message.subject.is_empty() {
         // Backticks mark ids.
         text.push_str(&format!(
-            " (sent as “{}”)",
+            " with the subject “{}”",
             message.subject.replace('`', "'")
         ));
     }
