@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use journey_archive::Archives;
 use journey_consensus::MetadataHandle;
+use journey_customer::insight::Learned;
 use journey_customer::kernel::Command;
 use journey_model::Catalog;
 use journey_partition::{
@@ -414,6 +415,13 @@ impl Node {
     #[must_use]
     pub fn partition(&self, partition: PartitionId) -> Option<PartitionHandle> {
         self.parts.hosted.get(partition)
+    }
+
+    /// The models with which the customer's partition decides on this node.
+    #[must_use]
+    pub fn learned_for(&self, customer: &CustomerKey) -> Arc<Learned> {
+        let handle = self.partition(self.partition_of(customer));
+        handle.map(|it| it.learned()).unwrap_or_default()
     }
 
     /// The workspace quotas.

@@ -48,12 +48,6 @@ impl CustomerApi {
         Self { node }
     }
 
-    /// The models with which a partition decides.
-    fn learned(&self, partition: PartitionId) -> Arc<journey_customer::insight::Learned> {
-        let handle = self.node.partition(partition);
-        handle.map(|it| it.learned()).unwrap_or_default()
-    }
-
     /// The customer's state, message history and retained timeline.
     fn remembered(
         &self,
@@ -92,7 +86,7 @@ impl CustomerService for CustomerApi {
                 ConsentReader::new(&catalog, self.node.cluster_key(), &state.key.workspace);
             let catalog = catalog.within(&state.key.workspace);
             let mut customer = customer_to_wire(partition, &state, catalog, &consent);
-            let learned = self.learned(partition);
+            let learned = self.node.learned_for(&state.key);
             customer.predictions = predictions::to_wire(&state, catalog, &learned, self.node.now());
             let caps = contact::caps_to_wire(&state, catalog, self.node.now());
             Ok(wire::GetCustomerResponse {
@@ -169,7 +163,8 @@ impl CustomerService for CustomerApi {
             let remembered = self.remembered(partition, state)?;
             let catalog = self.node.catalog();
             let catalog = catalog.within(&remembered.state.key.workspace);
-            let (learned, now) = (self.learned(partition), self.node.now());
+            let learned = self.node.learned_for(&remembered.state.key);
+            let now = self.node.now();
             explain::answer(&remembered, catalog, &learned, &request.journey, now)
         };
         let ask =

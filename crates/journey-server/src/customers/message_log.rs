@@ -266,7 +266,9 @@ impl<'t> Text<'t> {
             .get(&key)
             .map(|it| &**it)
             .or(dead_letter)?;
-        let rendered = (view.state).text_of(row, &node.catalog(), node.cluster_key(), view.now)?;
+        let (state, catalog) = (view.state, node.catalog());
+        let learned = node.learned_for(&state.key);
+        let rendered = state.text_of(row, &catalog, node.cluster_key(), &learned, view.now)?;
         Some(Self {
             rendered: Cow::Owned(rendered),
             address: row.recipient_address(),

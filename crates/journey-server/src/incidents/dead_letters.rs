@@ -280,7 +280,8 @@ fn summary(node: &Node, customer: &CustomerKey, letter: &DeadLetter) -> wire::De
 /// the customer's consent.
 fn shown_message(node: &Node, state: &CustomerState, row: &OutboxRow) -> Rendered {
     let catalog = node.catalog();
-    let rendered = state.text_of(row, &catalog, node.cluster_key(), node.now());
+    let learned = node.learned_for(&state.key);
+    let rendered = state.text_of(row, &catalog, node.cluster_key(), &learned, node.now());
     let Some((channel, rendered)) = row.destination.channel().zip(rendered) else {
         return Rendered::new();
     };

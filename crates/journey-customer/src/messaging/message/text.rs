@@ -163,11 +163,11 @@ impl CustomerState {
         row: &OutboxRow,
         catalog: &Catalog,
         cluster_key: &ClusterKey,
+        learned: &Learned,
         now: Timestamp,
     ) -> Option<Rendered> {
         let (body, channel) = row.message().zip(row.destination.channel())?;
-        let clock = Some((now, &Learned::default()));
-        self.inspect(catalog, cluster_key, clock, |turn| {
+        self.inspect(catalog, cluster_key, Some((now, learned)), |turn| {
             let text = Text::of(&mut Turn::open(self, turn.context), row, body, channel);
             Some(text.ok()?.rendering.rendered)
         })

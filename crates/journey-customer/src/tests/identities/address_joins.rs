@@ -4,6 +4,7 @@ use journey_types::{Value, WorkspaceId};
 
 use super::all;
 use super::people::{KEY, People};
+use crate::insight::Learned;
 use crate::kernel::{Command, RelayBody, RelayMessage};
 use crate::messaging::{Address, AddressChange, AddressRequest};
 use crate::profile::IngestMode;
@@ -50,7 +51,8 @@ impl People {
 
     /// The texts of a customer's unsent messages.
     pub(super) fn texts(&self, id: &str) -> Vec<String> {
-        let texts = queued_texts(&self.states[id], &self.catalog, self.now);
+        let learned = Learned::default();
+        let texts = queued_texts(&self.states[id], &self.catalog, &learned, self.now);
         texts.iter().map(|text| text["body"].clone()).collect()
     }
 

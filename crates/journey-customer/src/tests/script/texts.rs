@@ -5,12 +5,13 @@ use journey_model::Catalog;
 use journey_types::{ClusterKey, TimeSpan, Timestamp};
 
 use super::World;
+use crate::insight::Learned;
 use crate::kernel::{Command, CustomerState, Reply};
 
 impl World {
     /// The fields that a claim would send for each queued message.
     pub(crate) fn texts(&self) -> Vec<Rendered> {
-        queued_texts(&self.state, &self.catalog, self.now)
+        queued_texts(&self.state, &self.catalog, &self.learned, self.now)
     }
 
     /// Claims the oldest effect, and returns the fields of its dispatch, or why it has none.
@@ -23,6 +24,7 @@ impl World {
         match self.decide(&claim).unwrap() {
             Reply::Claimed { row, .. } => Ok(row.message().unwrap().rendered.clone()),
             Reply::Withdrawn { reason } => Err(reason),
+            Reply::Held { .. } => Err("deferred".to_owned()),
             other => panic!("{other:?}"),
         }
     }
@@ -32,12 +34,13 @@ impl World {
 pub(crate) fn queued_texts(
     state: &CustomerState,
     catalog: &Catalog,
+    learned: &Learned,
     now: Timestamp,
 ) -> Vec<Rendered> {
     let key = ClusterKey::new([1; 16]);
     let rows = state.outbox.values();
     let mut texts: Vec<_> = rows
-        .filter_map(|row| state.text_of(row, catalog, &key, now))
+        .filter_map(|row| state.text_of(row, catalog, &key, learned, now))
         .collect();
     texts.iter_mut().for_each(unmark_html);
     texts
