@@ -166,6 +166,22 @@ fn silence_alone_moves_a_customer_into_a_segment_and_a_journey() {
 }
 
 #[test]
+fn a_queued_message_waits_for_the_model_after_a_restart() {
+    let mut world = shop();
+    world.learned = model(&world, 300);
+    world.script(&WEEKLY_ORDERS.repeat(6));
+    while world.state.outbox.is_empty() {
+        world.script("advance 1d");
+    }
+    let loaded = std::mem::take(&mut world.learned);
+    assert_eq!(world.claim_text(), Err("deferred".to_owned()));
+    world.learned = loaded;
+    world.script("advance 5s");
+    let text = world.claim_text().unwrap();
+    assert!(text["body"].starts_with("Value 1"), "{text:?}");
+}
+
+#[test]
 fn a_first_prediction_fills_segments_but_starts_no_journey() {
     let mut world = shop();
     for day in ["01", "08", "15"] {

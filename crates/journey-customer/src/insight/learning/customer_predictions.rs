@@ -6,12 +6,12 @@
 use std::collections::BTreeMap;
 
 use journey_expression::Expression;
-use journey_model::PurchasePolicy;
+use journey_model::{Catalog, PurchasePolicy};
 use journey_types::{TimeSpan, Timestamp, Value};
 
-use super::Purchases;
 use super::fact::LearningFact;
-use crate::kernel::Turn;
+use super::{Learned, Purchases};
+use crate::kernel::{CustomerState, Turn};
 
 /// A condition is evaluated again when the time since the last purchase has grown by this fraction.
 /// Predictions change ever more slowly, and most customers of a large workspace are dormant.
@@ -24,6 +24,17 @@ const AWAIT_MODEL: (TimeSpan, TimeSpan) = (TimeSpan::from_secs(10), TimeSpan::fr
 const SETTLES_AFTER: TimeSpan = TimeSpan::from_hours(1);
 /// The interval between evaluations while a model is missing, as it is just after a restart.
 const RETRY_MODEL: TimeSpan = TimeSpan::from_secs(600);
+
+impl Learned {
+    /// Whether the customer is in a purchase table that is not loaded yet, as after a restart.
+    pub(crate) fn is_loading_for(&self, state: &CustomerState, catalog: &Catalog) -> bool {
+        let policy = catalog.policies.learning.purchases.as_deref();
+        let counted = policy.zip(state.learning.purchases.as_deref());
+        counted.is_some_and(|(policy, counted)| {
+            counted.shape == policy.shape() && self.n_buyers(&state.key.workspace, policy) == 0
+        })
+    }
+}
 
 impl<'a> Turn<'a> {
     fn purchase_policy(&self) -> Option<&'a PurchasePolicy> {

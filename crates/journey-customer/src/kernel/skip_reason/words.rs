@@ -76,6 +76,10 @@ const REFUSALS: &[(&str, &str)] = &[
     ),
     ("launch_cancelled", "the launch was cancelled or reverted"),
     ("min_gap", "the last entry was less than `min_gap` ago"),
+    (
+        "model_loading",
+        "the node was loading the purchase model after a restart",
+    ),
     ("no_consent", "the customer has no consent for this purpose"),
     (
         "no_unsubscribe_link",

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use journey_types::{EffectKey, MessageStatus, Timestamp};
+use journey_types::{EffectKey, MessageStatus, TimeSpan, Timestamp};
 
 use super::fact::EffectFact;
 use super::{EffectBody, EffectStatus, NO_ANSWER, OutboxRow, unsubscribe, work};
@@ -13,6 +13,9 @@ use crate::messaging::arbiter;
 use crate::messaging::incident::dead_letters;
 use crate::messaging::message::skip_cause::SkipCause;
 use crate::messaging::message::{self, GateResult, Text};
+
+/// The interval between attempts to render a message while the node loads its models.
+const MODEL_RECHECK: TimeSpan = TimeSpan::from_secs(5);
 
 /// Grants the claim if the effect is claimable and, on a channel, the oldest. An obsolete effect is
 /// withdrawn; if it expired, a step that awaits it fails.
@@ -104,6 +107,9 @@ fn render_and_grant(
     };
     let text = match Text::of(turn, &row, body, channel) {
         Ok(text) => text,
+        Err(_) if (turn.context.learned).is_loading_for(turn.state(), turn.context.catalog) => {
+            return defer_for_model(turn, effect);
+        }
         Err(cause) => return stop(turn, &row, &cause),
     };
     let rendered = &text.rendering.rendered;
@@ -114,6 +120,17 @@ fn render_and_grant(
         Some(until) => Reply::Held { until },
         None => grant(turn, &row, Some(text), until, worker),
     }
+}
+
+/// Defers a message whose template may only lack the customer's predictions.
+fn defer_for_model(turn: &mut Turn<'_>, effect: EffectKey) -> Reply {
+    let until = turn.stamp.plus(MODEL_RECHECK);
+    turn.record(EffectFact::Held {
+        effect,
+        until,
+        reason: "model_loading".to_owned(),
+    });
+    Reply::Held { until }
 }
 
 /// Ends a message that its content skips or cannot render.
