@@ -48,13 +48,12 @@ pub(crate) fn expect_silent_rows(data: &Path, typed: &[&str]) -> anyhow::Result<
         value_size_bytes_max: LOG_VALUE_SIZE_BYTES_MAX,
         cache_capacity_bytes: 16 << 20,
     })?;
-    let customers = data
-        .join("customers")
-        .exists()
-        .then(|| open_customers(data));
-    let customers = customers.transpose()?;
-    let mut databases = vec![("log", &log as &dyn Engine), ("state", &state)];
-    databases.extend(customers.iter().map(|it| ("customers", it as &dyn Engine)));
+    let customers = open_customers(data)?;
+    let databases = [
+        ("log", &log as &dyn Engine),
+        ("state", &state),
+        ("customers", &customers),
+    ];
     for (database, engine) in databases {
         for name in engine.tree_names() {
             let tree = engine.tree(&name)?;

@@ -192,7 +192,7 @@ async fn expect_to_go_on(directory: &ReleaseDirectory, node: &NodeProcess) -> an
 /// Customers that the directory holds, by ids that nothing else is called.
 const NAMED: [&str; 4] = ["texted0", "poisoned", "panicking", LAPS];
 
-/// What the release stored as it was names nobody after a while, in both databases.
+/// What the release stored as it was names nobody after a while, in any database.
 async fn expect_encrypted(node: &mut NodeProcess, data: &Path) -> anyhow::Result<()> {
     let client = Client::connect(node.address()).await?;
     wait_until("everything to be sealed", || async {
@@ -204,6 +204,9 @@ async fn expect_encrypted(node: &mut NodeProcess, data: &Path) -> anyhow::Result
             .then_some(())
     })
     .await?;
+    // The kill may have interrupted the migration, which then starts again.
+    let is_migrated = || async { (migration::format_of(data).ok()? == "5").then_some(()) };
+    wait_until("the storage migration", is_migrated).await?;
     assert!(node.terminate()?.success(), "{:#?}", node.log_lines());
     let n_rows = expect_silent_rows(data, &NAMED)?;
     assert!(n_rows > 50, "{n_rows} rows");

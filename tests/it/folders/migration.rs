@@ -18,7 +18,7 @@ const N_ADDED: u32 = 1_000;
 /// Interval between new customers during the copy, which keeps their number small.
 const WRITE_INTERVAL: Duration = Duration::from_millis(50);
 
-fn format_of(data: &Path) -> anyhow::Result<String> {
+pub(super) fn format_of(data: &Path) -> anyhow::Result<String> {
     let text = std::fs::read_to_string(data.join("FORMAT"))?;
     Ok(text.trim_end().replace("journeyd data format ", ""))
 }
@@ -97,7 +97,7 @@ async fn released_directory_migrates_under_writes_and_kills() -> anyhow::Result<
     assert_eq!(format_of(&data)?, "4");
     assert!(!data.join("customers/synced").exists());
 
-    node.set_environment("JOURNEY__DISK__LOW", "20%");
+    node.set_environment("JOURNEY__DISK__LOW", "3MiB");
     node.restart()?;
     write_until(&node, &mut n_added, "copied").await?;
     node.kill()?;
@@ -108,7 +108,7 @@ async fn released_directory_migrates_under_writes_and_kills() -> anyhow::Result<
     write_until(&node, &mut n_added, "waiting for disk space").await?;
     assert!(!data.join("customers/synced").exists());
     node.kill()?;
-    node.set_environment("JOURNEY__DISK__LOW", "20%");
+    node.set_environment("JOURNEY__DISK__LOW", "3MiB");
     node.restart()?;
     write_until(&node, &mut n_added, "finished").await?;
     assert_eq!(format_of(&data)?, "5");

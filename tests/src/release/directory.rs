@@ -85,8 +85,12 @@ impl ReleaseDirectory {
     /// When the report does not say when that was.
     pub fn programs(&self, programs: &Programs, later: Duration) -> anyhow::Result<Programs> {
         let ahead_ms = self.clock_ahead_ms(later)?.to_string();
-        let programs = programs.clone();
-        Ok(programs.with_environment("JOURNEY_TEST_CLOCK_AHEAD_MS", &ahead_ms))
+        // The storage migration must not depend on the machine's free disk space.
+        Ok((programs.clone())
+            .with_environment("JOURNEY__DISK__LOW", "3MiB")
+            .with_environment("JOURNEY__DISK__HIGH", "2MiB")
+            .with_environment("JOURNEY__DISK__CRITICAL", "1MiB")
+            .with_environment("JOURNEY_TEST_CLOCK_AHEAD_MS", &ahead_ms))
     }
 
     /// The offset of the clock of [`Self::programs`] from the machine's.
