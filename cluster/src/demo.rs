@@ -30,6 +30,7 @@ use parking_lot::Mutex;
 use self::directory::DemoDirectory;
 pub(crate) use self::samples::publish_samples;
 use self::screen::Screen;
+use self::shop::Shop;
 use self::traffic::Traffic;
 use crate::arguments::DemoArguments;
 use crate::config::{ArchiveConfig, Config, Listen, Millis};
@@ -112,24 +113,24 @@ async fn serve(
     };
     let node = Box::pin(RunningNode::start_with(config, &hooks)).await?;
     let client = local_client(node.address())?;
+    let shop = Shop::new(node.inner().now(), daily_visits(arguments));
+    let (shop, traffic) = (Arc::new(Mutex::new(shop)), Arc::new(Traffic::default()));
+    let shared = || (client.clone(), Arc::clone(&shop), Arc::clone(&traffic));
+    // Messages are queued already. The node warns if they find no worker during the slow steps below.
+    let it = shared();
+    let worker = keep_on(async move || worker::run(&it.0, &it.1, &it.2).await);
+    let worker = tokio::spawn(worker);
+
     retry(async || publish_samples(&client).await).await?;
-    let shop = live::open_shop(&client, directory, config, daily_visits(arguments)).await?;
+    live::open_shop(&client, directory, config, &shop).await?;
     let console = console_url(&client).await;
     announce(&node, console.as_deref(), arguments, config);
 
-    let (shop, traffic) = (Arc::new(Mutex::new(shop)), Arc::new(Traffic::default()));
-    let shared = || (client.clone(), Arc::clone(&shop), Arc::clone(&traffic));
     let (it, rate) = (shared(), arguments.rate);
     let events = keep_on(async move || live::run(&it.0, &it.1, rate, &it.2).await);
     let it = shared();
-    let worker = keep_on(async move || worker::run(&it.0, &it.1, &it.2).await);
-    let it = shared();
     let readers = keep_on(async move || inbox::read(&it.0, &it.1).await);
-    let tasks = [
-        tokio::spawn(events),
-        tokio::spawn(worker),
-        tokio::spawn(readers),
-    ];
+    let tasks = [tokio::spawn(events), worker, tokio::spawn(readers)];
     let ended = tokio::select! {
         biased;
         () = stopped => Ok(()),

@@ -66,7 +66,7 @@ pub(super) async fn generate(
     let node = Box::pin(RunningNode::start_with(&config, &hooks)).await?;
     let client = Client::lazy(&node.address().to_string())?;
     retry(async || publish_samples(&client).await).await?;
-    let mut shop = Shop::new(clock.now(), daily_visits, 0);
+    let mut shop = Shop::new(clock.now(), daily_visits);
     shop.plan_history(clock.now(), span);
     let mut staff = Staff::new(&client, span);
     let mut provider = Provider::subscribe(node.inner(), &client);

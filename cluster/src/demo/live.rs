@@ -19,14 +19,14 @@ const TICKS_PER_SECOND: u32 = 20;
 /// Batches that may be unanswered.
 const IN_FLIGHT_MAX: usize = 8;
 
-/// Returns the shop with the customers that the node knows. The first start after the history also
+/// Opens the shop with the customers that the node knows. The first start after the history also
 /// takes a backup.
 pub(super) async fn open_shop(
     client: &Client,
     directory: &DemoDirectory,
     config: &Config,
-    daily_visits: u32,
-) -> anyhow::Result<Shop> {
+    shop: &Mutex<Shop>,
+) -> anyhow::Result<()> {
     let agenda = directory.take_agenda()?;
     if agenda.is_some()
         && directory.receives_backups(config)
@@ -35,9 +35,9 @@ pub(super) async fn open_shop(
         tracing::warn!(%error, "the demo's backup failed");
     }
     let n_customers = super::retry(async || count_customers(client).await).await?;
-    let mut shop = Shop::new(SystemClock.now(), daily_visits, n_customers);
-    shop.open_live(SystemClock.now(), agenda.unwrap_or_default());
-    Ok(shop)
+    let agenda = agenda.unwrap_or_default();
+    (shop.lock()).open_live(SystemClock.now(), n_customers, agenda);
+    Ok(())
 }
 
 async fn back_up(client: &Client) -> Result<(), ClientError> {

@@ -56,11 +56,11 @@ pub(super) struct Shop {
 }
 
 impl Shop {
-    pub(super) fn new(now: Timestamp, daily_visits: u32, n_customers: u32) -> Self {
+    pub(super) fn new(now: Timestamp, daily_visits: u32) -> Self {
         Self {
             run: now.unix_ms(),
             n_ids: 0,
-            n_customers,
+            n_customers: 0,
             daily_visits,
             next_visit_at: now,
             live_since: None,
@@ -80,8 +80,14 @@ impl Shop {
     }
 
     /// Starts the live demo with a sign-up, a rush of visits and the events of an earlier agenda.
-    pub(super) fn open_live(&mut self, now: Timestamp, agenda: Vec<wire::CustomerEvent>) {
-        self.live_since = Some(now);
+    pub(super) fn open_live(
+        &mut self,
+        now: Timestamp,
+        n_customers: u32,
+        agenda: Vec<wire::CustomerEvent>,
+    ) {
+        self.n_customers = n_customers;
+        (self.next_visit_at, self.live_since) = (now, Some(now));
         for event in agenda {
             let at = event.occurred_at.as_ref().map_or(now, wire_to_timestamp);
             self.insert(at, event);

@@ -20,7 +20,7 @@ fn visits_until(shop: &mut Shop, until: Timestamp) -> usize {
 
 #[test]
 fn a_week_has_the_configured_visits_and_a_quiet_weekend() {
-    let mut shop = Shop::new(monday(), 500, 0);
+    let mut shop = Shop::new(monday(), 500);
     let days = (1..=7).map(|day| visits_until(&mut shop, monday().plus(TimeSpan::from_days(day))));
     let days: Vec<usize> = days.collect();
     assert!(
@@ -32,8 +32,8 @@ fn a_week_has_the_configured_visits_and_a_quiet_weekend() {
 
 #[test]
 fn the_opening_rush_is_visible_but_smaller_than_a_day() {
-    let mut shop = Shop::new(monday(), 500, 1_000);
-    shop.open_live(monday(), Vec::new());
+    let mut shop = Shop::new(monday(), 500);
+    shop.open_live(monday(), 1_000, Vec::new());
     let minute = |n: i64| monday().plus(TimeSpan::from_secs(60 * n));
     assert!(visits_until(&mut shop, minute(1)) >= 10);
     assert!(visits_until(&mut shop, minute(60)) < 250);
@@ -41,7 +41,7 @@ fn the_opening_rush_is_visible_but_smaller_than_a_day() {
 
 #[test]
 fn a_fixed_rate_is_exact() {
-    let mut shop = Shop::new(monday(), 500, 0);
+    let mut shop = Shop::new(monday(), 500);
     let mut ids = BTreeSet::new();
     for _ in 0..10 {
         let events = shop.take_exactly(500, monday());
@@ -59,7 +59,7 @@ fn no_two_customers_share_an_address() {
 
 #[test]
 fn customers_that_the_user_has_added_do_not_react() {
-    let mut shop = Shop::new(monday(), 500, 0);
+    let mut shop = Shop::new(monday(), 500);
     let message = Message {
         customer: "ann",
         effect_id: "effect",
