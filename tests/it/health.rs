@@ -257,17 +257,15 @@ async fn a_wedge_is_flagged_with_its_reason_and_cleared_when_it_moves() -> anyho
     let begun = Instant::now();
     let client = hanging.client.clone();
     let stuck = tokio::spawn(async move { accept(&client, event("ann", "1", "signed_up")).await });
+    // The partition appends before the flush begins, so its own stall can be flagged one check earlier.
     let flagged = || async {
         let answer = http_get(&http, "/readyz").ok()?;
-        (answer.code == 503).then_some(answer.body)
+        let names_flush = answer.body.contains("a log flush is not completing");
+        (answer.code == 503 && names_flush).then_some(answer.body)
     };
-    let reasons = wait_until("the wedge is flagged", flagged).await?;
+    let reasons = wait_until("the flush is flagged", flagged).await?;
     let took = begun.elapsed();
     eprintln!("wedge flagged after {} ms: {reasons}", took.as_millis());
-    assert!(
-        reasons.contains("a log flush is not completing"),
-        "{reasons}"
-    );
     if slow_tests_wanted() {
         assert!(took < Duration::from_secs(5), "flagged after {took:?}");
     }
