@@ -17,7 +17,6 @@ fn run(options: &SimOptions) -> Summary {
 }
 
 /// Runs consecutive seeds on two threads, so that no core is idle if this test is the last.
-/// `cargo xtask ci` derives the first seed from the commit, so that each commit tries new runs.
 fn run_seeds<T: Send>(n_seeds: u64, n_seeds_slow: u64, run: fn(u64) -> T) -> Vec<T> {
     let is_slow = journey_test_env::slow_tests_wanted();
     let n_seeds = if is_slow { n_seeds_slow } else { n_seeds };

@@ -57,7 +57,7 @@ pub fn missing_tool(tool: &str) {
 }
 
 /// Returns whether to run a test that takes more than about ten seconds, and reports a skip if not.
-/// `.ci/run` sets `RUN_LONG_TESTS=1`, and `RUN_SLOW_TESTS=1` includes these tests.
+/// `cargo xtask ci` sets `RUN_LONG_TESTS=1`, and `RUN_SLOW_TESTS=1` includes these tests.
 #[must_use]
 pub fn long_tests_wanted() -> bool {
     let is_wanted = is_set("RUN_LONG_TESTS") || is_set("RUN_SLOW_TESTS");

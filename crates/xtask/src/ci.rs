@@ -24,17 +24,15 @@ const SLOWEST_TESTS_LISTED: usize = 10;
 
 type Phase = fn(&Path) -> anyhow::Result<()>;
 
-/// The phases of a run, the fast ones first.
+/// The phases of a run, the fast ones first. The last one replaces the build of the long tests.
 const PHASES: [(&str, Phase); 7] = [
     ("formatting", check_formatting),
     ("Python and JavaScript linters", crate::lint::run),
     ("tidy", crate::tidy),
     ("install command", install::check),
-    ("clippy", run_clippy),
-    ("compiling the tests", |root| {
-        step(root, &format!("{TEST_COMMAND} --no-run"))
-    }),
+    ("clippy and compiling", compile),
     ("running the tests", run_tests),
+    ("clippy without the long tests", compile_short_tests),
 ];
 
 /// Runs the phases, and prints the minutes of each. After a failure, the output ends with its cause.
@@ -72,13 +70,24 @@ fn check_formatting(root: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn run_clippy(root: &Path) -> anyhow::Result<()> {
-    // The variable selects the modules of the end-to-end tests, and both selections must compile.
-    for long_tests in ["1", "0"] {
-        let line = "cargo clippy --workspace --all-targets --locked -- -D warnings";
-        step_with(root, line, &[("RUN_LONG_TESTS", long_tests.into())])?;
-    }
-    Ok(())
+/// The environment in which Cargo compiles our crates with clippy. A separate `cargo clippy` would
+/// check every crate and dependency a second time.
+fn with_clippy(root: &Path, long_tests: &str) -> [(&'static str, OsString); 2] {
+    [
+        ("RUSTC_WORKSPACE_WRAPPER", root.join(".ci/rustc").into()),
+        ("RUN_LONG_TESTS", long_tests.into()),
+    ]
+}
+
+fn compile(root: &Path) -> anyhow::Result<()> {
+    let line = "cargo build --workspace --all-targets --locked";
+    step_with(root, line, &with_clippy(root, "1"))
+}
+
+/// The variable selects the modules of the end-to-end tests, and both selections must compile.
+fn compile_short_tests(root: &Path) -> anyhow::Result<()> {
+    let line = "cargo build --workspace --test it --locked";
+    step_with(root, line, &with_clippy(root, "0"))
 }
 
 /// Runs the README's test command, and lists the skipped checks and the slowest tests.
@@ -90,6 +99,7 @@ fn run_tests(root: &Path) -> anyhow::Result<()> {
         None => std::thread::available_parallelism()?.get(),
     };
     let mut tests = command(root, TEST_COMMAND)?
+        .envs(with_clippy(root, "1"))
         .env(SKIP_REPORT_VARIABLE, &report)
         .stdout(Stdio::piped())
         .spawn()?;
