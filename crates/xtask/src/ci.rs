@@ -22,6 +22,11 @@ const PROVIDERS: &str = "crates/journey-delivery/src/providers";
 /// How many of the slowest tests are listed: few enough to read after every run.
 const SLOWEST_TESTS_LISTED: usize = 10;
 
+/// Keeps every `debug_assert!` and overflow check, but omits the standard library's checks of unsafe
+/// code, which our crates forbid. Stable Rust has no flag for these checks alone.
+const RUSTFLAGS: &str = "-C debug-assertions=off -C overflow-checks=on \
+    --cfg debug_assertions -A explicit_builtin_cfgs_in_flags";
+
 type Phase = fn(&Path) -> anyhow::Result<()>;
 
 /// The phases of a run, the fast ones first. The last one replaces the build of the long tests.
@@ -72,9 +77,10 @@ fn check_formatting(root: &Path) -> anyhow::Result<()> {
 
 /// The environment in which Cargo compiles our crates with clippy. A separate `cargo clippy` would
 /// check every crate and dependency a second time.
-fn with_clippy(root: &Path, long_tests: &str) -> [(&'static str, OsString); 2] {
+fn with_clippy(root: &Path, long_tests: &str) -> [(&'static str, OsString); 3] {
     [
         ("RUSTC_WORKSPACE_WRAPPER", root.join(".ci/rustc").into()),
+        ("RUSTFLAGS", RUSTFLAGS.into()),
         ("RUN_LONG_TESTS", long_tests.into()),
     ]
 }
