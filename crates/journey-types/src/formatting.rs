@@ -123,6 +123,11 @@ pub const fn is_bidi_control(letter: char) -> bool {
 /// breaks and tabs stay. The escapes are those of JSON, so a JSON text keeps its meaning.
 #[must_use]
 pub fn terminal_text(text: &str) -> String {
+    // Without an early exit, the compiler vectorizes this loop.
+    let is_plain = |byte: u8| matches!(byte, b' '..=b'~' | b'\n');
+    if text.bytes().fold(true, |all, byte| all & is_plain(byte)) {
+        return text.to_owned();
+    }
     let mut escaped = String::with_capacity(text.len());
     for (idx, letter) in text.char_indices() {
         let is_unsafe = match letter {

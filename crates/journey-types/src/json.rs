@@ -131,7 +131,7 @@ impl Reader<'_> {
         let mut text = String::new();
         loop {
             let rest = &self.text[self.at..];
-            let plain = rest.find(|c: char| c == '"' || c == '\\' || c < ' ');
+            let plain = rest.bytes().position(crate::value::needs_json_escape);
             let n_plain = plain.unwrap_or(rest.len());
             text.push_str(&rest[..n_plain]);
             self.at += n_plain;

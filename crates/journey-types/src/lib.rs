@@ -107,7 +107,7 @@ pub use slot_map::{SlotMap, SlotMove, SlotRange};
 pub use stored_format::StoredFormat;
 pub use time::{InvalidSpan, TimeSpan, Timestamp};
 pub use tracking::{BROWSER_SOURCE_PREFIX, DEFAULT_TRAITS};
-pub use trait_name::{find_trait, imported_trait_name, name_words, trait_key};
+pub use trait_name::{find_trait, imported_trait_name, is_plain_name, name_words, trait_key};
 pub use value::{Value, json_of_map};
 pub use varint::{
     VarintError, fill_length_prefix, push_varint, take_canonical_varint, take_varint, unzigzag,

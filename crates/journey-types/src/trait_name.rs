@@ -72,9 +72,20 @@ pub fn imported_trait_name(name: &str) -> String {
     synonym.map_or_else(|| name.to_string(), |(_, own)| (*own).to_owned())
 }
 
+/// Whether a name has only `a` to `z`, digits and `_`. Such a name is its own [`trait_key`].
+#[inline]
+#[must_use]
+pub fn is_plain_name(name: &[u8]) -> bool {
+    let is_plain = |byte: &u8| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'_');
+    name.iter().all(is_plain)
+}
+
 /// The key that all spellings of one trait have in common: usually its standard name.
 #[must_use]
 pub fn trait_key(name: &str) -> Cow<'_, str> {
+    if is_plain_name(name.as_bytes()) {
+        return Cow::Borrowed(name);
+    }
     let standard = standard_name(name);
     let is_distinct = |standard: &str| {
         standard.is_empty()

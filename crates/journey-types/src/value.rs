@@ -282,7 +282,10 @@ pub fn json_of_map(fields: &BTreeMap<String, Value>) -> String {
             write_json_map(formatter, self.0)
         }
     }
-    Object(fields).to_string()
+    // Enough for the properties of most events, so that the text rarely grows.
+    let mut text = String::with_capacity(128);
+    let written = fmt::Write::write_fmt(&mut text, format_args!("{}", Object(fields)));
+    written.map_or_default(|()| text)
 }
 
 /// Whether a text is digits with or without a sign.
@@ -329,19 +332,27 @@ fn write_json_map(
     formatter.write_str("}")
 }
 
+/// Whether a byte cannot appear as itself in a JSON string.
+pub(crate) const fn needs_json_escape(byte: u8) -> bool {
+    matches!(byte, b'"' | b'\\' | ..b' ')
+}
+
 fn write_json_text(formatter: &mut fmt::Formatter<'_>, text: &str) -> fmt::Result {
     formatter.write_str("\"")?;
-    for c in text.chars() {
-        match c {
-            '"' => formatter.write_str("\\\"")?,
-            '\\' => formatter.write_str("\\\\")?,
-            '\n' => formatter.write_str("\\n")?,
-            '\r' => formatter.write_str("\\r")?,
-            '\t' => formatter.write_str("\\t")?,
-            c if u32::from(c) < 0x20 => write!(formatter, "\\u{:04x}", u32::from(c))?,
-            c => write!(formatter, "{c}")?,
+    let mut rest = text;
+    while let Some(at) = rest.bytes().position(needs_json_escape) {
+        formatter.write_str(&rest[..at])?;
+        match rest.as_bytes()[at] {
+            b'"' => formatter.write_str("\\\"")?,
+            b'\\' => formatter.write_str("\\\\")?,
+            b'\n' => formatter.write_str("\\n")?,
+            b'\r' => formatter.write_str("\\r")?,
+            b'\t' => formatter.write_str("\\t")?,
+            control => write!(formatter, "\\u{control:04x}")?,
         }
+        rest = &rest[at + 1..];
     }
+    formatter.write_str(rest)?;
     formatter.write_str("\"")
 }
 
