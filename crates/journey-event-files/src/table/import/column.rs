@@ -328,7 +328,7 @@ impl ImportColumn {
                     .unwrap_or(ImportKind::Text)
             }
             // The APIs store a Unix time as a number too, and templates calculate with it.
-            Some((name, None)) if is_date_name(name) && self.observed.is_unix_times() => {
+            Some((name, None)) if self.observed.is_unix_times() && is_date_name(name) => {
                 ImportKind::Number
             }
             // A spreadsheet's day numbers.
@@ -338,7 +338,12 @@ impl ImportColumn {
             {
                 ImportKind::Date
             }
-            Some((name, None)) if !is_identifier(name) => self.observed.kind(),
+            // Each cell needs the type, so the name is analyzed only where it matters.
+            Some((name, None))
+                if self.observed.kind() != ImportKind::Text && !is_identifier(name) =>
+            {
+                self.observed.kind()
+            }
             Some(_) | None => ImportKind::Text,
         }
     }

@@ -64,7 +64,8 @@ const LANGUAGES: [(&str, &str); 36] = [
 pub(super) fn read(text: &str) -> Option<String> {
     let first = text.split([',', ';', '.']).next()?.trim();
     let named = |name: &str| {
-        let name = name.trim().to_lowercase();
+        // Most values are tags of two letters, which are shorter than any name.
+        let name = Some(name.trim()).filter(|it| it.len() > 2)?.to_lowercase();
         let found = LANGUAGES.iter().find(|(_, names)| lists(names, &name));
         found.map(|(tag, _)| (*tag).to_owned())
     };

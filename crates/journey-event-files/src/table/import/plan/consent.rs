@@ -202,8 +202,9 @@ impl ImportPlan {
         scope: &ImportScope,
     ) -> Result<Timestamp, LineProblem> {
         let dates_it = |column: &ImportColumn| {
-            let channel = answers::channel_of(&column.header).zip(scope.channel.as_deref());
-            column.role == ImportRole::OptedInAt && channel.is_none_or(|(one, other)| one == other)
+            let channels = || answers::channel_of(&column.header).zip(scope.channel.as_deref());
+            column.role == ImportRole::OptedInAt
+                && channels().is_none_or(|(one, other)| one == other)
         };
         let Some(&(column, text)) = cells.iter().find(|(it, _)| dates_it(it)) else {
             return Ok(Self::UNDATED);
