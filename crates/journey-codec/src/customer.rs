@@ -11,6 +11,7 @@
 mod aggregate;
 mod hashed;
 mod ids;
+mod index_entry;
 mod packed;
 mod packed_map;
 mod part;
@@ -30,6 +31,7 @@ use xxhash_rust::xxh3::xxh3_64;
 
 pub use self::hashed::encode_and_hash_customer;
 pub use self::ids::{decode_id_segment, encode_id_segment};
+pub use self::index_entry::IndexEntry;
 pub use self::packed::{Outline, PackedCustomer};
 pub use self::part::{PART_ID_SIZE_BYTES, PartId};
 pub use self::timeline::{

@@ -41,10 +41,11 @@ mod golden;
 pub use control::{Control, Held, decode_checkpoint, encode_checkpoint};
 pub use counts::{decode_counts, encode_counts};
 pub use customer::{
-    CustomerRows, Head, HeadList, Outline, PART_ID_SIZE_BYTES, PackedCustomer, PartId, PartRow,
-    decode_customer, decode_head, decode_head_key, decode_id_segment, decode_message_segment,
-    decode_state, decode_timeline_segment, encode_and_hash_customer, encode_customer,
-    encode_id_segment, encode_message_segment, encode_state, encode_timeline_segment,
+    CustomerRows, Head, HeadList, IndexEntry, Outline, PART_ID_SIZE_BYTES, PackedCustomer, PartId,
+    PartRow, decode_customer, decode_head, decode_head_key, decode_id_segment,
+    decode_message_segment, decode_state, decode_timeline_segment, encode_and_hash_customer,
+    encode_customer, encode_id_segment, encode_message_segment, encode_state,
+    encode_timeline_segment,
 };
 pub use customer_event::{decode_event, encode_event, encode_event_in};
 pub use entry::{BatchWriter, decode_entry, encode_entry, record_size_bytes};

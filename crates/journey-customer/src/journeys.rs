@@ -49,6 +49,7 @@ pub(crate) use self::instance::retry;
 pub(crate) use self::operations::controls::{may_resume, must_end, waits_for_condition};
 pub(crate) use self::operations::directives::may_apply;
 pub(crate) use self::scratch::JourneysScratch;
+pub(crate) use self::segments::review::preview_conditions;
 pub(crate) use self::step::value::{read_input, within_limit};
 pub(crate) use self::step::{StepFailure, own_variables};
 pub(crate) use self::wait::events::{PlacedMatch, micros_of};

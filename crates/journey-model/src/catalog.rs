@@ -355,15 +355,21 @@ impl Catalog {
     /// standing conditions. It only grows, so a partition uses it to track its progress.
     #[must_use]
     pub fn n_sweeps(&self) -> u64 {
-        let controls = self.controls.values();
-        let of_controls: u64 = controls.map(|control| u64::from(control.n_sweeps)).sum();
         let segments = self.segments.values();
         let of_segments: u64 = segments.map(|segment| u64::from(segment.version)).sum();
         let newest = self.operations.last_key_value();
         let of_operations = newest.map_or(0, |(_, newest)| u64::from(newest.n_sweeps));
+        self.n_general_sweeps() + of_segments + of_operations
+    }
+
+    /// The sweeps that are neither for a segment nor for an operation.
+    #[must_use]
+    pub fn n_general_sweeps(&self) -> u64 {
+        let controls = self.controls.values();
+        let of_controls: u64 = controls.map(|control| u64::from(control.n_sweeps)).sum();
         let of_deleted: u64 = self.deletions.values().map(|it| it.n_sweeps).sum();
         let of_removed = of_deleted + self.removed.n_sweeps;
-        of_controls + of_segments + of_operations + of_removed + self.context.n_updates()
+        of_controls + of_removed + self.context.n_updates()
     }
 
     /// The key that orders catalogs: a newer one has a higher revision or stored format.

@@ -267,6 +267,21 @@ impl PackedCustomer {
     }
 }
 
+/// Skips the header of a packed customer. Returns its outline, and the bytes of its parts.
+pub(super) fn split_parts(bytes: &[u8]) -> Option<(Outline, &[u8])> {
+    let mut reader = Reader(bytes);
+    reader.address()?;
+    let outline = reader.outline()?;
+    reader.skip_numbers(4)?;
+    for _ in 0..reader.count::<usize>()? {
+        reader.id(outline.stamp)?;
+    }
+    // The timeline has four numbers before its entries.
+    reader.skip_numbers(4)?;
+    reader.bytes()?;
+    Some((outline, reader.0))
+}
+
 fn write_bytes(bytes: &[u8], out: &mut Writer<'_>) {
     out.bare_varint(bytes.len() as u64);
     out.raw(bytes);
@@ -342,6 +357,10 @@ impl<'a> Reader<'a> {
             return Some(u64::from(*number));
         }
         take_varint(&mut self.0).ok()
+    }
+
+    fn skip_numbers(&mut self, n_numbers: usize) -> Option<()> {
+        (0..n_numbers).try_for_each(|_| self.number().map(drop))
     }
 
     fn count<T: TryFrom<u64>>(&mut self) -> Option<T> {

@@ -7,7 +7,7 @@
 pub(crate) mod fact;
 pub(crate) mod failures;
 pub(crate) mod pending;
-mod review;
+pub(super) mod review;
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -10,6 +10,7 @@ use super::command::Command;
 use super::decide::decide;
 use super::decision::DecideContext;
 use super::fact::{Fact, FactBody};
+use super::projection::is_usable_unrecorded;
 use super::state::CustomerState;
 use super::turn::{EvaluationSubject, Turn};
 use crate::journeys::{OperationCounts, OverrideFact, is_underway, may_apply};
@@ -38,6 +39,24 @@ impl CustomerState {
         }
         let (holds, _) = turn.read(EvaluationSubject::default(), |it| condition.holds(it));
         holds
+    }
+
+    /// The customer with the memberships that a running sweep may not have recorded yet.
+    #[must_use]
+    pub fn with_new_segments(&self, catalog: &Catalog, cluster_key: &ClusterKey) -> Self {
+        self.inspect(catalog, cluster_key, None, |turn| {
+            let mut turn = Turn::open(self, turn.context);
+            if self.is_person() {
+                turn.store_conditions(|turn, id| {
+                    let standing = turn.context.catalog.conditions.get(id);
+                    standing.is_some_and(|it| is_usable_unrecorded(&it.condition))
+                });
+            }
+            Self {
+                conditions: turn.state().conditions.clone(),
+                ..self.clone()
+            }
+        })
     }
 
     /// Whether a broadcast with this purpose would reach the customer on one of the channels.

@@ -347,6 +347,28 @@ impl<'a> Turn<'a> {
     }
 }
 
+/// Returns whether a turn would record a change to these conditions, or drop a removed one. Passes
+/// each condition that holds to `count`.
+pub(crate) fn preview_conditions(
+    turn: &Turn<'_>,
+    ids: &[ConditionId],
+    mut count: impl FnMut(ConditionId),
+) -> bool {
+    let (published, stored) = (&turn.context.catalog.conditions, &turn.state.conditions);
+    let mut stored_ids = stored.met.iter().chain(stored.rechecks.keys());
+    let mut differs = stored_ids.any(|id| published.get(*id).is_none());
+    for (id, condition) in ids.iter().filter_map(|id| Some((*id, published.get(*id)?))) {
+        let (holds, changes_at) = turn.value_of(condition, false);
+        let recheck_at = stored.rechecks.get(&id);
+        let needs_timer = changes_at.is_some_and(|at| recheck_at.is_none_or(|known| at < *known));
+        if holds {
+            count(id);
+        }
+        differs |= needs_timer || holds != stored.met.contains(&id);
+    }
+    differs
+}
+
 /// `segment_entered` or `segment_left`, with the property `segment`.
 pub(super) fn membership_event(segment: &SegmentId, has_entered: bool, depth: u8) -> NewEvent<'_> {
     let name = if has_entered {
