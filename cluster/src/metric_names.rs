@@ -237,7 +237,7 @@ pub(crate) const DIRTY_CUSTOMERS: MetricName = MetricName::gauge(
 );
 pub(crate) const RESIDENT_CUSTOMERS: MetricName = MetricName::gauge(
     "journey_resident_bytes",
-    "Estimated memory used by the customers that replicas have cached.",
+    "Estimated memory used by the customers that replicas have cached, and by the query index.",
 );
 pub(crate) const UNWRITTEN_CUSTOMERS: MetricName = MetricName::gauge(
     "journey_unwritten_bytes",

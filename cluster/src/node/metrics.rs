@@ -251,7 +251,9 @@ fn partitions(text: &mut Exposition, watched: &ObservedNode) {
     gauge(text, &names::UNWRITTEN_CUSTOMERS, unwritten);
     let resident_max = sum(|stats| stats.size_bytes_max as u64);
     gauge(text, &names::RESIDENT_CUSTOMERS_MAX, resident_max);
-    let resident = sum(|stats| (stats.dirty_size_bytes + stats.clean_size_bytes) as u64);
+    let resident = sum(|stats| {
+        (stats.dirty_size_bytes + stats.clean_size_bytes + stats.index_size_bytes) as u64
+    });
     gauge(text, &names::RESIDENT_CUSTOMERS, resident);
     let locals = watched.partitions.all();
     let mut activations = HistogramCounts::new(DURATION_BOUNDS_US);

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use journey_codec::{Outline, PackedCustomer};
+use journey_codec::{CodecError, IndexEntry, Outline, PackedCustomer};
 use journey_customer::kernel::CustomerState;
 use journey_types::{CustomerKey, Timestamp};
 
@@ -47,11 +47,20 @@ impl Body {
     pub(crate) fn state(&self, key: &CustomerKey) -> Result<Arc<CustomerState>, PartitionError> {
         match self {
             Self::Live { state, .. } => Ok(Arc::clone(state)),
-            Self::Packed(packed) => packed.unpack(key).map(Arc::new).map_err(|error| {
-                let (customer, reason) = (key.clone(), error.to_string());
-                PartitionError::NotUnpacked { customer, reason }
-            }),
+            Self::Packed(packed) => packed.unpack(key).map(Arc::new).map_err(not_unpacked(key)),
         }
+    }
+
+    /// The entry of the customer `key` in the query index. Only a person has one.
+    pub(crate) fn index_entry(
+        &self,
+        key: &CustomerKey,
+    ) -> Result<Option<IndexEntry>, PartitionError> {
+        let entry = match self {
+            Self::Live { state, .. } => IndexEntry::of_state(state),
+            Self::Packed(packed) => IndexEntry::of_packed(packed.bytes(), key),
+        };
+        entry.map_err(not_unpacked(key))
     }
 
     pub(crate) fn unpack(&mut self, key: &CustomerKey) -> Result<(), PartitionError> {
@@ -167,5 +176,13 @@ impl Body {
             }
             Self::Packed(packed) => packed.mark_written(),
         }
+    }
+}
+
+/// Converts an error in decoding the in-memory form of a customer.
+pub(crate) fn not_unpacked(key: &CustomerKey) -> impl Fn(CodecError) -> PartitionError {
+    |error| PartitionError::NotUnpacked {
+        customer: key.clone(),
+        reason: error.to_string(),
     }
 }

@@ -97,6 +97,14 @@ pub const LIVE_PART_OF_MEMORY: usize = 64;
 /// batches later.
 pub const CLEAN_PART_OF_MEMORY: usize = 16;
 
+/// Divisor of the cache budget that gives the most memory for the query index. The cache uses
+/// whatever the index leaves.
+pub const INDEX_PART_OF_MEMORY: usize = 3;
+
+/// Estimated memory of an entry of the query index beyond its data: reference counts and allocator
+/// overhead.
+pub const INDEX_ENTRY_OVERHEAD_BYTES: usize = 48;
+
 /// One in this many states that a replica adopts from its local leader is verified by replaying the
 /// facts. Debug builds verify every state. A mismatch stops the partition instead of spreading
 /// unnoticed.

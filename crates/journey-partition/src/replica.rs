@@ -28,6 +28,7 @@ mod erasures;
 mod marked;
 mod moves;
 mod place;
+mod query_index;
 mod reads;
 mod relay_messages;
 mod remembered;
@@ -72,6 +73,7 @@ pub use self::erasures::{ErasableEvent, ErasedCustomer, ErasedEvents, ErasedFact
 use self::moves::ReleasedRows;
 pub use self::moves::SlotExport;
 use self::place::Place;
+use self::query_index::QueryIndex;
 pub use self::remembered::Remembered;
 use self::rows::{CheckpointPosition, Passed, Reach, Rows};
 pub use self::salvage::{Repair, salvage};
@@ -95,7 +97,7 @@ pub use self::usage::{Usage, Usages};
 use crate::archive_sink::ArchiveSink;
 use crate::body::Body;
 use crate::error::PartitionError;
-use crate::limits::RETIRED_PER_ADOPTION_MAX;
+use crate::limits::{INDEX_PART_OF_MEMORY, RETIRED_PER_ADOPTION_MAX};
 use crate::prefetch::{CUSTOMERS_FETCHED_AT_ONCE, Upcoming};
 use crate::reader::Loaded;
 
@@ -115,8 +117,8 @@ pub struct ReplicaOptions {
     pub tree: Arc<dyn Tree>,
     /// The maximum size of a value in the database; at least 1 KiB.
     pub row_size_bytes_max: usize,
-    /// The memory limit of the customer cache. Dirty customers have priority and cannot be evicted.
-    /// [`Replica::memory_pressure`] reports when they approach the limit.
+    /// The memory limit of the customer cache and the query index. Dirty customers cannot be
+    /// evicted. [`Replica::memory_pressure`] reports when they approach the limit.
     pub customers_size_bytes_max: usize,
 }
 
@@ -132,6 +134,9 @@ pub struct Replica {
     cluster_key: ClusterKey,
     rows: Rows,
     cache: ReplicaCache,
+    index: QueryIndex,
+    /// The memory that the cache and the index share.
+    size_bytes_max: usize,
     counts: Counts,
     series: LoadedSeries,
     control: Control,
@@ -183,7 +188,9 @@ pub struct ReplicaStats {
     pub n_clean: usize,
     /// The estimated memory usage of the clean customers.
     pub clean_size_bytes: usize,
-    /// The memory limit of the cache.
+    /// The estimated memory usage of the query index.
+    pub index_size_bytes: usize,
+    /// The memory limit of the cache and the index.
     pub size_bytes_max: usize,
     /// The number of superseded entries since the replica was opened.
     pub n_superseded: u64,
@@ -202,6 +209,11 @@ impl Replica {
             partition: options.partition,
             cluster_key: options.cluster_key,
             cache: ReplicaCache::new(options.customers_size_bytes_max),
+            index: QueryIndex::new(
+                rows_through == Lsn::default(),
+                options.customers_size_bytes_max / INDEX_PART_OF_MEMORY,
+            ),
+            size_bytes_max: options.customers_size_bytes_max,
             counts: rows.read_counts()?,
             series: LoadedSeries::default(),
             released_rows: ReleasedRows::read(&rows, &control.moves.released)?,
@@ -234,13 +246,20 @@ impl Replica {
     /// The replica's options, with the current cache limit.
     #[must_use]
     pub fn options(&self) -> ReplicaOptions {
-        let size_bytes_max = self.cache.size_bytes_max();
-        self.rows.options(size_bytes_max)
+        self.rows.options(self.size_bytes_max)
     }
 
     /// Changes [`ReplicaOptions::customers_size_bytes_max`]. Dirty customers above a lower limit
     /// stay until the next checkpoint.
     pub fn resize_cache(&mut self, size_bytes_max: usize) {
+        self.size_bytes_max = size_bytes_max;
+        self.index.resize(size_bytes_max / INDEX_PART_OF_MEMORY);
+        self.fit_cache();
+    }
+
+    /// Shrinks or grows the cache to the memory that the index leaves.
+    fn fit_cache(&mut self) {
+        let size_bytes_max = self.size_bytes_max - self.index.size_bytes();
         self.cache.resize(size_bytes_max);
     }
 
@@ -449,7 +468,8 @@ impl Replica {
             dirty_size_bytes: self.cache.dirty_size_bytes(),
             n_clean: self.cache.n_clean(),
             clean_size_bytes: self.cache.clean_size_bytes(),
-            size_bytes_max: self.cache.size_bytes_max(),
+            index_size_bytes: self.index.size_bytes(),
+            size_bytes_max: self.size_bytes_max,
             n_superseded: self.n_superseded,
         }
     }

@@ -24,6 +24,7 @@ use super::cache::{Sweep, TakeLimit};
 use super::counts::CountsKey;
 use super::moves::remove_released_rows;
 use super::place::Place;
+use super::query_index::IndexUpdate;
 use super::rows::{CheckpointPosition, Passed, Rows, Taken, Tidying, Written};
 use super::series::Days;
 use super::snapshot::remove_abandoned_snapshot;
@@ -119,7 +120,12 @@ impl Checkpointer {
                 passed,
             } => (rows.start_timer_horizon(horizon))
                 .and_then(|()| write_customers(&rows, &taken, ahead, passed, torn_through))
-                .and_then(|written| replica.lock().settle(&taken, &written, rows_through)),
+                .and_then(|written| {
+                    let entries = index_entries(&taken)?;
+                    let mut replica = replica.lock();
+                    replica.update_index(&entries);
+                    replica.settle(&taken, &written, rows_through)
+                }),
             Work::WriteCheckpoint(pass) => sync_archive(replica)
                 .and_then(|()| write_checkpoint(&rows, &pass))
                 .map(|()| replica.lock().complete_checkpoint(*pass)),
@@ -216,6 +222,13 @@ impl Replica {
         puts
     }
 
+    fn update_index(&mut self, entries: &[IndexUpdate<'_>]) {
+        for of_slot in entries.chunk_by(|(one, _), (next, _)| one.slot == next.slot) {
+            self.index
+                .update(of_slot[0].0.slot, of_slot.iter().cloned());
+        }
+    }
+
     fn settle(
         &mut self,
         taken: &[Taken],
@@ -231,7 +244,7 @@ impl Replica {
             self.cache.settle(taken, *written);
             self.file_written_timer(&taken.place, &written.index)?;
         }
-        self.cache.shrink();
+        self.fit_cache();
         Ok(CheckpointProgress::Written {
             n_customers: taken.len(),
             size_bytes: written.iter().map(|(_, size_bytes)| size_bytes).sum(),
@@ -294,6 +307,14 @@ fn write_customers(
     puts.extend(passed.map(Passed::put));
     rows.put(puts)?;
     Ok(written)
+}
+
+fn index_entries(taken: &[Taken]) -> Result<Vec<IndexUpdate<'_>>, PartitionError> {
+    let mut entries = Vec::with_capacity(taken.len());
+    for Taken { place, body, .. } in taken {
+        entries.push((place, body.index_entry(&place.customer)?));
+    }
+    Ok(entries)
 }
 
 fn write_checkpoint(rows: &Rows, pass: &Pass) -> Result<(), PartitionError> {

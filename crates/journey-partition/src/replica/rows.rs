@@ -42,7 +42,7 @@ use parking_lot::RwLock;
 pub(super) use self::customer::{Taken, Tidying};
 #[cfg(test)]
 pub(super) use self::head::Form;
-pub(super) use self::head::{HeadIndex, Written, is_whole};
+pub(super) use self::head::{HeadIndex, Written, is_whole, packed_bytes};
 #[cfg(test)]
 pub(super) use self::ids::segment_key;
 pub(super) use self::passed::Passed;

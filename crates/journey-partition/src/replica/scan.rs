@@ -10,11 +10,15 @@
 //! Within a slot, rows are stored in the order of a hash that differs between nodes. Snapshots and
 //! page tokens need the same order on every node. The scan therefore reads a whole slot and holds
 //! it in memory, so that each head row is decrypted once.
+//!
+//! A scan for a query reads the [query index](super::query_index) instead of the rows.
+
+mod indexed;
 
 use std::sync::Arc;
 use std::vec;
 
-use journey_codec::Moves;
+use journey_codec::{IndexEntry, Moves};
 use journey_customer::kernel::CustomerState;
 use journey_types::{CustomerKey, N_SLOTS, Slot, SlotRange};
 
@@ -42,6 +46,7 @@ pub struct CustomerScan {
     after: Option<Place>,
     uses_clean_cache: bool,
     includes_file_chunks: bool,
+    uses_index: bool,
     skips: Skips,
     /// The rest of the last slot that was read.
     unread: vec::IntoIter<ScannedCustomer>,
@@ -70,7 +75,7 @@ impl Skips {
 #[derive(Debug)]
 pub struct ScannedCustomer {
     pub(super) place: Place,
-    source: Source,
+    found: Found,
     origin: Arc<Origin>,
 }
 
@@ -81,6 +86,13 @@ struct Origin {
     rows: Rows,
     /// [`Rows::n_head_writes`] before the slot was read.
     n_head_writes: u32,
+}
+
+/// The data that a scan has read about a customer.
+#[derive(Debug)]
+enum Found {
+    Whole(Source),
+    Indexed(IndexEntry),
 }
 
 /// A customer's cached state or head row.
@@ -115,6 +127,7 @@ impl CustomerScan {
             after: None,
             uses_clean_cache: true,
             includes_file_chunks: true,
+            uses_index: false,
             skips: Skips::ReleasedAndArriving,
             unread: vec::IntoIter::default(),
         }
@@ -165,6 +178,14 @@ impl CustomerScan {
         self
     }
 
+    /// Returns only people, and reads them from the query index. That makes
+    /// [`ScannedCustomer::projected`] fast, and [`ScannedCustomer::state`] slower.
+    #[must_use]
+    pub const fn indexed(mut self) -> Self {
+        self.uses_index = true;
+        self
+    }
+
     /// Includes the slots that are being imported.
     pub(super) fn with_arriving(self) -> Self {
         let skips = Skips::Released;
@@ -198,14 +219,42 @@ impl CustomerScan {
             rows: locked.rows.clone(),
             n_head_writes: locked.rows.n_head_writes(number),
         });
+        let entries = Slot::new(number).filter(|_| self.uses_index);
+        let entries = entries.and_then(|slot| locked.index.entries(slot));
         drop(locked);
-        let sources = slot.read(&origin.rows);
+        let sources = match entries {
+            Some(entries) => Some(slot.merge_with(&entries)?),
+            None if self.uses_index => origin.index_slot(slot)?,
+            None => self.read_rows(slot, &origin)?,
+        };
+        // Installing a snapshot deletes the old tree, so rows may be missing. Read them again.
+        let Some(sources) = sources else {
+            return Ok(Vec::new());
+        };
+        self.next_slot = number + 1;
+        let after = self.after.take();
+        let n_skipped = sources.partition_point(|(place, _)| Some(place) <= after.as_ref());
+        let sources = sources.into_iter().skip(n_skipped);
+        let customers = sources.map(|(place, found)| ScannedCustomer {
+            place,
+            found,
+            origin: Arc::clone(&origin),
+        });
+        Ok(customers.collect())
+    }
 
+    /// Reads the customers of a slot from its rows and from the cache. Returns `None` if a snapshot
+    /// has replaced the rows.
+    fn read_rows(
+        &self,
+        slot: OpenSlot,
+        origin: &Origin,
+    ) -> Result<Option<Vec<(Place, Found)>>, PartitionError> {
+        let sources = slot.read(&origin.rows);
         let locked = self.replica.lock();
         locked.check_running()?;
         if !locked.rows.is_same_tree(&origin.rows) {
-            // Installing a snapshot deletes the old tree, so rows may be missing. Read them again.
-            return Ok(Vec::new());
+            return Ok(None);
         }
         let mut sources = sources?;
         if !self.includes_file_chunks {
@@ -218,18 +267,8 @@ impl CustomerScan {
                 }
             }
         }
-        drop(locked);
-
-        self.next_slot = number + 1;
-        let after = self.after.take();
-        let n_skipped = sources.partition_point(|(place, _)| Some(place) <= after.as_ref());
-        let sources = sources.into_iter().skip(n_skipped);
-        let customers = sources.map(|(place, source)| ScannedCustomer {
-            place,
-            source,
-            origin: Arc::clone(&origin),
-        });
-        Ok(customers.collect())
+        let whole = |(place, source)| (place, Found::Whole(source));
+        Ok(Some(sources.into_iter().map(whole).collect()))
     }
 }
 
@@ -257,7 +296,7 @@ impl CustomerPages for CustomerScan {
             // A customer with several rows is large, and is loaded only when it is needed. Sweeps
             // skip the records of addresses.
             if !customer.key().is_address_record()
-                && let Source::Row(row) = customer.source
+                && let Found::Whole(Source::Row(row)) = customer.found
                 && is_whole(&row)
             {
                 let read = customer.origin.rows.decode_customer(&customer.place, row)?;
@@ -296,17 +335,47 @@ impl ScannedCustomer {
     /// # Errors
     /// When its rows cannot be read or decoded.
     pub fn state(&self) -> Result<Option<Arc<CustomerState>>, PartitionError> {
-        let state = match self.source.decode(&self.origin.rows, &self.place) {
-            Ok(state) => Some(state),
+        let source = match &self.found {
+            Found::Whole(source) => Some(source),
+            Found::Indexed(_) => None,
+        };
+        self.origin.state(&self.place, source)
+    }
+}
+
+impl Origin {
+    fn state(
+        &self,
+        place: &Place,
+        source: Option<&Source>,
+    ) -> Result<Option<Arc<CustomerState>>, PartitionError> {
+        let state = match source {
+            Some(source) => source.decode(&self.rows, place).ok(),
+            None => self.load(place),
+        };
+        let state = match state {
+            Some(state) => Some(state),
             // A checkpoint may have replaced the rows that the head refers to. Under the lock, the
             // rows are consistent, so only a real failure occurs again.
-            Err(_) => {
-                let replica = self.origin.replica.lock();
+            None => {
+                let replica = self.replica.lock();
                 replica.check_running()?;
-                replica.state_as_it_lies(&self.place)?
+                replica.state_as_it_lies(place)?
             }
         };
         Ok(state.filter(|state| was_created(state)))
+    }
+
+    /// Tries to read a customer without holding the replica's lock for the decoding.
+    fn load(&self, place: &Place) -> Option<Arc<CustomerState>> {
+        let replica = self.replica.lock();
+        let cached = replica.cache.find(place);
+        let cached = cached.map(|idx| replica.cache.body(idx).clone());
+        drop(replica);
+        match cached {
+            Some(body) => body.state(&place.customer).ok(),
+            None => Some(self.rows.read_customer(place).ok()??.state),
+        }
     }
 }
 

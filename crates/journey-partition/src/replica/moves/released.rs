@@ -94,6 +94,7 @@ impl Replica {
             && let Some(slot) = self.released_rows.with_rows.pop()
         {
             let places = self.rows.remove_slot(slot)?;
+            self.index.evict(slot);
             for place in &places {
                 if let Some(idx) = self.cache.find(place) {
                     self.cache.put_away(idx);

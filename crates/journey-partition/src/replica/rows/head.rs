@@ -228,6 +228,12 @@ pub(in crate::replica) fn is_whole(row: &[u8]) -> bool {
     matches!(row.get(HEADER_SIZE_BYTES - 1), Some(&(INLINE | PACKED)))
 }
 
+/// The bytes of the [`PackedCustomer`] in a head row, if the row has that form.
+pub(in crate::replica) fn packed_bytes(row: &[u8]) -> Option<&[u8]> {
+    let (header, body) = row.split_at_checked(HEADER_SIZE_BYTES)?;
+    matches!(header, [FORMAT_VERSION, LIVING, .., PACKED]).then_some(body)
+}
+
 /// Encodes the same row as [`HeadRow::inline`], without an intermediate buffer.
 pub(super) fn inline_bytes(index: &HeadIndex, head: &[u8], parts: &[(PartId, Bytes)]) -> Vec<u8> {
     let size_bytes = head.len() + parts.iter().map(|(_, bytes)| bytes.len()).sum::<usize>();

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use journey_customer::kernel::CustomerState;
+use journey_customer::kernel::{CustomerState, Projection};
 use journey_storage::tables::{outbox_key, timer_key};
 use journey_storage::{Engine, Scan, Table};
 use journey_types::Timestamp;
@@ -171,6 +171,24 @@ impl<E: Engine + Clone> World<E> {
         let mut expected: Vec<_> = self.heads.values().collect();
         expected.sort_by_key(|head| place(&head.key));
         assert_eq!(Vec::from_iter(scanned.iter().map(Arc::as_ref)), expected);
+        // The cache is so small that some slots are indexed, and others are not.
+        let projection = Projection::of_conditions().with_traits(|_| true);
+        let indexed = CustomerScan::after(&self.replica, None).indexed();
+        let indexed = indexed.map(|customer| customer.unwrap().projected(&projection).unwrap());
+        let data = |state: &CustomerState| {
+            let traits = state.profile.traits.clone();
+            (
+                state.key.clone(),
+                state.stamp,
+                traits,
+                state.conditions.clone(),
+            )
+        };
+        let people = expected.into_iter().filter(|head| head.is_person());
+        assert_eq!(
+            Vec::from_iter(indexed.map(|state| data(&state.unwrap()))),
+            Vec::from_iter(people.map(data))
+        );
         // Caches some customers, so that later reads cover both the cache and the rows.
         self.replica.scan().next_page(self.heads.len() / 2).unwrap();
     }
