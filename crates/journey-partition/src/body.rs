@@ -106,7 +106,12 @@ impl Body {
     pub(crate) fn is_transient(&self, stamp_before: Timestamp) -> bool {
         let was_idle =
             |it: &Arc<CustomerState>| it.stamp.since(stamp_before) > TRANSIENT_AFTER_IDLE;
-        self.live().is_some_and(was_idle) && self.is_at_rest(TRANSIENT_SIZE_BYTES_MAX)
+        self.live().is_some_and(was_idle) && self.is_small()
+    }
+
+    /// Whether this is an unpacked state without pending work that is cheap to pack.
+    pub(crate) fn is_small(&self) -> bool {
+        self.is_at_rest(TRANSIENT_SIZE_BYTES_MAX)
     }
 
     /// Whether a customer that had open effects before its turn is packed at once, in any cache.

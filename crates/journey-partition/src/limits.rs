@@ -88,6 +88,14 @@ pub const CROWDED_BELOW_BYTES_EACH: usize = 4 * 1024;
 /// more time in CPU cache misses than packing does, and several times the memory.
 pub const CROWDED_ABOVE_CUSTOMERS: usize = 10_000;
 
+/// A cache is also crowded while its unpacked states take this much memory. A customer with traits
+/// is several times as large as the ones that [`CROWDED_ABOVE_CUSTOMERS`] allows for.
+pub const CROWDED_ABOVE_LIVE_BYTES: usize = 16 * 1024 * 1024;
+
+/// Idle time after which the leader passivates a customer in a crowded cache. The leader's copy
+/// would otherwise keep the unpacked state in memory after the replica has packed it.
+pub const PASSIVATED_AFTER_IDLE: TimeSpan = TimeSpan::from_secs(2);
+
 /// Divisor of the cache budget that gives the memory reserved for unpacked states under any
 /// pressure. Customers in active use must not be packed and unpacked at every step.
 pub const LIVE_PART_OF_MEMORY: usize = 64;

@@ -87,6 +87,8 @@ pub(crate) struct ActiveCustomer {
     pub(crate) claims: Vec<EffectKey>,
     /// Whether the customer is in a scheduling queue.
     pub(crate) is_queued: bool,
+    /// Whether the customer was idle before its current run of commands.
+    pub(crate) is_transient: bool,
     /// LRU and hash chain links, maintained by the customer table.
     pub(crate) links: Links,
     /// The last measured memory size, maintained by the customer table.
@@ -110,6 +112,7 @@ impl ActiveCustomer {
             lifecycle: Lifecycle::Idle,
             claims: Vec::new(),
             is_queued: false,
+            is_transient: false,
             links: Links::default(),
             size_bytes: 0,
             commits_until_measured: 0,

@@ -6,9 +6,11 @@ use std::hash::BuildHasherDefault;
 use journey_customer::kernel::CustomerState;
 use journey_types::{ClusterKey, CustomerKey, Slot, Timestamp, customer_hash};
 
+use crate::body::Body;
 use crate::core::active_customer::{ActiveCustomer, Lifecycle};
 use crate::core::limits::{COMMITS_BETWEEN_MEASURES, HOSTED_OVERHEAD_BYTES, PASSIVATION_LOOKS_MAX};
 use crate::core::ready::{FairQueue, Workspaces};
+use crate::limits::PASSIVATED_AFTER_IDLE;
 use crate::own_hash::OwnHash;
 use crate::prefetch::{CUSTOMERS_FETCHED_AT_ONCE, fetch, fetch_bodies, fetch_events, upcoming};
 use crate::reader::CommittedReader;
@@ -53,6 +55,8 @@ pub(crate) struct Customers {
     size_bytes_max: usize,
     /// The last known free space in the replica's cache.
     shared_room_size_bytes: usize,
+    /// Whether the replica's cache was crowded in the last batch.
+    pub(crate) is_crowded: bool,
 }
 
 impl Customers {
@@ -72,6 +76,7 @@ impl Customers {
             size_bytes: 0,
             size_bytes_max,
             shared_room_size_bytes: 0,
+            is_crowded: false,
         }
     }
 
@@ -338,12 +343,12 @@ impl Customers {
         let (mut n_for_number, mut n_for_memory) = (0, 0);
         for _ in 0..self.len().min(PASSIVATION_LOOKS_MAX) {
             let are_too_many = self.len() > self.hosted_max;
-            if !are_too_many && self.size_bytes <= size_bytes_max {
-                break;
-            }
             let Some(idx) = self.oldest else {
                 break;
             };
+            if !are_too_many && self.size_bytes <= size_bytes_max && !self.is_idle(idx, stamp) {
+                break;
+            }
             if self.get(idx).may_passivate(stamp) {
                 self.drop_hosted(idx);
                 n_for_number += u64::from(are_too_many);
@@ -353,6 +358,13 @@ impl Customers {
             }
         }
         (n_for_number, n_for_memory)
+    }
+
+    /// Whether a customer has been idle for too long to stay in a crowded cache.
+    fn is_idle(&self, idx: ActiveIdx, stamp: Timestamp) -> bool {
+        let active = self.get(idx);
+        let is_old = |head: &Body| stamp.since(head.outline().stamp) > PASSIVATED_AFTER_IDLE;
+        self.is_crowded && active.may_passivate(stamp) && active.head.as_ref().is_none_or(is_old)
     }
 
     /// Every active customer.

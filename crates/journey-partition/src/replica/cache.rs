@@ -9,8 +9,9 @@
 //! ```
 //!
 //! Reads use a dirty customer instead of its rows until the checkpointer has written them. When the
-//! cache holds many customers, transient activations are packed right after their turns. When it is
-//! almost full, the least recently used customers are packed too. A read leaves a packed customer
+//! cache holds many customers, transient activations are packed right after their turns, and other
+//! small customers when they are written. When it is almost full,
+//! the least recently used customers are packed too. A read leaves a packed customer
 //! packed.
 
 mod cached_customer;
@@ -33,7 +34,8 @@ use super::place::Place;
 use super::rows::{HeadIndex, Taken, Written};
 use crate::body::Body;
 use crate::limits::{
-    CLEAN_PART_OF_MEMORY, CROWDED_ABOVE_CUSTOMERS, CROWDED_BELOW_BYTES_EACH, LIVE_PART_OF_MEMORY,
+    CLEAN_PART_OF_MEMORY, CROWDED_ABOVE_CUSTOMERS, CROWDED_ABOVE_LIVE_BYTES,
+    CROWDED_BELOW_BYTES_EACH, LIVE_PART_OF_MEMORY,
 };
 
 /// The limits of one call of [`ReplicaCache::take_dirty`]. The last customer may exceed the size.
@@ -259,6 +261,7 @@ impl ReplicaCache {
     pub(super) fn is_crowded(&self) -> bool {
         let n_fitting = self.size_bytes_max / CROWDED_BELOW_BYTES_EACH;
         self.table.len() > n_fitting.min(CROWDED_ABOVE_CUSTOMERS)
+            || self.table.live_size_bytes() > CROWDED_ABOVE_LIVE_BYTES
     }
 
     /// Packs the least recently used unpacked customer. Returns `false` if there is none.
@@ -361,6 +364,9 @@ impl ReplicaCache {
         self.indexes.follow(cached, &indexed, &Outline::default());
         self.dirty_size_bytes -= cached.memory_size_bytes();
         cached.unwritten = None;
+        if taken.body.live().is_none() {
+            cached.body = taken.body.clone();
+        }
         // A write does not count as a use, so an unpacked customer keeps its LRU position.
         if let Body::Packed(packed) = &mut cached.body {
             packed.let_go_of_written();

@@ -29,6 +29,7 @@ use super::rows::{CheckpointPosition, Passed, Rows, Taken, Tidying, Written};
 use super::series::Days;
 use super::snapshot::remove_abandoned_snapshot;
 use super::{Replica, SharedReplica};
+use crate::body::Body;
 use crate::error::PartitionError;
 use crate::limits::{CHECKPOINT_CUSTOMERS_MAX, CHECKPOINT_SIZE_BYTES_MAX};
 use crate::prefetch::{CUSTOMERS_FETCHED_AT_ONCE, fetch_bodies, fetch_outlines, upcoming};
@@ -77,6 +78,8 @@ enum Work {
     Idle,
     Customers {
         taken: Vec<Taken>,
+        /// Whether small customers stay packed after their write.
+        is_crowded: bool,
         /// Updates of `rows_through` and `reach`, which must be written before the customers.
         ahead: Vec<Put>,
         /// The last entry that the customers may reflect.
@@ -113,13 +116,20 @@ impl Checkpointer {
         let done = match work {
             Work::Idle => return Ok(CheckpointProgress::Idle),
             Work::Customers {
-                taken,
+                mut taken,
+                is_crowded,
                 ahead,
                 rows_through,
                 torn_through,
                 passed,
             } => (rows.start_timer_horizon(horizon))
-                .and_then(|()| write_customers(&rows, &taken, ahead, passed, torn_through))
+                .and_then(|()| {
+                    let bodies = taken.iter_mut().map(|customer| &mut customer.body);
+                    bodies
+                        .filter(|body| is_crowded && body.is_small())
+                        .for_each(Body::pack);
+                    write_customers(&rows, &taken, ahead, passed, torn_through)
+                })
                 .and_then(|written| {
                     let entries = index_entries(&taken)?;
                     let mut replica = replica.lock();
@@ -196,6 +206,7 @@ impl Replica {
             self.pass = Some(pass);
             return Ok(Work::Customers {
                 taken,
+                is_crowded: self.cache.is_crowded(),
                 ahead: self.marks_ahead(through, last_slot),
                 rows_through: self.applied,
                 torn_through: self.torn_through,
