@@ -1,6 +1,7 @@
 //! Segments and their member counts.
 
 use journey_model::{Catalog, ConditionOwner, DocumentKind, Segment};
+use journey_node::archive::backfill_requests::BackfillRequest;
 use journey_node::error::ServerError;
 use journey_node::node::Node;
 use journey_node::paging::{Page, page_size, token_parts, token_text};
@@ -33,17 +34,22 @@ pub async fn list(
     let next_page_token = last.map_or_else(String::new, |last| token_text(0, &last.id));
     let mut segments = page.into_items();
     let n_sweeps = node.catalog().n_sweeps();
-    let n_behind = scatter.here.iter();
-    let n_behind = n_behind.filter(|partition| partition.n_sweeps() < n_sweeps);
-    let n_behind = u32::try_from(n_behind.count()).unwrap_or(u32::MAX);
+    let backfills: Vec<_> = BackfillRequest::all(&node.metadata().current()).collect();
     for segment in &mut segments {
-        let condition = condition_of(&catalog, &segment.id)?;
-        let members = scatter
-            .here
-            .iter()
-            .map(|partition| partition.n_meeting(condition));
-        segment.members = members.sum();
-        segment.partitions_behind = n_behind;
+        let published = segment_named(&catalog, &segment.id)?;
+        let (id, aggregates) = (
+            id_of(published),
+            &published.condition.dependencies().aggregates,
+        );
+        for partition in &scatter.here {
+            let awaits_backfill = backfills.iter().any(|request| {
+                !request.is_done_in(partition.partition())
+                    && !request.aggregates.is_disjoint(aggregates)
+            });
+            let count = partition.n_meeting(id, n_sweeps);
+            segment.members += count.n_members;
+            segment.partitions_behind += u32::from(awaits_backfill || !count.is_complete);
+        }
     }
     let call = |channel, request| async move { service(channel).list_segments(request).await };
     let elsewhere: Vec<wire::ListSegmentsResponse> = scatter.ask(node, request, call).await?;
@@ -65,16 +71,26 @@ pub async fn list(
 /// # Errors
 /// [`ServerError::NotFound`] where there is no such segment.
 pub fn condition_of(catalog: &Catalog, segment: &str) -> Result<ConditionId, ServerError> {
-    let id = SegmentId::new(segment).ok();
+    segment_named(catalog, segment).map(id_of)
+}
+
+/// A published segment.
+///
+/// # Errors
+/// [`ServerError::NotFound`] where there is no such segment.
+pub fn segment_named<'c>(catalog: &'c Catalog, name: &str) -> Result<&'c Segment, ServerError> {
+    let id = SegmentId::new(name).ok();
     let found = id.and_then(|id| catalog.segments.get(&id));
-    let Some(segment) = found else {
-        return Err(ServerError::NotFound {
-            kind: "segment",
-            name: segment.to_owned(),
-            hint: "`journeyctl segment list` lists the segments",
-        });
-    };
-    Ok(ConditionOwner::Segment(segment.id.clone()).ask(&segment.condition))
+    let segment: &Segment = found.ok_or_else(|| ServerError::NotFound {
+        kind: "segment",
+        name: name.to_owned(),
+        hint: "`journeyctl segment list` lists the segments",
+    })?;
+    Ok(segment)
+}
+
+fn id_of(segment: &Segment) -> ConditionId {
+    ConditionOwner::Segment(segment.id.clone()).ask(&segment.condition)
 }
 
 fn segment_to_wire(node: &Node, segment: &Segment) -> wire::Segment {

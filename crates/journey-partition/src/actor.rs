@@ -21,7 +21,7 @@ mod timed_reader;
 
 pub use admission::{AdmissionStatus, Intake, SubmitError};
 pub use awaited_mark::AwaitedMark;
-pub use handle::{Closed, LookupRecovery, PartitionHandle, SweepProgress};
+pub use handle::{Closed, LookupRecovery, MemberCount, PartitionHandle, SweepProgress};
 pub use instance_metrics::InstanceMetrics;
 pub use senders::RelaySender;
 pub use supervisor::PartitionOptions;

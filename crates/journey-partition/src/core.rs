@@ -37,6 +37,7 @@ mod ready;
 mod replies;
 mod retry;
 mod schedule;
+pub(crate) mod selection;
 mod session;
 mod settling;
 mod stopped_queues;

@@ -37,8 +37,8 @@ mod report;
 mod solo;
 
 pub use crate::actor::{
-    AdmissionStatus, AwaitedMark, Closed, InstanceMetrics, Intake, LookupRecovery, PartitionHandle,
-    PartitionOptions, RelaySender, SubmitError, SweepProgress,
+    AdmissionStatus, AwaitedMark, Closed, InstanceMetrics, Intake, LookupRecovery, MemberCount,
+    PartitionHandle, PartitionOptions, RelaySender, SubmitError, SweepProgress,
 };
 pub use crate::applier::{Applier, Committed, EntryForm};
 pub use crate::archive_sink::{ArchiveSink, JournalPosition};

@@ -168,6 +168,11 @@ pub trait CommittedReader: Send {
 
     /// Starts a scan of the customers of all workspaces, for a caller that will load them.
     fn scan(&self) -> Box<dyn CustomerPages>;
+
+    /// Starts a scan of the people in the query index, if the reader has one.
+    fn scan_index(&self) -> Option<CustomerScan> {
+        None
+    }
 }
 
 /// A scan of all customers, in a fixed order.
@@ -299,5 +304,9 @@ impl CommittedReader for SharedReplica {
 
     fn scan(&self) -> Box<dyn CustomerPages> {
         Box::new(CustomerScan::after(self, None))
+    }
+
+    fn scan_index(&self) -> Option<CustomerScan> {
+        Some(CustomerScan::after(self, None).indexed())
     }
 }

@@ -35,11 +35,13 @@ use tracing::Span;
 
 pub use self::lookup_recovery::LookupRecovery;
 pub use self::scan::SweepProgress;
+pub use self::standing::MemberCount;
 use super::admission::{AdmissionStatus, Intake, PartitionAdmission, SubmitError};
 use super::awaited_mark::{AwaitedMark, wait_control};
 use super::limits::OLDEST_LOOKS_MAX;
 use super::message::PartitionMessage;
 use super::supervisor::PartitionOptions;
+use crate::core::selection::InterimCounts;
 use crate::core::{
     Answer, CoreOptions, Dispatch, Input, PartitionStatus, QuarantinedCommand, Refusal,
     SubmissionOrder, Subscription, WorkerId,
@@ -70,6 +72,7 @@ pub(super) struct Shared {
     n_failures: AtomicU64,
     /// Customers that the running sweep has visited.
     pub(super) n_swept: AtomicU64,
+    pub(super) interim_counts: Mutex<Option<Arc<InterimCounts>>>,
     pub(super) is_sweeping: AtomicBool,
     pub(super) has_inherited_claims: AtomicBool,
     n_partitions: AtomicU32,
@@ -94,6 +97,7 @@ impl Shared {
             may_need_credit: AtomicBool::new(true),
             n_failures: AtomicU64::new(0),
             n_swept: AtomicU64::new(0),
+            interim_counts: Mutex::default(),
             is_sweeping: AtomicBool::new(false),
             has_inherited_claims: AtomicBool::new(false),
             n_partitions: AtomicU32::new(options.n_partitions),

@@ -281,6 +281,7 @@ impl Driver {
         self.step(input);
         let n_swept = self.core.n_swept();
         self.shared.n_swept.store(n_swept, Ordering::Relaxed);
+        *self.shared.interim_counts.lock() = self.core.interim_counts();
         let has_claims = self.core.has_inherited_claims();
         (self.shared.has_inherited_claims).store(has_claims, Ordering::Relaxed);
         let is_sweeping = self.core.is_sweeping();

@@ -122,4 +122,8 @@ impl CommittedReader for TimedReader {
     fn scan(&self) -> Box<dyn CustomerPages> {
         self.0.options.replica.scan()
     }
+
+    fn scan_index(&self) -> Option<crate::replica::CustomerScan> {
+        self.0.options.replica.scan_index()
+    }
 }

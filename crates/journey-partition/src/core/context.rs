@@ -8,8 +8,8 @@ use journey_customer::identity::Expiry;
 use journey_customer::insight::{DwellTimes, Learned};
 use journey_customer::journeys::OperationCounts;
 use journey_customer::kernel::{
-    CanaryPlaces, Command, CustomerState, DecideContext, Decision, ExpectedValues, Reply,
-    preview_operation,
+    CanaryPlaces, Command, CustomerState, DecideContext, Decision, ExpectedValues, Projection,
+    Reply, preview_operation,
 };
 use journey_customer::messaging::{Reach, Review};
 use journey_customer::profile::RowsOfIds;
@@ -181,6 +181,20 @@ impl OperationPreview {
                 .context(&self.options, &self.catalog, state, self.stamp)
         };
         self.with_messages(state).satisfies(condition, &context)
+    }
+
+    /// Adds the data that [`Self::satisfies`] reads for a condition. Returns `None` if it needs the
+    /// whole customer.
+    #[must_use]
+    pub fn with_inputs(
+        &self,
+        projection: Projection,
+        condition: &Expression,
+    ) -> Option<Projection> {
+        // During a sweep, the segments are evaluated first.
+        let is_behind = self.n_sweeps < self.catalog.n_sweeps();
+        let needs_all = is_behind && condition.dependencies().segments;
+        projection.with_inputs_of(condition).filter(|_| !needs_all)
     }
 
     /// Whether a message with this purpose would reach the customer on one of the channels.

@@ -84,6 +84,10 @@ pub const OFFER_PAGE_REST_PER_PARTITION: Duration = Duration::from_millis(4);
 /// Page size of a sweep. The turns of one page run before the next page starts, so a new command
 /// waits for at most one page.
 pub const CUSTOMERS_SWEPT_AT_ONCE: usize = 64;
+/// Maximum number of index entries that one page of a sweep evaluates. That takes about as long as
+/// the turns of a page.
+pub const CUSTOMERS_FILTERED_AT_ONCE: usize = 2_048;
+
 /// How long a sweep waits for workers to take the messages of a page. With 16 partitions, it follows
 /// a channel of at least 2,000 messages per second, and runs ahead of a slower one.
 pub const SWEEP_WAITS_FOR_WORKERS: Duration = Duration::from_millis(500);

@@ -121,6 +121,7 @@ impl PartitionCore {
             self.offers.restart(self.workers.wanted());
             // A running pass may have passed the slots that have arrived.
             self.end_pass();
+            self.sweep.forget_baseline();
             self.look_for_sweeps();
         }
         if let Leadership::Leading(session) = &mut self.leadership {

@@ -266,6 +266,7 @@ impl PartitionCore {
         self.producers = self.reader.producers();
         self.begin_moves();
         self.clock.begin(control.stamp, now);
+        self.sweep.forget_baseline();
         self.look_for_sweeps();
         self.count_canary_places();
         let (next, is_adopting) = (BatchNumber::new(1), false);

@@ -96,6 +96,9 @@ impl PartitionCore {
         if let Some(lane) = after.live().and_then(|it| it.identity.relay_lane()) {
             self.outputs.push(Output::RelayMessages(after.key(), lane));
         }
+        if matches!(mail.command, Command::BackfillAggregates(_)) {
+            self.sweep.note_aggregate_backfill();
+        }
         match mail.origin {
             Origin::Core => self.counters.n_fires += u64::from(reply != Reply::Parked),
             Origin::Unsent | Origin::Sweep => {}

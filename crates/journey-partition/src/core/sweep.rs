@@ -9,21 +9,25 @@
 //!   all turns decided ──► `CatalogAdopted` records it, so a later leader does not repeat the sweep
 //! ```
 //!
-//! After a failover, an unfinished sweep restarts and skips the customers that are up to date.
+//! A sweep for new segments or launches visits only a [selection](super::selection). After a
+//! failover, an unfinished sweep restarts with all customers, and skips those that are up to date.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use journey_customer::kernel::{Command, Wave, is_behind, needs_backfill};
+use journey_customer::kernel::{
+    Command, SweepBaseline, SweepFilter, Wave, is_behind, needs_backfill,
+};
 use journey_model::{Catalog, DocumentKind};
 use journey_types::{CustomerKey, JourneyId, StoredFormat, TimeSpan, Timestamp};
 
 use crate::core::PartitionCore;
 use crate::core::active_customer::{Lifecycle, Mail, Origin};
 use crate::core::limits::CUSTOMERS_SWEPT_AT_ONCE;
+use crate::core::selection::{InterimCounts, Selection, SweepPage};
 use crate::core::sweep_pace::{NodeTraffic, SweepPace};
 use crate::error::PartitionError;
-use crate::reader::CustomerPages;
+use crate::reader::{CommittedReader, CustomerPages};
 
 /// The progress of sweeps.
 #[derive(Debug, Default)]
@@ -36,6 +40,8 @@ pub(crate) struct Sweep {
     needs_backfill: bool,
     /// The time of each schedule's next wave.
     next_waves: BTreeMap<JourneyId, Timestamp>,
+    /// Known once this leader has seen all sweeps complete.
+    baseline: Option<SweepBaseline>,
     pass: Option<Pass>,
 }
 
@@ -50,7 +56,9 @@ struct Pass {
     began_at: Timestamp,
     /// The waves that this pass runs.
     waves: Vec<Wave>,
-    /// Opened when the first page is read.
+    /// Set if only the customers who match a filter need a turn.
+    selection: Option<Selection>,
+    /// The scan of a pass without a selection. Opened when the first page is read.
     scan: Option<Box<dyn CustomerPages>>,
     /// Whether the scan has reached the end.
     is_through: bool,
@@ -84,6 +92,11 @@ impl Sweep {
         catalog: &Catalog,
     ) {
         (self.done, self.wanted) = (done, catalog.n_sweeps());
+        if !self.is_wanted() {
+            self.baseline = Some(SweepBaseline::of(catalog));
+        } else if let Some(baseline) = &mut self.baseline {
+            baseline.adopt(catalog);
+        }
         let next = waves.iter().filter_map(|(journey, cursor)| {
             let next = Self::next_run(catalog, journey, *cursor)?;
             Some((journey.clone(), next))
@@ -141,8 +154,27 @@ impl Sweep {
         self.pass = None;
     }
 
+    /// Forgets which changes have reached every customer, because other leaders or other partitions
+    /// may have adopted other catalogs.
+    pub(crate) fn forget_baseline(&mut self) {
+        self.baseline = None;
+    }
+
+    /// Records that a backfill has changed a customer's aggregates.
+    pub(crate) fn note_aggregate_backfill(&mut self) {
+        if let Some(selection) = self.pass.as_mut().and_then(|it| it.selection.as_mut()) {
+            selection.invalidate_counts();
+        }
+    }
+
+    fn selection(&self, catalog: &Catalog, reader: &dyn CommittedReader) -> Option<Selection> {
+        let baseline = self.baseline.as_ref()?;
+        let filter = SweepFilter::new(baseline, catalog, self.done)?;
+        Selection::new(filter, baseline, self.wanted, reader)
+    }
+
     /// Starts a pass if none is running and a sweep, a backfill or a wave is due.
-    fn begin(&mut self, catalog: &Catalog, now: Timestamp) {
+    fn begin(&mut self, catalog: &Catalog, reader: &dyn CommittedReader, now: Timestamp) {
         if self.pass.is_some() {
             return;
         }
@@ -155,7 +187,9 @@ impl Sweep {
             })
             .collect();
         if self.is_wanted() || self.needs_backfill || !waves.is_empty() {
+            let may_select = waves.is_empty() && !self.needs_backfill;
             self.pass = Some(Pass {
+                selection: self.selection(catalog, reader).filter(|_| may_select),
                 to: self.wanted,
                 backfills: self.needs_backfill,
                 began_at: now,
@@ -214,6 +248,12 @@ impl PartitionCore {
     #[must_use]
     pub fn n_swept(&self) -> u64 {
         self.sweep.pass.as_ref().map_or(0, |pass| pass.n_visited)
+    }
+
+    /// The sizes of segments, while a sweep with a selection runs.
+    pub(crate) fn interim_counts(&self) -> Option<Arc<InterimCounts>> {
+        let selection = self.sweep.pass.as_ref()?.selection.as_ref()?;
+        Some(Arc::clone(selection.interim_counts()))
     }
 
     /// Whether a pass is running or due.
@@ -322,7 +362,8 @@ impl PartitionCore {
     pub(crate) fn sweep_on(&mut self, now: Timestamp) -> Result<(), PartitionError> {
         // An unaccepted clock jump must not start a wave early.
         if self.clock.held().is_none() {
-            self.sweep.begin(&self.catalog, self.clock.peek(now));
+            let stamp = self.clock.peek(now);
+            self.sweep.begin(&self.catalog, &*self.reader, stamp);
         }
         if self
             .sweep
@@ -356,20 +397,40 @@ impl PartitionCore {
             return Ok(());
         }
         pass.pace.count_page();
-        let scan = pass.scan.get_or_insert_with(|| self.reader.scan());
-        let page = scan.next_page(CUSTOMERS_SWEPT_AT_ONCE)?;
-        pass.n_visited += page.iter().filter(|it| !it.is_address_record()).count() as u64;
+        let page = self.next_sweep_page(now)?;
         let mut n_waiting = 0;
-        for customer in &page {
+        for customer in &page.customers {
             n_waiting += usize::from(self.visit(customer)?);
         }
         if let Some(pass) = &mut self.sweep.pass {
-            pass.is_through = page.len() < CUSTOMERS_SWEPT_AT_ONCE;
+            pass.n_visited += page.n_visited;
+            pass.is_through = page.is_last;
             pass.n_waiting = n_waiting;
         }
         // Also after the last page, because the completion must be journaled.
         self.has_more = true;
         Ok(())
+    }
+
+    fn next_sweep_page(&mut self, now: Timestamp) -> Result<SweepPage, PartitionError> {
+        let Some(pass) = &mut self.sweep.pass else {
+            return Ok(SweepPage::default());
+        };
+        if let Some(selection) = &mut pass.selection {
+            let (inputs, options, catalog) = (&self.inputs, &self.options, &*self.catalog);
+            let stamp = self.clock.peek(now);
+            return selection.next_page(|state| {
+                inputs.context(options, catalog, state, stamp.max(state.stamp))
+            });
+        }
+        let scan = pass.scan.get_or_insert_with(|| self.reader.scan());
+        let customers = scan.next_page(CUSTOMERS_SWEPT_AT_ONCE)?;
+        let people = customers.iter().filter(|key| !key.is_address_record());
+        Ok(SweepPage {
+            n_visited: people.count() as u64,
+            is_last: customers.len() < CUSTOMERS_SWEPT_AT_ONCE,
+            customers,
+        })
     }
 
     /// Whether the pass follows the speed of the workers, which must not delay the next pass. In

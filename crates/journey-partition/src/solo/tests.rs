@@ -12,6 +12,7 @@ mod permissions;
 mod publishes;
 mod reports;
 mod reservations;
+mod segments;
 mod usage;
 
 use std::collections::BTreeMap;
