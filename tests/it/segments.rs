@@ -1,11 +1,13 @@
 //! Segments on a node: counted from the publish on, listed by member, heard by journeys; and global
 //! variables.
 
+use journey_client::wire;
 use journey_types::Value;
 use serde_json::json;
-use tests::wait_until;
+use tests::{ClusterProcess, wait_until};
 
-use crate::world::{World, accept, counts, event_with, publish};
+use crate::cluster_world::{accept_in_time, client_of, ctl_of, wait_healthy};
+use crate::world::{World, accept, counts, event_with, programs, publish};
 
 const SHOP: &str = "\
 segment: vip
@@ -75,6 +77,65 @@ async fn a_segment_is_counted_listed_and_heard() -> anyhow::Result<()> {
         unknown.stderr
     );
     world.expect_no_warnings();
+    Ok(())
+}
+
+/// With more members than a sweep records in one page, the size comes from the query index.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_large_segment_is_usable_once_counted_and_survives_a_failover() -> anyhow::Result<()> {
+    let mut cluster = ClusterProcess::start(&programs(), 3, 1).await?;
+    wait_healthy(&cluster).await?;
+    let leader = cluster.busiest()?;
+    let (client, ctl) = (
+        client_of(&cluster, (leader + 1) % 3).await?,
+        ctl_of(&cluster),
+    );
+    let mut list = "customer_id,plan\n".to_owned();
+    list.extend((0..900).map(|n| format!("c{n},{}\n", if n % 3 == 0 { "blue" } else { "gold" })));
+    let path = cluster.directory().join("list.csv");
+    std::fs::write(&path, list)?;
+    ctl.json(&["customer", "import-list", &path.to_string_lossy()])?;
+    let size = async || {
+        let size = async || {
+            let page = client.list_segments(Default::default()).await.ok()?;
+            let vip = page.segments.first()?;
+            (vip.partitions_behind == 0).then_some(vip.members)
+        };
+        wait_until("the size of the segment", size).await
+    };
+    let n_listed = || {
+        anyhow::Ok(
+            ctl.run(&["segment", "members", "vip"])?
+                .stdout
+                .lines()
+                .count(),
+        )
+    };
+
+    publish(&client, SHOP).await?;
+    assert_eq!(size().await?, 600);
+    let request = wire::GetCustomerRequest {
+        customer_id: "c899".to_owned(),
+        ..Default::default()
+    };
+    let customer = client.get_customer(request).await?.customer;
+    assert_eq!(customer.unwrap_or_default().segments, ["vip"]);
+    for (customer, plan) in [
+        ("c0", "gold"),
+        ("c1", "gold"),
+        ("c2", "blue"),
+        ("c4", "blue"),
+    ] {
+        let plan = [("plan", Value::text(plan))];
+        accept_in_time(&client, event_with(customer, "2", "identify", &plan)).await?;
+    }
+    assert_eq!(n_listed()?, 599);
+
+    cluster.node(leader).kill()?;
+    assert_eq!(size().await?, 599);
+    assert_eq!(n_listed()?, 599);
+    // Only the customer who was no member at the publish has entered.
+    assert_eq!(counts(&client, "thanks").await?.entered, 1);
     Ok(())
 }
 

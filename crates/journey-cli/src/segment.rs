@@ -107,8 +107,16 @@ async fn members(
     while n_left > 0
         && let Some(page) = pages.next().await?
     {
-        for id in page.customers.iter().map(|it| &it.customer_id) {
-            output.print(&serde_json::json!({ "customer_id": id }), id)?;
+        // One write for the whole page.
+        let ids = page.customers.iter().map(|it| it.customer_id.as_str());
+        let lines: Vec<String> = if output.is_json() {
+            let line = |id| serde_json::json!({ "customer_id": id }).to_string();
+            ids.map(line).collect()
+        } else {
+            ids.map(str::to_owned).collect()
+        };
+        if !lines.is_empty() {
+            output.text(&lines.join("\n"))?;
         }
         n_left -= page.customers.len().min(n_left);
         pages.request.page_size = page_size(n_left);

@@ -82,6 +82,7 @@ impl CustomerService for CustomerApi {
     ) -> Result<Response<wire::GetCustomerResponse>, Status> {
         let answer = |_: &_, partition, state: Arc<CustomerState>| {
             let catalog = self.node.catalog();
+            let state = state.with_new_segments(&catalog, self.node.cluster_key());
             let consent =
                 ConsentReader::new(&catalog, self.node.cluster_key(), &state.key.workspace);
             let catalog = catalog.within(&state.key.workspace);

@@ -65,6 +65,9 @@ pub(crate) const UNANSWERED_LOOK_PAUSE: Duration = Duration::from_millis(100);
 /// Maximum number of customers scanned for one page of a list: a few tenths of a second when they
 /// are on disk. The page then ends early, with a token to continue.
 pub(crate) const CUSTOMERS_LOOKED_AT_PER_PAGE: usize = 10_000;
+/// Number of entries of the query index that count as one scanned customer, because they take about
+/// as long to read.
+pub(crate) const INDEX_ENTRIES_PER_CUSTOMER: usize = 20;
 /// Maximum number of customers that a lookup by address returns. Each one costs a read by key.
 pub(crate) const FOUND_CUSTOMERS_MAX: usize = 100;
 /// Maximum size of a searched name. Each of its words is compared with every scanned customer.

@@ -8,14 +8,14 @@ use std::sync::Arc;
 
 use futures::future::BoxFuture;
 use journey_analysis::limits::SEARCH_PAGE_MAX;
-use journey_customer::kernel::CustomerState;
+use journey_customer::kernel::{CustomerState, Projection};
 use journey_model::Catalog;
 use journey_node::error::{ServerError, internal};
 use journey_node::node::Node;
 use journey_node::paging::{Page, not_of_this_list, page_size};
 use journey_node::router::scope::{RequestScope, peer_request};
 use journey_node::routes::{Leader, Target};
-use journey_partition::{OperationPreview, PartitionHandle};
+use journey_partition::{OperationPreview, PartitionHandle, ScannedCustomer};
 use journey_transport::CallChannel;
 use journey_types::{CustomerId, CustomerKey, PartitionId, Slot, WorkspaceId, slot_of};
 use prost::Message;
@@ -23,7 +23,7 @@ use tokio::time::Instant;
 use tonic::{Request, Response, Status};
 
 use self::cursor::Cursor;
-use crate::limits::CUSTOMERS_LOOKED_AT_PER_PAGE;
+use crate::limits::{CUSTOMERS_LOOKED_AT_PER_PAGE, INDEX_ENTRIES_PER_CUSTOMER};
 use crate::slot_scan::SlotScan;
 
 /// The items of a page, and the token of the next page.
@@ -43,9 +43,19 @@ pub(crate) trait Selection: Sync {
         state.is_person()
     }
 
-    /// Whether [`Self::select`] evaluates a condition.
-    fn needs_evaluator(&self) -> bool {
+    /// Whether [`Self::matches`] evaluates a condition.
+    fn needs_evaluator(&self, _is_sweeping: bool) -> bool {
         false
+    }
+
+    /// The data that [`Self::matches`] reads. With `None`, the list decodes every customer.
+    fn projection(&self, _source: &Source<'_>) -> Option<Projection> {
+        None
+    }
+
+    /// Whether [`Self::select`] reads more than the projection.
+    fn needs_whole_customer(&self) -> bool {
+        true
     }
 
     /// Whether [`Self::select`] reads the message history.
@@ -58,6 +68,12 @@ pub(crate) trait Selection: Sync {
         false
     }
 
+    /// The list's filter.
+    fn matches(&self, _source: &Source<'_>, _state: &CustomerState) -> bool {
+        true
+    }
+
+    /// The entry of a customer who passes the filter.
     fn select(&self, source: &Source<'_>, state: &CustomerState) -> Option<Self::Item>;
 
     fn customer_id(item: &Self::Item) -> &str;
@@ -74,6 +90,8 @@ pub(crate) trait Selection: Sync {
 pub(crate) struct Source<'s> {
     pub(crate) partition: PartitionId,
     pub(crate) catalog: &'s Catalog,
+    /// Whether the customers may lack the memberships of new segments.
+    pub(crate) is_sweeping: bool,
     pub(crate) evaluator: Option<Box<OperationPreview>>,
 }
 
@@ -122,7 +140,7 @@ struct Listing<'l, S: Selection> {
     page: Page<S::Item>,
     /// The position up to which the page is complete.
     cursor: Cursor,
-    /// The number of the workspace's customers that were scanned.
+    /// The effort of scanning the workspace's customers so far, in index entries.
     n_scanned: usize,
     deadline: Option<Instant>,
 }
@@ -143,32 +161,73 @@ impl<S: Selection> Listing<'_, S> {
         let mut source = Source {
             partition,
             catalog: catalog.within(workspace),
+            is_sweeping: handle.n_sweeps() < catalog.n_sweeps(),
             evaluator: None,
         };
-        if selection.needs_evaluator() {
+        if selection.needs_evaluator(source.is_sweeping) {
             let preview = handle.preview(Arc::clone(&catalog)).await;
             source.evaluator = Some(Box::new(
                 preview.map_err(|_| self.node.not_leader(partition))?,
             ));
         }
+        let projection = selection.projection(&source);
+        if projection.is_some() {
+            scan = scan.indexed();
+        }
         while let Some(batch) = scan.next_batch().await? {
             for scanned in batch.iter().filter(|it| it.key().workspace == *workspace) {
-                let state = scanned.state().map_err(internal)?;
-                let state = state.filter(|it| S::includes(it));
-                let item = match &state {
-                    Some(state) if selection.needs_messages() => {
-                        selection.select(&source, &*handle.stored_messages().include(state)?)
-                    }
-                    Some(state) => selection.select(&source, state),
-                    None => None,
+                let item = match &projection {
+                    Some(projection) => self.select_projected(handle, &source, scanned, projection),
+                    None => self.select_whole(handle, &source, scanned),
                 };
-                self.take(scanned.key().customer.clone(), item);
+                self.take(scanned.key().customer.clone(), item?);
                 if self.page.is_full() {
                     return Ok(None);
                 }
             }
         }
         scan.next_slot()
+    }
+
+    fn select_projected(
+        &mut self,
+        handle: &PartitionHandle,
+        source: &Source<'_>,
+        scanned: &ScannedCustomer,
+        projection: &Projection,
+    ) -> Result<Option<S::Item>, ServerError> {
+        let state = scanned.projected(projection).map_err(internal)?;
+        match state.filter(|state| self.selection.matches(source, state)) {
+            Some(_) if self.selection.needs_whole_customer() => {
+                self.select_whole(handle, source, scanned)
+            }
+            state => {
+                self.n_scanned += 1;
+                Ok(state.and_then(|state| self.selection.select(source, &state)))
+            }
+        }
+    }
+
+    fn select_whole(
+        &mut self,
+        handle: &PartitionHandle,
+        source: &Source<'_>,
+        scanned: &ScannedCustomer,
+    ) -> Result<Option<S::Item>, ServerError> {
+        self.n_scanned += INDEX_ENTRIES_PER_CUSTOMER;
+        let (selection, state) = (self.selection, scanned.state().map_err(internal)?);
+        let is_listed = |state: &Arc<_>| S::includes(state) && selection.matches(source, state);
+        let Some(mut state) = state.filter(is_listed) else {
+            return Ok(None);
+        };
+        if source.is_sweeping {
+            let (catalog, cluster_key) = (self.node.catalog(), self.node.cluster_key());
+            state = Arc::new(state.with_new_segments(&catalog, cluster_key));
+        }
+        if selection.needs_messages() {
+            return Ok(selection.select(source, &*handle.stored_messages().include(&state)?));
+        }
+        Ok(selection.select(source, &state))
     }
 
     /// Runs [`Self::scan`] on another node.
@@ -200,13 +259,12 @@ impl<S: Selection> Listing<'_, S> {
         }
     }
 
-    /// Counts a scanned customer. An item that does not fit starts the next page.
+    /// Moves the cursor past a customer. An item that does not fit starts the next page.
     fn take(&mut self, customer: CustomerId, item: Option<S::Item>) {
         if item.is_none_or(|item| self.page.push(item)) {
             self.cursor = Cursor::After(customer);
-            self.n_scanned += 1;
         }
-        if self.n_scanned >= CUSTOMERS_LOOKED_AT_PER_PAGE {
+        if self.n_scanned >= CUSTOMERS_LOOKED_AT_PER_PAGE * INDEX_ENTRIES_PER_CUSTOMER {
             self.page.end();
         }
     }

@@ -92,6 +92,12 @@ impl SlotScan {
         self.scan = self.handle.scan(Some(customer));
     }
 
+    /// See [`CustomerScan::indexed`].
+    pub(crate) fn indexed(self) -> Self {
+        let scan = self.scan.indexed();
+        Self { scan, ..self }
+    }
+
     /// Returns the next customers, or `None` at the end.
     pub(crate) async fn next_batch(&mut self) -> Result<Option<Vec<ScannedCustomer>>, ServerError> {
         if self.progress.is_done {

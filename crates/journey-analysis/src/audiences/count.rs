@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use journey_customer::kernel::CustomerState;
+use journey_customer::kernel::{CustomerState, Projection};
 use journey_customer::messaging::Reach;
 use journey_customer::messaging::engagement::metric_named;
 use journey_expression::{AggregateNeed, Expression};
@@ -15,7 +15,7 @@ use journey_node::node::Node;
 use journey_node::paging::not_of_this_list;
 use journey_node::router::scope::{RequestScope, peer_request};
 use journey_node::routes::{Leader, Target};
-use journey_partition::{OperationPreview, PartitionHandle};
+use journey_partition::{OperationPreview, PartitionHandle, ScannedCustomer};
 use journey_proto::v1 as wire;
 use journey_proto::v1::audience_service_client::AudienceServiceClient;
 use journey_types::{AddressId, Channel, N_SLOTS, Slot, Value, WorkspaceId};
@@ -180,7 +180,11 @@ impl Count<'_> {
             .await;
         let preview = Box::new(preview.map_err(|_| node.not_leader(partition))?);
         let moves_before = handle.moves();
+        let projection = self.projection(&preview);
         let (mut scan, mut current) = (handle.scan_from(first), first);
+        if projection.is_some() {
+            scan = scan.indexed();
+        }
         'scan: while let Some(batch) = next_batch(&mut scan).await? {
             for customer in &batch {
                 let slot = customer.slot();
@@ -189,11 +193,8 @@ impl Count<'_> {
                     break 'scan;
                 }
                 current = slot;
-                if customer.key().workspace == self.workspace
-                    && let Some(state) = customer.state().map_err(internal)?
-                    && state.is_person()
-                {
-                    self.add(&preview, &state);
+                if customer.key().workspace == self.workspace {
+                    self.add(&preview, customer, projection.as_ref())?;
                 }
             }
         }
@@ -207,22 +208,56 @@ impl Count<'_> {
         }
     }
 
-    fn add(&mut self, preview: &OperationPreview, state: &CustomerState) {
-        let backfilled = self.backfill.as_ref().map(|it| it.apply(preview, state));
-        let (state, page) = (backfilled.as_ref().unwrap_or(state), &mut self.page);
+    /// The data that the condition reads, or `None` if the count needs whole customers.
+    fn projection(&self, preview: &OperationPreview) -> Option<Projection> {
+        match &self.condition {
+            Some(_) if self.backfill.is_some() => None,
+            Some(condition) => preview.with_inputs(Projection::default(), condition),
+            None => self.request.purpose.is_empty().then(Projection::default),
+        }
+    }
+
+    fn add(
+        &mut self,
+        preview: &OperationPreview,
+        customer: &ScannedCustomer,
+        projection: Option<&Projection>,
+    ) -> Result<(), ServerError> {
+        let read = customer.projected(projection.unwrap_or(&Projection::default()));
+        let Some(mut state) = read.map_err(internal)? else {
+            return Ok(());
+        };
+        if let Some(backfill) = &self.backfill {
+            state = backfill.apply(preview, &state);
+        }
+        let page = &mut self.page;
         page.scanned += 1;
         let condition = self.condition.as_ref();
-        match condition.map_or(Ok(true), |it| preview.satisfies(state, it)) {
+        match condition.map_or(Ok(true), |it| preview.satisfies(&state, it)) {
             Ok(true) => page.matching += 1,
-            Ok(false) => return,
+            Ok(false) => return Ok(()),
             Err(error) => {
                 page.failed += 1;
                 if page.condition_error.is_empty() {
                     page.condition_error = error.reason;
                 }
-                return;
+                return Ok(());
             }
         }
+        let needs_sample = page.sample.len() < self.request.sample_size as usize;
+        if projection.is_none() {
+            self.add_member(preview, &state);
+        } else if (needs_sample || !self.request.purpose.is_empty())
+            && let Some(whole) = customer.state().map_err(internal)?
+        {
+            self.add_member(preview, &whole);
+        }
+        Ok(())
+    }
+
+    /// Adds a matching customer to the sample, and counts whether a message would reach it.
+    fn add_member(&mut self, preview: &OperationPreview, state: &CustomerState) {
+        let page = &mut self.page;
         if page.sample.len() < self.request.sample_size as usize {
             page.sample.push(member(state));
         }

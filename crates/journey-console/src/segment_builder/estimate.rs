@@ -13,8 +13,9 @@ use crate::format::{count, counted, share};
 use crate::links::customer_address;
 use crate::prose::prose;
 
-/// Time after which a count stops and is extrapolated. The user waits for it after each change.
-const COUNT_MAX: Duration = Duration::from_secs(1);
+/// Time after which a count stops and is extrapolated. The user waits for it after each change. It
+/// is enough for an exact count of several million customers in the query index.
+const COUNT_MAX: Duration = Duration::from_secs(5);
 /// Number of sample members: enough to see whether the condition selects the right customers.
 const SAMPLE_SIZE: u32 = 8;
 

@@ -48,14 +48,13 @@ pub(super) async fn find(
 
     let catalog = node.catalog();
     let consent = ConsentReader::new(&catalog, node.cluster_key(), &workspace);
-    let catalog = catalog.within(&workspace);
     let (mut page, mut seen) = (Page::new(FOUND_CUSTOMERS_MAX), BTreeSet::new());
     let found = by_identifier.iter().chain(&by_address);
     let is_whole = found.filter(|it| seen.insert(&it.key.customer)).all(|it| {
         page.push(customer_to_wire(
             node.partition_of(&it.key),
-            it,
-            catalog,
+            &it.with_new_segments(&catalog, node.cluster_key()),
+            catalog.within(&workspace),
             &consent,
         ))
     });

@@ -4,8 +4,9 @@ use futures::future::BoxFuture;
 use journey_analysis::customer::waits::instance_to_wire;
 use journey_analysis::requests::admitted_workspace;
 use journey_analysis::segments;
-use journey_customer::kernel::CustomerState;
+use journey_customer::kernel::{CustomerState, Projection, is_usable_unrecorded};
 use journey_customer::messaging::ConsentReader;
+use journey_expression::Expression;
 use journey_node::node::Node;
 use journey_node::router::scope::RequestScope;
 use journey_partition::PartitionHandle;
@@ -36,7 +37,10 @@ pub(super) async fn list(
         workspace,
         segment: match request.segment.as_str() {
             "" => None,
-            segment => Some(segments::condition_of(&catalog, segment)?),
+            segment => Some((
+                segments::condition_of(&catalog, segment)?,
+                &segments::segment_named(&catalog, segment)?.condition,
+            )),
         },
         place: inside::place_of(&catalog, request)?,
     };
@@ -58,9 +62,17 @@ struct Members<'r> {
     request: &'r wire::ListCustomersRequest,
     consent: ConsentReader<'r>,
     workspace: WorkspaceId,
-    segment: Option<ConditionId>,
+    segment: Option<(ConditionId, &'r Expression)>,
     place: Option<Place>,
     recipients: Option<Recipients<'r>>,
+}
+
+impl Members<'_> {
+    /// The segment's condition, if it must be evaluated because a sweep is recording members.
+    fn unrecorded_segment(&self, is_sweeping: bool) -> Option<&Expression> {
+        let (_, condition) = self.segment?;
+        (is_sweeping && is_usable_unrecorded(condition)).then_some(condition)
+    }
 }
 
 impl Selection for Members<'_> {
@@ -82,15 +94,35 @@ impl Selection for Members<'_> {
             .is_some_and(|it| it.is_empty_in(partition))
     }
 
-    fn select(&self, source: &Source<'_>, state: &CustomerState) -> Option<wire::Customer> {
-        if self
-            .segment
-            .is_some_and(|it| !state.conditions.met.contains(&it))
-            || self
-                .recipients
-                .iter()
-                .any(|it| !it.contains(state, source.catalog))
+    fn needs_evaluator(&self, is_sweeping: bool) -> bool {
+        self.unrecorded_segment(is_sweeping).is_some()
+    }
+
+    fn projection(&self, source: &Source<'_>) -> Option<Projection> {
+        match (self.unrecorded_segment(source.is_sweeping), self.segment) {
+            (Some(condition), _) => Projection::default().with_inputs_of(condition),
+            (None, Some(_)) => Some(Projection::of_conditions()),
+            (None, None) => (!self.needs_whole_customer()).then(Projection::default),
+        }
+    }
+
+    fn needs_whole_customer(&self) -> bool {
+        !self.request.only_ids || self.place.is_some() || self.recipients.is_some()
+    }
+
+    fn matches(&self, source: &Source<'_>, state: &CustomerState) -> bool {
+        match self
+            .unrecorded_segment(source.is_sweeping)
+            .zip(source.evaluator.as_ref())
         {
+            Some((condition, evaluator)) => evaluator.satisfies(state, condition) == Ok(true),
+            None => (self.segment).is_none_or(|(id, _)| state.conditions.met.contains(&id)),
+        }
+    }
+
+    fn select(&self, source: &Source<'_>, state: &CustomerState) -> Option<wire::Customer> {
+        let mut recipients = self.recipients.iter();
+        if recipients.any(|it| !it.contains(state, source.catalog)) {
             return None;
         }
         let instances = self.place.iter().flat_map(|it| it.instances_of(state));

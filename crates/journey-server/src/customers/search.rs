@@ -4,7 +4,7 @@ use std::sync::OnceLock;
 
 use futures::future::BoxFuture;
 use journey_analysis::requests::{admitted_workspace, compile_condition, unrecorded_history};
-use journey_customer::kernel::CustomerState;
+use journey_customer::kernel::{CustomerState, Projection};
 use journey_customer::messaging::ConsentReader;
 use journey_expression::Expression;
 use journey_model::{Catalog, Normaliser};
@@ -13,7 +13,7 @@ use journey_node::node::Node;
 use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
 use journey_transport::CallChannel;
-use journey_types::WorkspaceId;
+use journey_types::{Value, WorkspaceId};
 use tonic::{Request, Response, Status};
 
 use super::{customer_to_wire, service};
@@ -96,27 +96,44 @@ impl Selection for Search<'_> {
         &self.workspace
     }
 
-    fn needs_evaluator(&self) -> bool {
+    fn needs_evaluator(&self, _: bool) -> bool {
         self.condition.is_some()
     }
 
-    fn select(&self, source: &Source<'_>, state: &CustomerState) -> Option<wire::Customer> {
-        if self
-            .words
-            .as_deref()
-            .is_some_and(|it| !has_words(state, it))
-        {
-            return None;
+    fn projection(&self, source: &Source<'_>) -> Option<Projection> {
+        let mut projection = Projection::default();
+        if self.words.is_some() {
+            projection = projection.with_traits(is_searched);
         }
-        let meets = match &self.condition {
-            Some(condition) => source.evaluator.as_ref()?.satisfies(state, condition),
-            None => Ok(true),
+        match self.condition.as_ref().zip(source.evaluator.as_ref()) {
+            Some((condition, evaluator)) => evaluator.with_inputs(projection, condition),
+            None => Some(projection),
+        }
+    }
+
+    fn matches(&self, source: &Source<'_>, state: &CustomerState) -> bool {
+        if (self.words.as_deref()).is_some_and(|words| !has_words(state, words)) {
+            return false;
+        }
+        let Some((condition, evaluator)) = self.condition.as_ref().zip(source.evaluator.as_ref())
+        else {
+            return true;
         };
-        let meets = meets.unwrap_or_else(|error| {
-            self.condition_error.get_or_init(|| error.reason);
-            false
-        });
-        meets.then(|| customer_to_wire(source.partition, state, source.catalog, &self.consent))
+        evaluator
+            .satisfies(state, condition)
+            .unwrap_or_else(|error| {
+                self.condition_error.get_or_init(|| error.reason);
+                false
+            })
+    }
+
+    fn select(&self, source: &Source<'_>, state: &CustomerState) -> Option<wire::Customer> {
+        Some(customer_to_wire(
+            source.partition,
+            state,
+            source.catalog,
+            &self.consent,
+        ))
     }
 
     fn customer_id(item: &wire::Customer) -> &str {
@@ -145,23 +162,29 @@ impl Selection for Search<'_> {
     }
 }
 
+/// Whether a trait is a name or an address.
+fn is_searched(name: &[u8]) -> bool {
+    let is_name = |end: &[u8; 4]| end.eq_ignore_ascii_case(b"name");
+    name == b"email" || name == b"phone" || name.last_chunk().is_some_and(is_name)
+}
+
 /// Whether each word occurs in the customer's id, in a name or in an address.
 fn has_words(state: &CustomerState, words: &str) -> bool {
-    let is_searched = |name: &str| {
-        let end = name.get(name.len().saturating_sub("name".len())..);
-        name == "email" || name == "phone" || end.is_some_and(|it| it.eq_ignore_ascii_case("name"))
-    };
-    let traits = state
-        .profile
-        .traits
-        .iter()
-        .filter(|(name, _)| is_searched(name));
-    let texts = traits.filter_map(|(_, value)| Normaliser::text_of(value));
-    let texts = texts.chain([state.key.customer.to_string()]);
-    let texts: Vec<String> = texts
-        .filter_map(|it| Normaliser::Code.normalise(&it))
-        .collect();
-    words
-        .split(' ')
-        .all(|word| texts.iter().any(|it| it.contains(word)))
+    /// Enough for the texts of most customers.
+    const TEXTS_SIZE_BYTES: usize = 128;
+    // The normalized texts, separated by spaces, which no word contains.
+    let mut texts = String::with_capacity(TEXTS_SIZE_BYTES);
+    Normaliser::push_code(state.key.customer.as_str(), &mut texts);
+    for (name, value) in &state.profile.traits {
+        if !is_searched(name.as_bytes()) {
+            continue;
+        }
+        texts.push(' ');
+        if let Value::Text(text) = value {
+            Normaliser::push_code(text, &mut texts);
+        } else if let Some(text) = Normaliser::text_of(value) {
+            Normaliser::push_code(&text, &mut texts);
+        }
+    }
+    words.split(' ').all(|word| texts.contains(word))
 }

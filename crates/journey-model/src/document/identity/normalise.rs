@@ -63,6 +63,16 @@ impl Normaliser {
         (!text.trim().is_empty()).then_some(text)
     }
 
+    /// Appends the [`Self::Code`] form of a text. A search calls this for every customer.
+    pub fn push_code(text: &str, code: &mut String) {
+        if text.is_ascii() {
+            let kept = text.bytes().filter(u8::is_ascii_alphanumeric);
+            code.extend(kept.map(|byte| char::from(byte.to_ascii_lowercase())));
+        } else {
+            code.extend(words(text));
+        }
+    }
+
     /// A customer's name for lists, from the usual traits.
     #[must_use]
     pub fn display_name(traits: &BTreeMap<String, Value>) -> Option<String> {
@@ -95,7 +105,11 @@ impl Normaliser {
                 words.join(" ")
             }
             Self::Address => words(text).join(" "),
-            Self::Code => words(text).concat(),
+            Self::Code => {
+                let mut code = String::new();
+                Self::push_code(text, &mut code);
+                code
+            }
         };
         (!normal.is_empty()).then_some(normal)
     }
