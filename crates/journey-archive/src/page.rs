@@ -1,7 +1,7 @@
 //! The events of a stretch of a journal, as they are gathered, stored, read and sent to peers.
 
 use bytes::Bytes;
-use journey_codec::{Batch, Record, decode_event, encode_event_in};
+use journey_codec::{Batch, Record, decode_event, decode_event_name, encode_event_in};
 use journey_customer::identity::IdentityFact;
 use journey_customer::kernel::FactBody;
 use journey_customer::profile::{HistoryFact, IngestMode};
@@ -69,10 +69,26 @@ impl Page {
     /// # Errors
     /// When a later release wrote one.
     pub fn events(&self) -> Result<Vec<ArchivedEvent>, ArchiveError> {
-        let mut events = Vec::new();
+        self.events_named(|_| true)
+    }
+
+    /// Like [`Self::events`], but decodes only the events whose name passes a filter.
+    ///
+    /// # Errors
+    /// When a later release wrote one.
+    pub fn events_named(
+        &self,
+        is_wanted: impl Fn(&str) -> bool,
+    ) -> Result<Vec<ArchivedEvent>, ArchiveError> {
+        let (mut events, mut stored) = (Vec::new(), StoredEvent::default());
         let mut rest = self.records.as_slice();
         while !rest.is_empty() {
-            let stored = StoredEvent::decode_length_delimited(&mut rest).map_err(undecodable)?;
+            stored.clear();
+            let merged = stored.merge_length_delimited(&mut rest);
+            merged.map_err(undecodable)?;
+            if !is_wanted(decode_event_name(&stored.event).map_err(undecodable)?) {
+                continue;
+            }
             events.push(ArchivedEvent {
                 index: Lsn::new(stored.lsn),
                 received_at: Timestamp::from_unix_ms(stored.received_at_ms),
@@ -84,7 +100,7 @@ impl Page {
                 },
                 is_raised: stored.is_raised,
                 event: decode_event(&stored.event).map_err(undecodable)?,
-                sent_for: stored.sent_for.and_then(|id| id.parse().ok()),
+                sent_for: stored.sent_for.as_ref().and_then(|id| id.parse().ok()),
             });
         }
         Ok(events)

@@ -33,6 +33,21 @@ pub fn decode_event(bytes: &[u8]) -> Result<CustomerEvent, CodecError> {
     CustomerEvent::read_fields(stored::fields(bytes, CustomerEvent::NAME, None)?)
 }
 
+/// The name of an event that [`encode_event`] wrote, without decoding the rest.
+///
+/// # Errors
+/// [`CodecError`] naming what does not decode.
+pub fn decode_event_name(bytes: &[u8]) -> Result<&str, CodecError> {
+    let (message, field) = (CustomerEvent::NAME, 3);
+    let mut fields = stored::fields(bytes, message, None)?;
+    while let Some((number, wire)) = fields.next(message)? {
+        if number == field {
+            return wire.text().map_err(|fault| fault.at(message, field));
+        }
+    }
+    Err(CodecError::MissingField { message, field })
+}
+
 impl Message for CustomerEvent {
     const NAME: &'static str = "CustomerEvent";
 

@@ -47,7 +47,7 @@ pub use customer::{
     encode_customer, encode_id_segment, encode_message_segment, encode_state,
     encode_timeline_segment,
 };
-pub use customer_event::{decode_event, encode_event, encode_event_in};
+pub use customer_event::{decode_event, decode_event_name, encode_event, encode_event_in};
 pub use entry::{BatchWriter, decode_entry, encode_entry, record_size_bytes};
 pub use error::CodecError;
 pub use fact::{decode_relay_message, encode_relay_message};

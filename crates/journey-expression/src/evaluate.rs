@@ -52,6 +52,14 @@ pub(crate) fn holds(node: &Node, scope: Scope<'_>) -> Result<bool, EvaluationErr
         .ok_or_else(|| fault(format!("gave {} instead of true or false", value.kind())))
 }
 
+/// Whether a condition is false or fails, whatever the customer's time zone is.
+pub(crate) fn fails_in_any_zone(node: &Node, scope: Scope<'_>) -> bool {
+    let mut evaluation = Evaluation::of(scope);
+    let value = evaluation.evaluate(node);
+    let holds = value.is_ok_and(|value| truth(node, &value) == Some(true));
+    !holds && !evaluation.has_read_zone.get()
+}
+
 /// Converts to a bool. For external data, the texts `true` and `false` are also accepted.
 fn truth(node: &Node, value: &Operand<'_>) -> Option<bool> {
     match value {
@@ -67,6 +75,8 @@ struct Evaluation<'a> {
     steps_left: u32,
     /// The earliest change of a comparison with `now` so far. `None` unless the caller asks for it.
     changes_at: Option<journey_types::Timestamp>,
+    /// Whether a time was read in the customer's time zone.
+    has_read_zone: std::cell::Cell<bool>,
 }
 
 impl<'a> Evaluation<'a> {
@@ -76,6 +86,7 @@ impl<'a> Evaluation<'a> {
             variables: [const { Operand::Null }; COMPREHENSION_DEPTH_MAX],
             steps_left: STEPS_MAX,
             changes_at: None,
+            has_read_zone: std::cell::Cell::new(false),
         }
     }
 

@@ -170,6 +170,30 @@ impl Expression {
     pub fn holds(&self, scope: &Scope<'_>) -> Result<bool, EvaluationError> {
         evaluate::holds(&self.0.root, *scope)
     }
+
+    /// Whether the filter of a `history` call excludes an event for any customer. Such a filter
+    /// reads only the event, but a date in it is read in the customer's time zone.
+    #[must_use]
+    pub fn excludes(&self, event: &journey_types::CustomerEvent) -> bool {
+        let scope = Scope {
+            event: Some(event),
+            entry: None,
+            input: None,
+            instance: None,
+            vars: None,
+            customer: CustomerScope {
+                id: &event.customer.customer,
+                traits: &std::collections::BTreeMap::new(),
+                lifecycle: None,
+                zone: DEFAULT_ZONE,
+            },
+            history: &NoHistory,
+            journeys: &NoHistory,
+            derived: Derived::nothing(),
+            now: event.occurred_at,
+        };
+        evaluate::fails_in_any_zone(&self.0.root, scope)
+    }
 }
 
 impl PartialEq for Expression {

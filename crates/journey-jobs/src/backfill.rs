@@ -1,8 +1,8 @@
-//! Backfills new aggregates in the partitions that this node leads, one after the other.
+//! Backfills new aggregates in the partitions that this node leads, a few at a time.
 //!
-//! The archive is read backwards from behind the publish, and each customer is sent her events, the
-//! newest first. She knows from which event on an aggregate counts, so a backfill that broke off
-//! simply begins again.
+//! The archive is read backwards from behind the publish, and each customer is sent its matching
+//! events, the newest first. A customer records from which event on an aggregate counts, so an
+//! interrupted backfill can start again.
 //!
 //! After a resize, a customer's earlier events are in the archives of lower partitions. A partition
 //! that has lost slots therefore waits for the higher partitions, and then sends them these events.
@@ -13,6 +13,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::StreamExt as _;
 use journey_consensus::MetadataState;
 use journey_customer::profile::EarlierEvents;
 use journey_node::archive::archive_of;
@@ -36,6 +37,9 @@ use crate::customer_pass::postponed;
 pub(crate) const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// An archive that cannot be read waits for an operator, and every attempt is an error in the log.
 pub(crate) const UNREADABLE_PAUSE: Duration = Duration::from_secs(60);
+
+/// Partitions that are backfilled at once, so that reads overlap the commits of turns.
+const PARTITIONS_AT_ONCE: usize = 4;
 
 /// Backfills the new aggregates of a publish from the event archive.
 #[derive(Clone)]
@@ -71,13 +75,28 @@ impl Job for AggregateBackfill {
             return Next::After(POLL_INTERVAL);
         }
         drop(metadata);
-        for handle in self.node.partitions().values() {
+        let is_due = |handle: &&PartitionHandle| {
             let partition_id = handle.partition().get();
-            if handle.leads()
+            handle.leads()
                 && partition_id < self.node.n_partitions()
                 && !self.paused.contains_key(&partition_id)
-                && let Err(error) = backfill_partition(&self.node, handle).await
-            {
+        };
+        let due: Vec<_> = self
+            .node
+            .partitions()
+            .values()
+            .filter(is_due)
+            .cloned()
+            .collect();
+        let node = &self.node;
+        let backfill = |handle: PartitionHandle| async move {
+            let result = Box::pin(backfill_partition(node, &handle)).await;
+            (handle.partition().get(), result)
+        };
+        let backfills = futures::stream::iter(due).map(backfill);
+        let mut results = backfills.buffer_unordered(PARTITIONS_AT_ONCE);
+        while let Some((partition_id, result)) = results.next().await {
+            if let Err(error) = result {
                 tracing::debug!(partition_id, %error, "aggregate backfill postponed");
                 if matches!(error, ServerError::Internal { .. }) {
                     self.paused

@@ -55,8 +55,11 @@ pub enum WorkKind {
     /// Checkpoints without memory pressure. The rests also let a busy customer change again before
     /// it is written.
     Checkpoint,
-    /// Reads of the event archive, and backfills from it.
+    /// Reads of the event archive that repeat continuously, and the backfills of an upgrade.
     Archive,
+    /// Reads of the event archive that a user waits for: exports, and backfills of new aggregates.
+    /// They never rest on an idle node.
+    Query,
     /// Scans that must finish within minutes, such as erasure from files.
     Maintenance,
     /// Scans that repeat continuously and are not urgent: usage counts and scrubs.
@@ -71,9 +74,10 @@ pub enum WorkKind {
 }
 
 impl WorkKind {
-    const ALL: [Self; 7] = [
+    const ALL: [Self; 8] = [
         Self::Checkpoint,
         Self::Archive,
+        Self::Query,
         Self::Maintenance,
         Self::Recount,
         Self::Backup,
@@ -88,7 +92,7 @@ impl WorkKind {
             Self::Archive | Self::Move => 0.5,
             Self::Maintenance => 0.2,
             Self::Recount => 0.02,
-            Self::Backup | Self::Simulation => limit,
+            Self::Backup | Self::Query | Self::Simulation => limit,
         }
     }
 }
@@ -117,7 +121,7 @@ impl Load {
         let is_ingesting = self
             .ingested_at
             .is_some_and(|at| at.elapsed() < INGESTING_SPAN);
-        if kind == WorkKind::Backup && !is_ingesting {
+        if matches!(kind, WorkKind::Backup | WorkKind::Query) && !is_ingesting {
             return 0.0;
         }
         let part = if is_ingesting {
@@ -260,7 +264,11 @@ impl Work {
     /// # Cancel safety
     /// Safe.
     pub async fn rest(self) {
-        tokio::time::sleep(self.rest_time()).await;
+        // Even an empty sleep lasts until the timer's next tick.
+        match self.rest_time() {
+            Duration::ZERO => tokio::task::yield_now().await,
+            rest => tokio::time::sleep(rest).await,
+        }
     }
 
     /// Rests on a thread that may block.

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use journey_archive::{Archive, ArchiveError, ArchivedEvent, Page};
+use journey_archive::{Archive, ArchiveError, ArchivedEvent};
 use journey_customer::profile::IngestMode;
 use journey_node::error::ServerError;
 use journey_proto::v1 as wire;
@@ -53,7 +53,9 @@ impl Query {
         let reading = archive.read(self.after, through, self.received.start)?;
         let page = reading.page.as_ref();
         let next = page.map_or(through.max(self.after), |page| page.to.lsn);
-        let events = page.map(Page::events).transpose()?.into_iter().flatten();
+        let is_wanted = |name: &str| self.names.is_empty() || self.names.contains(name);
+        let events = page.map(|page| page.events_named(is_wanted)).transpose()?;
+        let events = events.into_iter().flatten();
         let answer = wire::ReadArchiveResponse {
             events: Vec::new(),
             next_index: next.get(),
@@ -96,7 +98,6 @@ impl Query {
         (!archived.is_raised || is_log)
             && event.customer.workspace == self.workspace
             && self.received.contains(&archived.received_at)
-            && (self.names.is_empty() || self.names.contains(&event.name))
             && (self.customer.as_ref()).is_none_or(|id| {
                 *id == event.customer.customer || archived.sent_for.as_ref() == Some(id)
             })

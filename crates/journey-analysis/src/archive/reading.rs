@@ -96,7 +96,7 @@ pub(super) async fn read_page(
                 return Ok((Vec::new(), query.empty_answer(&archive)));
             }
             let asked = query.clone();
-            let read = node.archive_reader.read(move || asked.page_of(&archive));
+            let read = node.archive_reader.query(move || asked.page_of(&archive));
             let (mut events, page) = read.await?;
             if !request.as_taken {
                 owners::restore_owners(node, &handle, &mut events).await?;

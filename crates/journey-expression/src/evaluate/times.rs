@@ -45,7 +45,8 @@ impl<'a> Evaluation<'a> {
         })
     }
 
-    const fn zone(&self) -> &'a str {
+    fn zone(&self) -> &'a str {
+        self.has_read_zone.set(true);
         self.scope.customer.zone
     }
 

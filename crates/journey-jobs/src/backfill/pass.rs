@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
-use journey_archive::{Archive, ArchiveError};
+use journey_archive::{Archive, ArchiveError, ArchivedEvent};
 use journey_customer::messaging::{is_lift, is_suppression_cause};
 use journey_model::Catalog;
 use journey_node::archive::backfill_delivery::{BackfillTarget, Delivery};
@@ -15,7 +15,7 @@ use journey_node::node::Node;
 use journey_node::work_budget::WorkKind;
 use journey_partition::PartitionHandle;
 use journey_proto::internal::BackfillOutcome;
-use journey_types::{CustomerEvent, CustomerKey, Lsn, PartitionId, Sequence, Timestamp};
+use journey_types::{CustomerEvent, CustomerKey, Lsn, PartitionId, Sequence, Timestamp, Value};
 use tokio::time::sleep;
 
 use crate::customer_pass::postponed;
@@ -24,6 +24,13 @@ use crate::customer_pass::postponed;
 const CUSTOMERS_PER_SUBMISSION_MAX: usize = 256;
 /// Events times aggregates in one turn: a small part of what a turn may journal.
 const FEEDS_PER_TURN_MAX: usize = 256;
+/// Memory of the events that a pass collects before it sends them. A customer gets one turn for all
+/// of its collected events.
+const COLLECTED_SIZE_BYTES_MAX: usize = 16 << 20;
+/// Divisor of the customer cache that gives a lower limit for a node with little memory.
+const COLLECTED_PART_OF_CACHE: usize = 32;
+/// Estimated memory of a collected event beyond the values of its properties.
+const EVENT_OVERHEAD_BYTES: usize = 1024;
 /// Archived `suppression_lifted` events that a pass keeps in memory: a few megabytes. Beyond that,
 /// only the customers' timelines show lifts.
 const LIFTS_MAX: usize = 10_000;
@@ -71,17 +78,29 @@ impl<'a> Pass<'a> {
         archive: Arc<Archive>,
         received_before: Timestamp,
     ) -> Result<(), ServerError> {
+        let size_bytes_max = self.node.work_budget().cache_bytes() / COLLECTED_PART_OF_CACHE;
+        let size_bytes_max = size_bytes_max.min(COLLECTED_SIZE_BYTES_MAX);
+        let (mut collected, mut size_bytes) = (BTreeMap::<CustomerKey, Events>::new(), 0);
         let mut through = archive.end();
-        loop {
-            let (archive, target) = (Arc::clone(&archive), self.target.clone());
-            let catalog = self.node.catalog();
-            let read = move || read_back(&archive, through, received_before, &catalog, &target);
-            let Some((before, unsent)) = self.node.archive_reader.read(read).await? else {
-                break;
-            };
-            self.send(unsent).await?;
+        while let Some((before, events)) = self.read(&archive, through, received_before).await? {
+            for mut archived in events.into_iter().rev() {
+                let values = archived.event.properties.values().map(Value::size_bytes);
+                size_bytes += EVENT_OVERHEAD_BYTES + values.sum::<usize>();
+                let events = collected.entry(archived.event.customer.clone());
+                if let Some(member) = archived.sent_for {
+                    archived.event.customer.customer = member;
+                }
+                let events = events.or_insert_with(|| Vec::with_capacity(1));
+                events.push((archived.sequence, archived.event));
+            }
+            if size_bytes >= size_bytes_max {
+                self.send(std::mem::take(&mut collected).into_iter().collect())
+                    .await?;
+                size_bytes = 0;
+            }
             through = before;
         }
+        self.send(collected.into_iter().collect()).await?;
         if !self.left_out.is_empty() {
             tracing::warn!(
                 partition_id = self.handle.partition().get(),
@@ -90,6 +109,21 @@ impl<'a> Pass<'a> {
             );
         }
         Ok(())
+    }
+
+    async fn read(
+        &self,
+        archive: &Arc<Archive>,
+        through: Lsn,
+        received_before: Timestamp,
+    ) -> Result<Option<(Lsn, Vec<ArchivedEvent>)>, ServerError> {
+        let (archive, target) = (Arc::clone(archive), self.target.clone());
+        let (catalog, reader) = (self.node.catalog(), &self.node.archive_reader);
+        let read = move || read_back(&archive, through, received_before, &catalog, &target);
+        match self.target {
+            BackfillTarget::Aggregates(_) => reader.query(read).await,
+            BackfillTarget::Upgrade(_) => reader.read(read).await,
+        }
     }
 
     /// Sends events to their customers, in whichever partition those are now.
@@ -105,9 +139,13 @@ impl<'a> Pass<'a> {
                     .push_back((customer, events));
             }
         }
+        let kind = match self.target {
+            BackfillTarget::Aggregates(_) => WorkKind::Query,
+            BackfillTarget::Upgrade(_) => WorkKind::Archive,
+        };
         for (owner, mut unsent) in by_owner {
             while !unsent.is_empty() {
-                let work = self.node.work_budget().begin(WorkKind::Archive);
+                let work = self.node.work_budget().begin(kind);
                 self.send_some(owner, &mut unsent).await?;
                 work.rest().await;
             }
@@ -210,32 +248,35 @@ fn read_back(
     received_before: Timestamp,
     catalog: &Catalog,
     target: &BackfillTarget,
-) -> Result<Option<(Lsn, Unsent)>, ArchiveError> {
+) -> Result<Option<(Lsn, Vec<ArchivedEvent>)>, ArchiveError> {
     let Some(page) = archive.read_back(through)? else {
         return Ok(None);
     };
-    let mut by_customer: BTreeMap<_, Vec<_>> = BTreeMap::new();
-    for archived in page.events()?.into_iter().rev() {
-        let mut event = archived.event;
-        if archived.received_at < received_before && needs(target, catalog, &event) {
-            let events = by_customer.entry(event.customer.clone()).or_default();
-            if let Some(member) = archived.sent_for {
-                event.customer.customer = member;
-            }
-            events.push((archived.sequence, event));
+    let mut events = match target {
+        BackfillTarget::Aggregates(aggregates) => {
+            let catalogs = catalog.by_workspace.values().map(|own| &**own);
+            let specs = catalogs
+                .chain([catalog])
+                .flat_map(|own| own.aggregates.values().flatten());
+            let specs = specs.filter(|spec| aggregates.contains_key(&spec.id));
+            let names: BTreeSet<&str> = specs.map(|spec| spec.event.as_str()).collect();
+            page.events_named(|name| names.contains(name))?
         }
-    }
-    Ok(Some((page.from.lsn, by_customer.into_iter().collect())))
+        BackfillTarget::Upgrade(_) => page.events()?,
+    };
+    events.retain(|it| it.received_at < received_before && needs(target, catalog, &it.event));
+    Ok(Some((page.from.lsn, events)))
 }
 
 fn needs(target: &BackfillTarget, catalog: &Catalog, event: &CustomerEvent) -> bool {
     match target {
         BackfillTarget::Aggregates(aggregates) => {
-            let specs = catalog
-                .within(&event.customer.workspace)
-                .aggregates
-                .get(&event.name);
-            specs.is_some_and(|specs| specs.iter().any(|spec| aggregates.contains_key(&spec.id)))
+            let own = catalog.within(&event.customer.workspace);
+            let mut specs = own.aggregates.get(&event.name).into_iter().flatten();
+            specs.any(|spec| {
+                aggregates.contains_key(&spec.id)
+                    && !spec.filter.as_ref().is_some_and(|it| it.excludes(event))
+            })
         }
         BackfillTarget::Upgrade(UpgradeStep::Suppressions) => {
             is_suppression_cause(event) || is_lift(event)

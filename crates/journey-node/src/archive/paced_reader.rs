@@ -4,8 +4,9 @@ use std::sync::Arc;
 
 use journey_archive::ArchiveError;
 use journey_types::with_sources;
-use tokio::sync::{Mutex, Semaphore, oneshot};
+use tokio::sync::{Semaphore, oneshot};
 
+use crate::cores::n_cores;
 use crate::error::ServerError;
 use crate::work_budget::{WorkBudget, WorkKind};
 
@@ -13,10 +14,13 @@ use crate::work_budget::{WorkBudget, WorkKind};
 /// take about 100 MB. Further ones wait.
 const ANALYSES_AT_ONCE_MAX: usize = 2;
 
-/// Reads one page at a time, within the budget for background work.
+/// Reads pages on blocking threads, within the budget for background work.
 #[derive(Debug)]
 pub struct PacedReader {
-    turn: Arc<Mutex<()>>,
+    /// One permit, for [`Self::read`].
+    reads: Arc<Semaphore>,
+    /// One permit for each core, for [`Self::query`].
+    queries: Arc<Semaphore>,
     budget: WorkBudget,
     /// Permits to coordinate an analysis.
     pub analyses: Semaphore,
@@ -27,19 +31,39 @@ pub struct PacedReader {
 impl PacedReader {
     pub fn new(budget: WorkBudget) -> Self {
         Self {
-            turn: Arc::default(),
+            reads: Arc::new(Semaphore::new(1)),
+            queries: Arc::new(Semaphore::new(n_cores())),
             budget,
             analyses: Semaphore::new(ANALYSES_AT_ONCE_MAX),
             analysis_parts: Semaphore::new(ANALYSES_AT_ONCE_MAX),
         }
     }
 
+    /// Runs a read of a background job. Such reads run one at a time.
     pub async fn read<T: Send + 'static>(
         &self,
         read: impl FnOnce() -> Result<T, ArchiveError> + Send + 'static,
     ) -> Result<T, ServerError> {
-        let turn = Arc::clone(&self.turn).lock_owned().await;
-        let work = self.budget.begin(WorkKind::Archive);
+        self.run(&self.reads, WorkKind::Archive, read).await
+    }
+
+    /// Runs a read that a user waits for. On an idle node, such reads use every core.
+    pub async fn query<T: Send + 'static>(
+        &self,
+        read: impl FnOnce() -> Result<T, ArchiveError> + Send + 'static,
+    ) -> Result<T, ServerError> {
+        self.run(&self.queries, WorkKind::Query, read).await
+    }
+
+    async fn run<T: Send + 'static>(
+        &self,
+        permits: &Arc<Semaphore>,
+        kind: WorkKind,
+        read: impl FnOnce() -> Result<T, ArchiveError> + Send + 'static,
+    ) -> Result<T, ServerError> {
+        // The semaphores are never closed.
+        let turn = Arc::clone(permits).acquire_owned().await;
+        let work = self.budget.begin(kind);
         let (answer, answered) = oneshot::channel();
         // The turn goes with the work: a caller who leaves does not cut the rest short.
         tokio::task::spawn_blocking(move || {
