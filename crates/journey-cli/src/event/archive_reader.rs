@@ -1,5 +1,5 @@
 //! The archives of all partitions as one stream by the time of arrival, up to where each ended when
-//! the reading began. One page of each is held.
+//! the reading began. One page of each is held, and the next one is requested meanwhile.
 
 use std::cmp::Reverse;
 use std::collections::{BinaryHeap, VecDeque};
@@ -9,6 +9,7 @@ use journey_client::{Client, ClientError, timestamp_to_wire, wire, wire_to_times
 use journey_types::{CustomerEvent, Timestamp};
 use journey_wire::event_from_archive;
 use tokio::time::{Instant, sleep};
+use tokio_util::task::AbortOnDropHandle;
 
 use crate::arguments::PastInstant;
 use crate::nodes::Nodes;
@@ -39,7 +40,6 @@ pub(crate) struct Received {
 
 pub(crate) struct ArchiveReader {
     nodes: Nodes,
-    client: Client,
     cursors: Vec<Cursor>,
     /// The cursors that have an event, by its arrival.
     order: BinaryHeap<Reverse<(Timestamp, usize)>>,
@@ -50,7 +50,14 @@ pub(crate) struct ArchiveReader {
 /// How far one partition is read.
 struct Cursor {
     events: VecDeque<Received>,
-    next_page: Option<wire::ReadArchiveRequest>,
+    next_page: Option<AbortOnDropHandle<Result<ReadPage, ClientError>>>,
+}
+
+/// A page, with the request for it and the client that has read it.
+struct ReadPage {
+    client: Client,
+    request: wire::ReadArchiveRequest,
+    response: wire::ReadArchiveResponse,
 }
 
 impl ArchiveReader {
@@ -71,22 +78,25 @@ impl ArchiveReader {
         }
         let cursors = archive.partitions.iter().map(|partition| Cursor {
             events: VecDeque::new(),
-            next_page: Some(wire::ReadArchiveRequest {
-                workspace: workspace.to_owned(),
-                partition: partition.partition,
-                after_index: 0,
-                last_index: partition.last_index,
-                since: since.map(timestamp_to_wire),
-                until: until.map(timestamp_to_wire),
-                names: selection.names.clone(),
-                customer_id: selection.customer.clone().unwrap_or_default(),
-                as_taken: false,
-                is_export: selection.is_export,
-            }),
+            next_page: Some(request_page(
+                nodes.clone(),
+                client.clone(),
+                wire::ReadArchiveRequest {
+                    workspace: workspace.to_owned(),
+                    partition: partition.partition,
+                    after_index: 0,
+                    last_index: partition.last_index,
+                    since: since.map(timestamp_to_wire),
+                    until: until.map(timestamp_to_wire),
+                    names: selection.names.clone(),
+                    customer_id: selection.customer.clone().unwrap_or_default(),
+                    as_taken: false,
+                    is_export: selection.is_export,
+                },
+            )),
         });
         let mut reader = Self {
             nodes: nodes.clone(),
-            client,
             cursors: cursors.collect(),
             order: BinaryHeap::new(),
             complete_since: None,
@@ -130,36 +140,51 @@ impl ArchiveReader {
                 self.order.push(Reverse((first.received_at, cursor_idx)));
                 return Ok(());
             }
-            let Some(mut request) = cursor.next_page.take() else {
+            let Some(next_page) = cursor.next_page.take() else {
                 return Ok(());
             };
-            let page = self.page(&request).await?;
-            let complete_since = page.complete_since.as_ref().map(wire_to_timestamp);
+            let page = next_page.await;
+            let page = page.unwrap_or_else(|error| std::panic::resume_unwind(error.into_panic()));
+            let ReadPage {
+                client,
+                mut request,
+                response,
+            } = page?;
+            let complete_since = response.complete_since.as_ref().map(wire_to_timestamp);
             self.complete_since = self.complete_since.max(complete_since);
-            request.after_index = page.next_index;
-            self.cursors[cursor_idx] = Cursor {
-                events: page.events.into_iter().map(Received::from).collect(),
-                next_page: (!page.is_last).then_some(request),
+            request.after_index = response.next_index;
+            let next_page = || request_page(self.nodes.clone(), client, request);
+            *cursor = Cursor {
+                next_page: (!response.is_last).then(next_page),
+                events: response.events.into_iter().map(Received::from).collect(),
             };
         }
     }
+}
 
-    async fn page(
-        &mut self,
-        request: &wire::ReadArchiveRequest,
-    ) -> Result<wire::ReadArchiveResponse, ClientError> {
+/// Starts to read a page, with retries.
+fn request_page(
+    nodes: Nodes,
+    mut client: Client,
+    request: wire::ReadArchiveRequest,
+) -> AbortOnDropHandle<Result<ReadPage, ClientError>> {
+    AbortOnDropHandle::new(tokio::spawn(async move {
         let deadline = Instant::now() + PAGE_WAIT_MAX;
         loop {
-            match self.client.read_archive(request.clone()).await {
+            match client.read_archive(request.clone()).await {
                 Err(error) if error.is_retryable() && Instant::now() < deadline => {}
-                answered => return answered,
+                answered => {
+                    return answered.map(|response| ReadPage {
+                        client,
+                        request,
+                        response,
+                    });
+                }
             }
             sleep(RETRY_PAUSE).await;
-            if let Ok(client) = self.nodes.connect().await {
-                self.client = client;
-            }
+            client = nodes.connect().await.unwrap_or(client);
         }
-    }
+    }))
 }
 
 impl From<wire::ArchivedEvent> for Received {
