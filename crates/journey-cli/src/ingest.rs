@@ -1,6 +1,7 @@
 //! `journeyctl ingest`: events from files to a node, with what became of each.
 
 mod batches;
+mod grouping;
 mod old_events;
 
 use std::collections::BTreeMap;
@@ -23,7 +24,7 @@ use crate::nodes::Nodes;
 use crate::output::{Output, remark};
 
 pub(crate) use batches::Batcher;
-use batches::{Read, ReadEvent, read_batches};
+use batches::{Read, ReadEvent, SentEvent, read_batches};
 use old_events::OldEvents;
 
 /// Batches read ahead of the connection.
@@ -61,14 +62,13 @@ impl Totals {
         self.reject(bad.problem.reason, &bad_line_text(bad));
     }
 
-    fn warn(&mut self, event: &ReadEvent, warning: &wire::EventWarning) {
+    fn warn(&mut self, event: &SentEvent, warning: &wire::EventWarning) {
         self.n_warnings += 1;
         if self.n_warnings <= WARNINGS_PRINTED_MAX {
-            let ReadEvent { file, line, event } = event;
+            let SentEvent { file, line, id } = event;
             let wire::EventWarning { code, message } = warning;
             remark(format_args!(
-                "warning: {file}:{line}: {code}: {message} (event {})",
-                event.id
+                "warning: {file}:{line}: {code}: {message} (event {id})"
             ));
         }
     }
@@ -105,7 +105,16 @@ pub(crate) async fn run(
         shows_progress: !output.is_json() && size_bytes(&files) > 0,
     };
     let started = started_now();
-    let read = move |batcher| read_batches(&files, &format, batcher);
+    // A pipe may never end, so its events are not held back.
+    let is_grouped = arguments.history && files.chunks(1).all(|file| size_bytes(file) > 0);
+    let read = move |batcher: Batcher| {
+        let batcher = if is_grouped {
+            batcher.grouped()
+        } else {
+            batcher
+        };
+        read_batches(&files, &format, batcher)
+    };
     let totals = send(nodes, options, read).await?;
     report(&totals, started.elapsed(), *output)?;
     Ok(totals.exit_code())
@@ -185,7 +194,7 @@ pub(crate) async fn send(
 }
 
 /// Where each event without an answer was read.
-type SentEvents = Arc<Mutex<BTreeMap<u64, ReadEvent>>>;
+type SentEvents = Arc<Mutex<BTreeMap<u64, SentEvent>>>;
 
 /// What sends the events.
 struct Sending {
@@ -216,9 +225,10 @@ impl Sending {
             for read in events {
                 number += 1;
                 self.old_events.check(&read).await;
-                let event = read.event.clone();
+                let ReadEvent { file, line, event } = read;
+                let id = event.id.clone();
                 // Before it is sent: its answer may be quick.
-                lock(&self.sent).insert(number, read);
+                lock(&self.sent).insert(number, SentEvent { file, line, id });
                 if self.sender.send(event).await.is_err() {
                     return;
                 }
@@ -227,12 +237,12 @@ impl Sending {
     }
 }
 
-fn lock(sent: &SentEvents) -> MutexGuard<'_, BTreeMap<u64, ReadEvent>> {
+fn lock(sent: &SentEvents) -> MutexGuard<'_, BTreeMap<u64, SentEvent>> {
     sent.lock()
         .expect("nothing panics while it holds this lock")
 }
 
-fn take(sent: &SentEvents, number: u64) -> ReadEvent {
+fn take(sent: &SentEvents, number: u64) -> SentEvent {
     let event = lock(sent).remove(&number);
     event.expect("each event is answered once, after it was sent")
 }
@@ -244,7 +254,7 @@ fn started_now() -> Instant {
 
 /// Counts the answer to an event.
 fn settle(
-    event: &ReadEvent,
+    event: &SentEvent,
     result: &wire::EventResult,
     totals: &mut Totals,
 ) -> anyhow::Result<()> {

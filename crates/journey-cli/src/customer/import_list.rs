@@ -6,6 +6,7 @@ use std::process::ExitCode;
 use std::sync::Arc;
 
 use anyhow::Context as _;
+use journey_client::limits::EVENTS_PER_BATCH_MAX;
 use journey_client::{event_to_wire, wire};
 use journey_event_files::{
     BadLine, ImportColumn, ImportOptions, ImportPlan, InputFile, read_import_list,
@@ -22,8 +23,6 @@ use crate::nodes::Nodes;
 use crate::output::{Output, counted, remark, table_text};
 use crate::simulate::live;
 
-/// Events per request; the default of `journeyctl ingest`.
-const BATCH_EVENTS: usize = 256;
 /// Customers whose events a dry run prints.
 const SAMPLED_CUSTOMERS: usize = 3;
 
@@ -58,7 +57,7 @@ pub(super) async fn run(
         } else {
             wire::IngestMode::History
         },
-        n_events_max: BATCH_EVENTS,
+        n_events_max: EVENTS_PER_BATCH_MAX,
         shows_progress: !output.is_json(),
     };
     let totals = ingest::send(nodes, sending, read).await?;

@@ -5,10 +5,11 @@ use std::sync::Arc;
 
 use journey_client::{event_to_wire, wire};
 use journey_event_files::{BadLine, InputFile, LineFormat, read_events};
-use journey_types::CustomerEvent;
+use journey_types::{CustomerEvent, json_of_map};
 use prost::Message as _;
 use tokio::sync::mpsc;
 
+use super::grouping::Grouping;
 use crate::event_files::tell_remarks;
 
 /// Bytes of one batch: with one more event of the largest size it stays below what a node takes in
@@ -23,16 +24,24 @@ pub(super) struct ReadEvent {
     pub(super) event: wire::CustomerEvent,
 }
 
-impl ReadEvent {
+/// The origin of an event that waits for its result.
+#[derive(Debug)]
+pub(super) struct SentEvent {
+    pub(super) file: Arc<str>,
+    pub(super) line: u64,
+    pub(super) id: String,
+}
+
+impl SentEvent {
     /// What the node says of it, with its place.
     pub(super) fn refused(&self, result: &wire::EventResult) -> String {
-        let Self { file, line, event } = self;
+        let Self { file, line, id } = self;
         // A message may begin with its reason already.
         let prefix = format!("{}: ", result.reason);
         let message = result.message.strip_prefix(&prefix);
         let message = message.unwrap_or(&result.message);
         let reason = &result.reason;
-        format!("{file}:{line}: {reason}: {message} (event {})", event.id)
+        format!("{file}:{line}: {reason}: {message} (event {id})")
     }
 }
 
@@ -51,6 +60,7 @@ pub(crate) struct Batcher {
     n_events_max: usize,
     batch: Vec<ReadEvent>,
     size_bytes: usize,
+    grouping: Option<Grouping>,
 }
 
 impl Batcher {
@@ -60,7 +70,14 @@ impl Batcher {
             n_events_max,
             batch: Vec::new(),
             size_bytes: 0,
+            grouping: None,
         }
+    }
+
+    /// Sends the events of each customer together. See [`Grouping`].
+    pub(super) fn grouped(self) -> Self {
+        let grouping = Some(Grouping::default());
+        Self { grouping, ..self }
     }
 
     pub(crate) fn push(
@@ -79,13 +96,43 @@ impl Batcher {
                 needs_map: false,
             })
         });
-        let event = match event {
-            Ok(event) => event_to_wire(&event),
+        let mut event = match event {
+            Ok(event) => event,
             Err(bad) => return Ok(self.queue.blocking_send(Read::Bad(bad))?),
         };
-        self.size_bytes += event.encoded_len();
-        let file = Arc::clone(file);
-        self.batch.push(ReadEvent { file, line, event });
+        if Grouping::ends_at(&event) {
+            self.end_grouping()?;
+        }
+        // JSON text is exact, and takes less time and memory than a `Struct`.
+        let properties_json = json_of_map(&std::mem::take(&mut event.properties));
+        let read = ReadEvent {
+            file: Arc::clone(file),
+            line,
+            event: wire::CustomerEvent {
+                properties_json,
+                ..event_to_wire(&event)
+            },
+        };
+        let ungrouped = match &mut self.grouping {
+            Some(grouping) => grouping.push(&event.customer, read)?,
+            None => Some(read),
+        };
+        ungrouped.map_or(Ok(()), |read| self.send(read))
+    }
+
+    fn end_grouping(&mut self) -> anyhow::Result<()> {
+        let Some(grouped) = self.grouping.take().map(Grouping::finish).transpose()? else {
+            return Ok(());
+        };
+        for read in grouped {
+            self.send(read?)?;
+        }
+        Ok(())
+    }
+
+    fn send(&mut self, read: ReadEvent) -> anyhow::Result<()> {
+        self.size_bytes += read.event.encoded_len();
+        self.batch.push(read);
         if self.batch.len() == self.n_events_max || self.size_bytes > BATCH_SIZE_BYTES_MAX {
             self.size_bytes = 0;
             self.queue
@@ -94,7 +141,8 @@ impl Batcher {
         Ok(())
     }
 
-    pub(crate) fn finish(self) -> anyhow::Result<()> {
+    pub(crate) fn finish(mut self) -> anyhow::Result<()> {
+        self.end_grouping()?;
         if !self.batch.is_empty() {
             self.queue.blocking_send(Read::Batch(self.batch))?;
         }
