@@ -31,6 +31,8 @@ pub(crate) enum Command {
     Floor(BaselineArguments),
     /// Run several scenarios in sequence, and write a report for each and a summary table.
     Suite(SuiteArguments),
+    /// Measure a shop's everyday work: imports, live events, new segments, a search and an export.
+    Shop(ShopArguments),
     /// Measure bulk operations: launch a journey to all customers, reschedule their waits under
     /// traffic, then move appointments and revert the move.
     Launch(LaunchArguments),
@@ -100,6 +102,13 @@ pub(crate) enum Command {
         #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
         arguments: Vec<String>,
     },
+    /// The command line of the shop's user, as a process of its own.
+    #[command(hide = true)]
+    Ctl {
+        /// Arguments of journeyctl.
+        #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
+        arguments: Vec<String>,
+    },
     /// The baseline server, as a process of its own.
     #[command(hide = true)]
     FloorServer {
@@ -148,6 +157,28 @@ pub(crate) struct RunArguments {
     /// How to print the result.
     #[arg(short, long, value_enum, default_value_t = OutputFormat::Text)]
     pub(crate) output: OutputFormat,
+}
+
+#[derive(Debug, Clone, Args)]
+pub(crate) struct ShopArguments {
+    /// Customers. Each has 20 traits, an email address and consent.
+    #[arg(long, default_value_t = 200_000, value_parser = clap::value_parser!(u32).range(1..=10_000_000))]
+    pub(crate) customers: u32,
+    /// Average number of past events of a customer.
+    #[arg(long, default_value_t = 10, value_parser = clap::value_parser!(u32).range(1..=1_000))]
+    pub(crate) past_events: u32,
+    /// Live events over HTTP. They are sent twice: alone, and during scans.
+    #[arg(long, default_value_t = 60_000, value_parser = clap::value_parser!(u64).range(1..=10_000_000))]
+    pub(crate) live_events: u64,
+    /// Seed of the random data.
+    #[arg(long, default_value_t = 1)]
+    pub(crate) seed: u64,
+    /// The node's `limits.memory` in MiB [default: the machine's memory].
+    #[arg(long)]
+    pub(crate) memory_mib: Option<u64>,
+    /// First do the same work in another system on this machine, and report the ratios.
+    #[arg(long, value_enum, value_name = "PEER")]
+    pub(crate) beside: Option<Peer>,
 }
 
 /// An alternative system to compare with.

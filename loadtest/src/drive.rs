@@ -65,7 +65,7 @@ struct Batch {
 
 /// A call or request that failed as a whole.
 #[derive(Debug)]
-enum CallError {
+pub(crate) enum CallError {
     /// A retry can succeed. With `is_uncertain`, some events may have been accepted.
     Temporary { reason: String, is_uncertain: bool },
     /// The run cannot continue.

@@ -38,6 +38,7 @@ mod run;
 mod sampler;
 mod scenario;
 mod schedule;
+mod shop;
 mod suite;
 mod sums;
 mod traffic;

@@ -8,7 +8,7 @@ use std::fmt;
 use anyhow::Context as _;
 use serde::{Deserialize, Serialize};
 
-use self::postgres::Postgres;
+pub(crate) use self::postgres::Postgres;
 use crate::scenario::{Extent, PeerWork, PhaseKind, Scenario};
 
 /// Clients that send batches. On two cores, more clients only add row lock contention.

@@ -9,7 +9,7 @@ use clap::Parser as _;
 
 use crate::arguments::{Arguments, BaselineArguments, Command, OutputFormat, Peer, RunArguments};
 use crate::output::say;
-use crate::{baseline, compare, launch, measure, peer, report, scenario, suite};
+use crate::{baseline, compare, launch, measure, peer, report, scenario, shop, suite};
 
 /// Default measurement time of `loadtest floor`.
 const BASELINE_SECONDS: u32 = 10;
@@ -30,10 +30,15 @@ pub fn run(program_prefix: &[OsString], arguments: Vec<OsString>) -> ExitCode {
             };
         }
     };
+    let with_program = |program: &str, arguments: Vec<String>| {
+        let all = std::iter::once(program.to_owned()).chain(arguments);
+        all.map(OsString::from).collect()
+    };
     if let Command::Node { arguments } = arguments.command {
-        let program = OsString::from("journeyd");
-        let arguments = arguments.into_iter().map(OsString::from);
-        return cluster::run(std::iter::once(program).chain(arguments).collect());
+        return cluster::run(with_program("journeyd", arguments));
+    }
+    if let Command::Ctl { arguments } = arguments.command {
+        return journey_cli::run(with_program("journeyctl", arguments));
     }
     match carry_out(program_prefix, arguments.command) {
         Ok(()) => ExitCode::SUCCESS,
@@ -46,7 +51,8 @@ pub fn run(program_prefix: &[OsString], arguments: Vec<OsString>) -> ExitCode {
 
 fn carry_out(program_prefix: &[OsString], command: Command) -> anyhow::Result<()> {
     match command {
-        Command::Node { .. } => anyhow::bail!("the node runs without the harness"),
+        Command::Node { .. } | Command::Ctl { .. } => anyhow::bail!("it runs without the harness"),
+        Command::Shop(arguments) => runtime()?.block_on(shop::run(program_prefix, &arguments)),
         Command::FloorServer { data_dir } => baseline::serve(&data_dir),
         Command::List => {
             for name in scenario::names() {

@@ -464,6 +464,16 @@ fn proofreading_has_the_counts_of_the_send() -> anyhow::Result<()> {
 }
 
 #[test]
+fn the_work_of_a_shop_is_measured_and_verified() -> anyhow::Result<()> {
+    let output = run(&["shop", "--customers", "60", "--live-events", "100"])?;
+    let text = String::from_utf8_lossy(&output.stdout);
+    for part in ["new segment on past events ", "checks passed\n"] {
+        assert!(text.contains(part), "{output:?}");
+    }
+    Ok(())
+}
+
+#[test]
 fn reports_and_searches_are_measured_and_verified() -> anyhow::Result<()> {
     let output = run(&["reports", "--customers", "200", "--calls", "3"])?;
     let text = String::from_utf8_lossy(&output.stdout);

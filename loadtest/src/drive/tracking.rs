@@ -20,7 +20,7 @@ use crate::limits::HTTP_IDLE_MAX;
 pub(crate) struct TrackingClient {
     client: Client<HttpConnector, Full<Bytes>>,
     url: String,
-    authorization: String,
+    authorization: Option<String>,
 }
 
 /// The fields of a response that the load test reads.
@@ -36,6 +36,14 @@ struct ResponseBody {
 impl TrackingClient {
     /// `address` is the host and the port of a public listener.
     pub(crate) fn new(address: &str, server_key: &str) -> Self {
+        Self {
+            authorization: Some(format!("Bearer {server_key}")),
+            ..Self::without_key(address)
+        }
+    }
+
+    /// `address` is the host and the port of the HTTP listener of a node without authentication.
+    pub(crate) fn without_key(address: &str) -> Self {
         let mut connector = HttpConnector::new();
         connector.set_nodelay(true);
         let mut builder = Client::builder(TokioExecutor::new());
@@ -43,7 +51,7 @@ impl TrackingClient {
         Self {
             client: builder.pool_idle_timeout(HTTP_IDLE_MAX).build(connector),
             url: format!("http://{address}/v1/batch"),
-            authorization: format!("Bearer {server_key}"),
+            authorization: None,
         }
     }
 
@@ -51,7 +59,7 @@ impl TrackingClient {
     ///
     /// Every event is sent as a new one, so a duplicate was accepted by an earlier attempt, of this
     /// client or of the node. The consistency checks find an event that was not.
-    pub(super) async fn post(&self, body: Bytes) -> Result<Vec<wire::EventResult>, CallError> {
+    pub(crate) async fn post(&self, body: Bytes) -> Result<Vec<wire::EventResult>, CallError> {
         let (status, bytes) = self.send(body).await.map_err(CallError::Fatal)?;
         match (status, serde_json::from_slice::<ResponseBody>(&bytes)) {
             (StatusCode::OK, Ok(counts)) if counts.rejected == 0 => {
@@ -75,10 +83,11 @@ impl TrackingClient {
     }
 
     async fn send(&self, body: Bytes) -> anyhow::Result<(StatusCode, Bytes)> {
-        let request = Request::post(&self.url)
-            .header(AUTHORIZATION, &self.authorization)
-            .header(CONTENT_TYPE, "application/json")
-            .body(Full::new(body))?;
+        let mut request = Request::post(&self.url).header(CONTENT_TYPE, "application/json");
+        if let Some(authorization) = &self.authorization {
+            request = request.header(AUTHORIZATION, authorization);
+        }
+        let request = request.body(Full::new(body))?;
         let response = self.client.request(request).await;
         let (head, body) = response.context("posting a batch")?.into_parts();
         Ok((head.status, body.collect().await?.to_bytes()))

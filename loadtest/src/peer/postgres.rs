@@ -46,7 +46,7 @@ full_page_writes = on
 
 /// The running server; it is stopped and its directory removed when this is dropped.
 #[derive(Debug)]
-pub(super) struct Postgres {
+pub(crate) struct Postgres {
     programs: PathBuf,
     directory: TempDir,
     port: u16,
@@ -63,7 +63,7 @@ pub(super) struct Driven {
 }
 
 impl Postgres {
-    pub(super) fn start() -> anyhow::Result<Self> {
+    pub(crate) fn start() -> anyhow::Result<Self> {
         let programs = find_programs().with_context(|| {
             format!(
                 "PostgreSQL is not installed: no directory in PATH or below {VERSIONS_DIRECTORY} has \
@@ -126,6 +126,31 @@ impl Postgres {
         let mut psql = self.command("psql");
         psql.args(["--no-psqlrc", "--no-align", "--tuples-only", "--quiet"]);
         output(psql.args(["--command", sql]))
+    }
+
+    /// Runs SQL statements with `psql` and discards the output. Sorts and hashes get 64 MB.
+    pub(crate) fn run(&self, sql: &str) -> anyhow::Result<()> {
+        let mut psql = self.command("psql");
+        psql.env("PGOPTIONS", "-c work_mem=64MB")
+            .stdout(Stdio::null());
+        psql.args([
+            "--no-psqlrc",
+            "--no-align",
+            "--tuples-only",
+            "--command",
+            sql,
+        ]);
+        output(&mut psql).map(drop)
+    }
+
+    /// Copies a file to where the server can read it, and returns the new path.
+    pub(crate) fn copy_in(&self, file: &Path) -> anyhow::Result<String> {
+        let copy = (self.directory.path()).join(file.file_name().context("a file has a name")?);
+        std::fs::copy(file, &copy)?;
+        if self.runs_as_nobody {
+            std::os::unix::fs::chown(&copy, Some(NOBODY), Some(NOBODY))?;
+        }
+        Ok(copy.display().to_string())
     }
 
     /// Runs a script with `pgbench`. `flag` is `--time` or `--transactions`, and `extent` is its
