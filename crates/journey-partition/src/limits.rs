@@ -65,6 +65,10 @@ pub const RESIDENT_OVERHEAD_BYTES: usize = 216;
 /// whole state, and one change adds little.
 pub const CHANGES_BETWEEN_MEASURES: u8 = 4;
 
+/// A change with more facts than this is always measured. One `identify` can multiply the size of a
+/// state.
+pub const UNMEASURED_FACTS_MAX: u64 = 10;
+
 /// Idle time after which a customer's next turn counts as a transient activation. Under memory
 /// pressure, the state is then packed right after the turn. A less active customer loses a few
 /// microseconds per turn, and a node cannot keep many more active customers unpacked.

@@ -188,7 +188,8 @@ impl ReplicaCache {
         let stays = cached.unwritten.and_then(|unwritten| unwritten.filed_at);
         let stays = stays.filter(|at| *at > far && Some(*at) <= after.wake_at);
         self.indexes.file(idx, cached, stays.or(after.wake_at));
-        if !(was_live && cached.is_live()) || cached.is_to_be_measured() {
+        let n_facts = (after.last_sequence.get()).saturating_sub(before.last_sequence.get());
+        if !(was_live && cached.is_live()) || cached.is_to_be_measured(n_facts) {
             self.measure(idx);
         }
         self.touch(idx);

@@ -5,7 +5,7 @@ use journey_types::{Lsn, Slot, Timestamp};
 
 use super::table::Links;
 use crate::body::Body;
-use crate::limits::{CHANGES_BETWEEN_MEASURES, RESIDENT_OVERHEAD_BYTES};
+use crate::limits::{CHANGES_BETWEEN_MEASURES, RESIDENT_OVERHEAD_BYTES, UNMEASURED_FACTS_MAX};
 use crate::replica::place::Place;
 use crate::replica::rows::Written;
 
@@ -88,9 +88,9 @@ impl CachedCustomer {
         self.memory_size_bytes as usize
     }
 
-    /// Counts a change. Returns whether the customer should be measured again.
-    pub(super) const fn is_to_be_measured(&mut self) -> bool {
-        let is_due = self.changes_until_measured == 0;
+    /// Counts a change with this many facts. Returns whether the customer should be measured again.
+    pub(super) const fn is_to_be_measured(&mut self, n_facts: u64) -> bool {
+        let is_due = self.changes_until_measured == 0 || n_facts > UNMEASURED_FACTS_MAX;
         if !is_due {
             self.changes_until_measured -= 1;
         }

@@ -337,3 +337,22 @@ fn a_step_completes_its_slot_with_at_most_twice_as_many_customers() {
     let steps = [(); 5].map(|()| cache.take_dirty(&mut sweep, lsn(1), Timestamp::MAX, max));
     assert_eq!(steps.map(|taken| taken.len()), [6, 4, 5, 1, 0]);
 }
+
+#[test]
+fn a_change_with_many_facts_is_measured_at_once() {
+    let (mut cache, ann) = (cache(1 << 20), place("ann"));
+    change(&mut cache, &ann, 1);
+    let before = cache.dirty_size_bytes();
+    change_by(&mut cache, &ann, 2, |body| {
+        edit(body, |state| {
+            for number in 0..20 {
+                state
+                    .profile
+                    .traits
+                    .insert(format!("trait_{number}"), journey_types::Value::Null);
+                state.last_sequence = state.last_sequence.next();
+            }
+        });
+    });
+    assert!(cache.dirty_size_bytes() > before + 2_000);
+}
