@@ -88,6 +88,10 @@ pub const CUSTOMERS_SWEPT_AT_ONCE: usize = 64;
 /// the turns of a page.
 pub const CUSTOMERS_FILTERED_AT_ONCE: usize = 2_048;
 
+/// Pause between counting a new segment and recording its members. It leaves the cores to the counts
+/// of the other partitions, which a user waits for.
+pub const PAUSE_AFTER_COUNT: Duration = Duration::from_millis(500);
+
 /// How long a sweep waits for workers to take the messages of a page. With 16 partitions, it follows
 /// a channel of at least 2,000 messages per second, and runs ahead of a slower one.
 pub const SWEEP_WAITS_FOR_WORKERS: Duration = Duration::from_millis(500);

@@ -40,6 +40,8 @@ pub(crate) struct SweepPage {
     /// The people that the sweep has passed, with or without a turn.
     pub(crate) n_visited: u64,
     pub(crate) is_last: bool,
+    /// Whether the page has completed the sizes of all new segments.
+    pub(crate) completes_count: bool,
 }
 
 /// The progress of a selection.
@@ -96,11 +98,14 @@ impl Selection {
         let mut page = SweepPage::default();
         for _ in 0..CUSTOMERS_FILTERED_AT_ONCE {
             let Some(customer) = self.scan.next().transpose()? else {
-                if self.begin_selecting() {
-                    continue;
+                page.is_last = !self.begin_selecting();
+                let mut counts = self.interim.scanned.values().peekable();
+                page.completes_count =
+                    !page.is_last && counts.peek().is_some() && counts.all(|it| it.is_usable);
+                if page.is_last || page.completes_count {
+                    break;
                 }
-                page.is_last = true;
-                break;
+                continue;
             };
             let Some(state) = customer.projected(self.filter.projection())? else {
                 continue;

@@ -23,7 +23,7 @@ use journey_types::{CustomerKey, JourneyId, StoredFormat, TimeSpan, Timestamp};
 
 use crate::core::PartitionCore;
 use crate::core::active_customer::{Lifecycle, Mail, Origin};
-use crate::core::limits::CUSTOMERS_SWEPT_AT_ONCE;
+use crate::core::limits::{CUSTOMERS_SWEPT_AT_ONCE, PAUSE_AFTER_COUNT};
 use crate::core::selection::{InterimCounts, Selection, SweepPage};
 use crate::core::sweep_pace::{NodeTraffic, SweepPace};
 use crate::error::PartitionError;
@@ -405,6 +405,10 @@ impl PartitionCore {
         if let Some(pass) = &mut self.sweep.pass {
             pass.n_visited += page.n_visited;
             pass.is_through = page.is_last;
+            // In virtual time, a pause could change the results.
+            if page.completes_count && self.options.memory.cold_loads_per_second_max.is_some() {
+                pass.pace.pause_until(self.monotonic + PAUSE_AFTER_COUNT);
+            }
             pass.n_waiting = n_waiting;
         }
         // Also after the last page, because the completion must be journaled.
@@ -430,6 +434,7 @@ impl PartitionCore {
             n_visited: people.count() as u64,
             is_last: customers.len() < CUSTOMERS_SWEPT_AT_ONCE,
             customers,
+            completes_count: false,
         })
     }
 

@@ -71,6 +71,8 @@ pub(crate) struct SweepPace {
     /// Whether unwritten changes nearly fill the memory. Events would then wait for the disk.
     pub(crate) is_ahead_of_disk: bool,
     page: Page,
+    /// The end of a pause that applies with or without traffic.
+    paused_until: Option<Instant>,
     /// The fewest customers with offers during this pass. They are no backlog of its own.
     n_offering_min: Option<usize>,
     wait: Option<Wait>,
@@ -104,6 +106,9 @@ impl SweepPace {
         is_applied: bool,
         n_partitions: u32,
     ) -> bool {
+        if self.paused_until.is_some_and(|until| until > now) {
+            return false;
+        }
         if !traffic.is_recent(now) {
             self.page = Page::Due;
             return true;
@@ -158,6 +163,11 @@ impl SweepPace {
         true
     }
 
+    /// Delays the next page.
+    pub(crate) const fn pause_until(&mut self, until: Instant) {
+        self.paused_until = Some(until);
+    }
+
     /// Records that a page was read.
     pub(crate) const fn count_page(&mut self) {
         self.n_pages_ahead = self.n_pages_ahead.saturating_sub(1);
@@ -172,10 +182,12 @@ impl SweepPace {
 
     /// The remaining time of the current pause.
     pub(crate) fn rest_left(&self, now: Instant) -> Option<Duration> {
-        match self.page {
-            Page::RestsUntil(until) if until > now => Some(until - now),
-            Page::Due | Page::BegunAt(_) | Page::RestsUntil(_) => None,
-        }
+        let rests_until = match self.page {
+            Page::RestsUntil(until) => Some(until),
+            Page::Due | Page::BegunAt(_) => None,
+        };
+        let until = rests_until.max(self.paused_until)?;
+        (until > now).then(|| until - now)
     }
 }
 
