@@ -29,7 +29,7 @@ pub use self::retention::Retention;
 use crate::error::{ArchiveError, failed};
 use crate::limits::BLOCK_SIZE_BYTES;
 use crate::page::Page;
-use crate::segment::{ArchiveKeys, Bookmark, Phase, Segment, remove_orphaned_files};
+use crate::segment::{ArchiveKeys, BlockList, Bookmark, Phase, Segment, remove_orphaned_files};
 
 /// The data that an archive stores.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -78,6 +78,8 @@ struct Contents {
     n_inserted: u64,
     /// Where the last forward read ended.
     bookmark: Option<Bookmark>,
+    /// The blocks of the segment that was last read backward.
+    block_list: Option<BlockList>,
 }
 
 impl Archive {
@@ -128,6 +130,7 @@ impl Archive {
                 is_removed: false,
                 n_inserted: 0,
                 bookmark: None,
+                block_list: None,
             }),
             n_erasure_passes: AtomicU64::new(0),
             erasing: Mutex::new(()),

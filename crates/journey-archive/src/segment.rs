@@ -20,7 +20,7 @@ use journey_partition::JournalPosition;
 use journey_storage::EncryptionKey;
 use journey_types::{ClusterKey, Lsn, Timestamp};
 
-pub(crate) use self::file::{Block, Bookmark, SegmentFile, replace, shred};
+pub(crate) use self::file::{Block, BlockList, Bookmark, SegmentFile, replace, shred};
 pub(crate) use self::filter::{Filter, Wanted, remove_orphaned_files};
 use crate::error::{ArchiveError, failed};
 use crate::page::Page;

@@ -77,9 +77,11 @@ impl Archive {
             return Ok(None);
         };
         let file = SegmentFile::open(segment, &self.key)?;
+        let known = contents.block_list.take();
         drop(contents);
-        let mut blocks = file.blocks()?;
-        blocks.retain(|it| it.from.lsn < through);
+        let list = file.blocks_through(through, known)?;
+        self.contents.lock().block_list = Some(list.clone());
+        let blocks = &list.blocks[..list.blocks.partition_point(|it| it.from.lsn < through)];
         let page = file.read(&blocks[blocks.len() - n_of_page(blocks.iter().rev())..])?;
         page.cut(Lsn::default(), through).map(Some)
     }

@@ -14,6 +14,7 @@ use std::fs::{self, File, OpenOptions};
 use std::io::{self, Read as _};
 use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use bytes::{Buf as _, BufMut as _};
 use flate2::Compression;
@@ -47,6 +48,13 @@ pub(crate) struct SegmentFile {
 pub(crate) struct Bookmark {
     file_id: u128,
     block: Block,
+}
+
+/// The blocks of a file as of one read, so that a backward read scans their heads only once.
+#[derive(Debug, Clone)]
+pub(crate) struct BlockList {
+    file_id: u128,
+    pub(crate) blocks: Arc<[Block]>,
 }
 
 /// Where a block lies, and what its head says.
@@ -136,6 +144,22 @@ impl SegmentFile {
         match blocks.last() {
             Some(last) if last.to == self.segment.to => Ok(blocks),
             Some(_) | None => Err(damaged(&self.segment)),
+        }
+    }
+
+    /// At least the blocks up to the entry `through`. Returns `known` if it has them.
+    pub(crate) fn blocks_through(
+        &self,
+        through: Lsn,
+        known: Option<BlockList>,
+    ) -> Result<BlockList, ArchiveError> {
+        let reaches = |list: &BlockList| list.blocks.last().is_some_and(|it| it.to.lsn >= through);
+        match known.filter(|list| list.file_id == self.id && reaches(list)) {
+            Some(known) => Ok(known),
+            None => Ok(BlockList {
+                file_id: self.id,
+                blocks: self.blocks()?.into(),
+            }),
         }
     }
 
