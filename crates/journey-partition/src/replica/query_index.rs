@@ -3,7 +3,11 @@
 //! The index mirrors the head rows, so a dirty customer takes precedence over its entry. The
 //! checkpointer updates the entries of the customers that it writes. A slot is indexed from the
 //! start in a new partition, and otherwise by the first query that reads its rows. Slots that do
-//! not fit in memory stay unindexed, and every query reads their rows.
+//! not fit in memory stay unindexed, and every query reads their rows. An erasure's checkpoint
+//! removes the person's entry before the rows are removed.
+//!
+//! An entry is a copy of encoded fields, not a part of columns or bitmaps. Any condition then runs
+//! on the evaluator of a turn, so that the two cannot disagree.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

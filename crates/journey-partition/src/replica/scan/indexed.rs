@@ -49,15 +49,15 @@ impl OpenSlot {
         let mut found = Vec::with_capacity(entries.len() + self.dirty.len());
         let mut clean = entries.iter().peekable();
         for (place, body) in self.dirty {
-            while let Some(earlier) = clean.next_if(|(indexed, _)| *indexed < place) {
-                found.push(found_of(earlier));
+            while let Some((earlier, entry)) = clean.next_if(|(indexed, _)| *indexed < place) {
+                found.push(found_of(earlier, entry));
             }
             clean.next_if(|(indexed, _)| *indexed == place);
             if let Some(entry) = body.index_entry(&place.customer)? {
                 found.push((place, Found::Indexed(entry)));
             }
         }
-        found.extend(clean.map(found_of));
+        found.extend(clean.map(|(place, entry)| found_of(place, entry)));
         Ok(found)
     }
 }
@@ -86,7 +86,12 @@ impl Origin {
             replica.fit_cache();
         }
         drop(replica);
-        Ok(Some(entries.iter().map(found_of).collect()))
+        Ok(Some(
+            entries
+                .iter()
+                .map(|(place, entry)| found_of(place, entry))
+                .collect(),
+        ))
     }
 
     fn entries_of(&self, slot: OpenSlot) -> Result<SlotEntries, PartitionError> {
@@ -121,6 +126,6 @@ impl Origin {
     }
 }
 
-fn found_of((place, entry): &(Place, IndexEntry)) -> (Place, Found) {
+fn found_of(place: &Place, entry: &IndexEntry) -> (Place, Found) {
     (place.clone(), Found::Indexed(entry.clone()))
 }
