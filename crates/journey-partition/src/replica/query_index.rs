@@ -69,6 +69,12 @@ impl QueryIndex {
         }
     }
 
+    /// Whether the slot with this number is indexed, and has people.
+    pub(super) fn has_entries(&self, number: u16) -> bool {
+        let entries = Slot::new(number).and_then(|slot| self.slots.get(&slot)?.as_ref());
+        entries.is_some_and(|it| !it.is_empty())
+    }
+
     /// Indexes a slot, if it fits. The entries must be at least as new as the slot's rows.
     pub(super) fn insert(&mut self, slot: Slot, entries: SlotEntries) {
         self.evict(slot);

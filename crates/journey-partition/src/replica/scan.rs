@@ -402,8 +402,13 @@ impl Replica {
     ) -> Result<Option<OpenSlot>, PartitionError> {
         self.check_running()?;
         while from < N_SLOTS {
-            let stored = self.rows.tree().first_slot_from(from);
-            let stored = stored.map_err(self.rows.failed("scanning head rows"))?;
+            // A search in the storage costs more than a query of a small indexed slot.
+            let stored = if self.index.has_entries(from) {
+                Some(from)
+            } else {
+                let stored = self.rows.tree().first_slot_from(from);
+                stored.map_err(self.rows.failed("scanning head rows"))?
+            };
             let first = stored.into_iter().chain(self.cache.first_dirty_slot(from));
             let Some(number) = first.min() else { break };
             let contains = |it: &&SlotRange| (it.first()..it.end()).contains(&number);
