@@ -60,7 +60,8 @@ impl PartitionCore {
                     id_segments: BTreeMap::new(),
                 });
             }
-            MoveStep::Release(_) => {}
+            // The target counts the customers of these slots from now on.
+            MoveStep::Release(_) => self.sweep.invalidate_counts(),
         }
         self.propose_alone(ticket, Record::Move(record));
     }

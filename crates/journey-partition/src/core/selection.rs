@@ -53,7 +53,7 @@ pub(crate) struct Selection {
     /// The scan that follows the count, while the count runs.
     next_scan: Option<CustomerScan>,
     interim: Arc<InterimCounts>,
-    /// Whether a backfill has changed aggregates since the count began.
+    /// Whether a backfill or a slot move has outdated the count.
     is_count_stale: bool,
 }
 
@@ -83,7 +83,7 @@ impl Selection {
         &self.interim
     }
 
-    /// Withdraws the counts, because a backfill changes the inputs of conditions.
+    /// Withdraws the counts for the rest of the sweep.
     pub(crate) fn invalidate_counts(&mut self) {
         if !std::mem::replace(&mut self.is_count_stale, true) {
             self.publish(BTreeMap::new());

@@ -97,7 +97,7 @@ impl PartitionCore {
             self.outputs.push(Output::RelayMessages(after.key(), lane));
         }
         if matches!(mail.command, Command::BackfillAggregates(_)) {
-            self.sweep.note_aggregate_backfill();
+            self.sweep.invalidate_counts();
         }
         match mail.origin {
             Origin::Core => self.counters.n_fires += u64::from(reply != Reply::Parked),

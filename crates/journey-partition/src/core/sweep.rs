@@ -160,8 +160,8 @@ impl Sweep {
         self.baseline = None;
     }
 
-    /// Records that a backfill has changed a customer's aggregates.
-    pub(crate) fn note_aggregate_backfill(&mut self) {
+    /// Withdraws the sizes of new segments, after a backfill or a slot move has outdated them.
+    pub(crate) fn invalidate_counts(&mut self) {
         if let Some(selection) = self.pass.as_mut().and_then(|it| it.selection.as_mut()) {
             selection.invalidate_counts();
         }
