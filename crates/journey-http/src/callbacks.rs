@@ -123,7 +123,7 @@ async fn store(
             }
         }
     }
-    respond(&submit(backend, &sender_of(name), events, reservation).await?).map(drop)
+    respond(&submit(backend, &sender_of(name), events.into(), reservation).await?).map(drop)
 }
 
 fn rejection(error: CallbackError) -> HttpError {

@@ -158,5 +158,5 @@ async fn ingest(
 ) -> Result<(), HttpError> {
     let size_bytes = events.iter().map(prost::Message::encoded_len).sum();
     let reservation = backend.callback_bodies.reserve(size_bytes)?;
-    respond(&submit(backend, &sender_of(connector), events, reservation).await?).map(drop)
+    respond(&submit(backend, &sender_of(connector), events.into(), reservation).await?).map(drop)
 }

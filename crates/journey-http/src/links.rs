@@ -262,7 +262,7 @@ async fn store(
         kind: wire::SenderKind::Link.into(),
         ..Default::default()
     };
-    submit(backend, &sender, events, reservation)
+    submit(backend, &sender, events.into(), reservation)
         .await
         .map(drop)
 }

@@ -115,7 +115,7 @@ impl SignedIn<'_> {
         events: Vec<wire::CustomerEvent>,
     ) -> Result<Response, HttpError> {
         let sender = self.caller.sender();
-        let results = submit(self.backend, &sender, events, self.reservation).await?;
+        let results = submit(self.backend, &sender, events.into(), self.reservation).await?;
         let mut results = results.into_iter();
         match results.find(|it| PUBLIC_REASONS.contains(&it.reason.as_str())) {
             Some(rejected) => Err(HttpError::invalid(&rejected.reason, rejected.message)),

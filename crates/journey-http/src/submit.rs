@@ -6,11 +6,13 @@
 //! Every route reports its events here, so that the live view shows them and the rejected ones are
 //! stored: [`submit`] for valid events, and [`record_invalid`] for input that is not ingested.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use journey_node::ingest::ingest;
+use journey_customer::profile::IngestMode;
+use journey_node::ingest::batch::Incoming;
+use journey_node::ingest::ingest_events;
 use journey_node::ingest::results::failed_as;
 use journey_node::limits::{EVENTS_PER_BATCH_MAX, RETRY_AFTER_DEFAULT};
 use journey_node::node::Node;
@@ -55,14 +57,15 @@ const CLUSTER_FAULTS: [&str; 7] = [
 pub(crate) async fn submit(
     backend: &Backend,
     sender: &wire::Sender,
-    events: Vec<wire::CustomerEvent>,
+    incoming: Incoming,
     reservation: Reservation,
 ) -> Result<Vec<wire::EventResult>, HttpError> {
+    let Incoming { events, parsed } = incoming;
     let (node, sender) = (Arc::clone(&backend.node), sender.clone());
     let task = backend.api_runtime.spawn(async move {
         // The memory stays reserved if the client disconnects.
         let _reservation = reservation;
-        let submitted = timeout(SUBMIT_TIMEOUT, submit_all(&node, &events)).await;
+        let submitted = timeout(SUBMIT_TIMEOUT, submit_all(&node, &events, parsed)).await;
         if let Ok(Ok(results)) = &submitted {
             record_http(&node, &sender, &events, results);
         }
@@ -97,13 +100,19 @@ pub(crate) fn record_invalid(
 async fn submit_all(
     node: &Arc<Node>,
     events: &[wire::CustomerEvent],
+    mut parsed: Vec<BTreeMap<String, Value>>,
 ) -> Result<Vec<wire::EventResult>, HttpError> {
     let deadline = Instant::now() + RETRY_WINDOW;
     let mut results = vec![wire::EventResult::default(); events.len()];
     let mut pending: VecDeque<usize> = (0..events.len()).collect();
     while !pending.is_empty() {
         let (chunk, size_bytes) = next_chunk(events, &mut pending);
-        let sent = chunk.iter().map(|idx| events[*idx].clone()).collect();
+        // Only the first attempt gets the parsed properties.
+        let take = |idx: &usize| parsed.get_mut(*idx).map_or_default(std::mem::take);
+        let sent = Incoming {
+            events: chunk.iter().map(|idx| events[*idx].clone()).collect(),
+            parsed: chunk.iter().map(take).collect(),
+        };
         let answered = submit_once(node, sent, size_bytes).await?;
         let mut failed = Vec::new();
         for (idx, result) in chunk.iter().zip(answered) {
@@ -139,22 +148,19 @@ fn next_chunk(
 
 async fn submit_once(
     node: &Arc<Node>,
-    events: Vec<wire::CustomerEvent>,
+    incoming: Incoming,
     size_bytes: usize,
 ) -> Result<Vec<wire::EventResult>, HttpError> {
-    let n_events = events.len();
+    let n_events = incoming.events.len();
     let admitted = node
         .budget()
-        .admit(&events[0].workspace, n_events, size_bytes);
+        .admit(&incoming.events[0].workspace, n_events, size_bytes);
     let _permit = admitted.map_err(|overload| {
         node.metrics().shed(overload.code(), n_events as u64);
         overloaded(overload.code(), Duration::ZERO)
     })?;
-    let request = wire::IngestRequest {
-        events,
-        mode: wire::IngestMode::Live.into(),
-    };
-    let results = ingest(node, &RequestScope::default(), request, false).await;
+    let scope = RequestScope::default();
+    let results = ingest_events(node, &scope, incoming, IngestMode::Live, false).await;
     Ok(results.unwrap_or_else(|status| vec![failed_as(&status); n_events]))
 }
 

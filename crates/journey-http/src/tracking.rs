@@ -14,10 +14,11 @@ pub(crate) mod settings;
 use axum::body::Body;
 use axum::http::request::Parts;
 use axum::response::Response;
+use journey_node::ingest::batch::Incoming;
 use journey_server::CallConnection;
 use journey_types::Value;
 
-use self::call::CallReader;
+use self::call::{CallReader, add_to};
 use self::outcome::Outcome;
 use self::payload::Payload;
 use crate::backend::{Backend, Port};
@@ -76,13 +77,13 @@ async fn ingest(
     outcome.repeats_after_error =
         call_type.is_none() && (caller.is_browser() || payload.calls.iter().any(is_mobile));
     let mut reader = CallReader::new(&backend.node, caller);
-    let (mut indexes, mut events) = (Vec::new(), Vec::new());
+    let (mut indexes, mut events) = (Vec::new(), Incoming::default());
     let mut rejected = Vec::new();
     for (index, call) in payload.calls.into_iter().enumerate() {
         match reader.read(call, &payload.shared) {
             Ok(event) => {
                 indexes.push(index);
-                events.push(event);
+                add_to(&mut events, event);
             }
             Err(error) => rejected.push((index, error)),
         }

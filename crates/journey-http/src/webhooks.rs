@@ -126,8 +126,8 @@ pub(crate) async fn receive(
     let events = document.events(&verified, &endpoint.defaults);
     let response = match events {
         Ok(events) => {
-            let events = events.iter().map(event_to_wire).collect();
-            respond(&submit(backend, &sender, events, reservation).await?)
+            let events: Vec<_> = events.iter().map(event_to_wire).collect();
+            respond(&submit(backend, &sender, events.into(), reservation).await?)
         }
         Err(error) => {
             let problem = unprocessable(error.problem.reason, &error.problem.message);

@@ -36,7 +36,16 @@ fn fault<E: std::fmt::Display>(code: &'static str) -> impl Fn(E) -> EventFault {
 /// # Errors
 /// The first fault, with its code.
 pub fn event_from_wire(
+    event: wire::CustomerEvent,
+    received_at: Timestamp,
+) -> Result<CustomerEvent, EventFault> {
+    event_from_parts(event, BTreeMap::new(), received_at)
+}
+
+/// Like [`event_from_wire`]. Unless `parsed` is empty, it saves parsing the event's properties.
+pub(crate) fn event_from_parts(
     mut event: wire::CustomerEvent,
+    parsed: BTreeMap<String, Value>,
     received_at: Timestamp,
 ) -> Result<CustomerEvent, EventFault> {
     let (customer, anonymous_id) = event_customer(&mut event)?;
@@ -55,7 +64,11 @@ pub fn event_from_wire(
             occurred_at => occurred_at,
         },
     };
-    let properties = read_map(event.properties, &event.properties_json);
+    let properties = if parsed.is_empty() {
+        read_map(event.properties, &event.properties_json)
+    } else {
+        Ok(parsed)
+    };
     let mut properties = properties.map_err(|wrong| EventFault {
         code: "properties_json_invalid",
         message: format!("properties_json {wrong}"),

@@ -18,7 +18,7 @@ use journey_types::PartitionId;
 use journey_wire::customer_of;
 use tonic::Status;
 
-use self::batch::{Batch, Routing};
+use self::batch::{Batch, Incoming, Routing};
 use self::resend::moved_events;
 use self::results::failed_as;
 use crate::error::ServerError;
@@ -60,24 +60,27 @@ pub async fn ingest(
     in_order: bool,
 ) -> Result<Vec<wire::EventResult>, Status> {
     let mode = mode_of(request.mode)?;
-    ingest_events(node, scope, request.events, mode, in_order).await
+    ingest_events(node, scope, request.events.into(), mode, in_order).await
 }
 
 /// Like [`ingest`]. Events that a slot move rejects are sent again, in order.
-async fn ingest_events(
+///
+/// # Errors
+/// When the whole batch is rejected.
+pub async fn ingest_events(
     node: &Arc<Node>,
     scope: &RequestScope,
-    events: Vec<wire::CustomerEvent>,
+    incoming: Incoming,
     mode: IngestMode,
     in_order: bool,
 ) -> Result<Vec<wire::EventResult>, Status> {
-    let kept = node.resendable(scope, &events);
-    let mut results = ingest_once(node, scope, events, mode, in_order).await?;
+    let kept = node.resendable(scope, &incoming.events);
+    let mut results = ingest_once(node, scope, incoming, mode, in_order).await?;
     let partition_at = |at: usize| kept.partition_of(node, customer_of(&kept.items()[at]).ok());
     let select = |results: &[wire::EventResult]| moved_events(results, partition_at);
     let send = |events: Vec<wire::CustomerEvent>| async move {
         let n_events = events.len();
-        let results = ingest_once(node, scope, events, mode, in_order).await;
+        let results = ingest_once(node, scope, events.into(), mode, in_order).await;
         results.unwrap_or_else(|status| vec![failed_as(&status); n_events])
     };
     kept.resend(node, &mut results, select, send).await;
@@ -87,13 +90,13 @@ async fn ingest_events(
 async fn ingest_once(
     node: &Arc<Node>,
     scope: &RequestScope,
-    events: Vec<wire::CustomerEvent>,
+    incoming: Incoming,
     mode: IngestMode,
     in_order: bool,
 ) -> Result<Vec<wire::EventResult>, Status> {
     let routing = Routing::Single { scope, in_order };
-    let pass = node.pass(|| partitions_of(node, &events)).await;
-    let batch = Batch::submit(node, events, mode, routing)?;
+    let pass = node.pass(|| partitions_of(node, &incoming.events)).await;
+    let batch = Batch::submit(node, incoming, mode, routing)?;
     drop(pass);
     if let Some(refused) = batch.refused_as_a_whole() {
         node.metrics()

@@ -167,7 +167,7 @@ async fn submit_in_order(
         }
     };
     let routing = Routing::Stream(lanes);
-    let batch = Batch::submit(node, request.events, mode, routing)?;
+    let batch = Batch::submit(node, request.events.into(), mode, routing)?;
     drop(pass);
     Ok((request.batch, batch, sample))
 }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use journey_expression::zone_of_traits;
 use journey_model::{Catalog, JsonEventReader, LineProblem};
+use journey_node::ingest::batch::Incoming;
 use journey_node::node::Node;
 use journey_proto::v1 as wire;
 use journey_types::{CustomerEvent, DEFAULT_TRAITS, Timestamp, Value, json_of_map};
@@ -41,7 +42,7 @@ impl<'c> CallReader<'c> {
         &mut self,
         call: Value,
         shared: &Fields,
-    ) -> Result<wire::CustomerEvent, HttpError> {
+    ) -> Result<CustomerEvent, HttpError> {
         let kind = call.kind();
         let Value::Map(mut call) = call else {
             let message = format!("a call must be a JSON object, found {kind}");
@@ -68,7 +69,7 @@ impl<'c> CallReader<'c> {
         }
         let validated = event.validate(self.received_at);
         validated.map_err(|refused| invalid(refused.into()))?;
-        Ok(to_wire(event))
+        Ok(event)
     }
 
     /// Adds what a call that is written by hand can lack. For a device whose clock is wrong, it adds
@@ -128,13 +129,15 @@ fn default_traits_in(context: &Fields) -> Fields {
     traits
 }
 
-/// The properties go as JSON text only, which is exact and takes less memory than a `Struct`.
-pub(super) fn to_wire(mut event: CustomerEvent) -> wire::CustomerEvent {
-    let properties_json = json_of_map(&std::mem::take(&mut event.properties));
-    wire::CustomerEvent {
-        properties_json,
+/// Adds an event to a batch. Its wire form has the properties as JSON text only, which is exact and
+/// takes less memory than a `Struct`.
+pub(super) fn add_to(incoming: &mut Incoming, mut event: CustomerEvent) {
+    let properties = std::mem::take(&mut event.properties);
+    incoming.events.push(wire::CustomerEvent {
+        properties_json: json_of_map(&properties),
         ..event_to_wire(&event)
-    }
+    });
+    incoming.parsed.push(properties);
 }
 
 pub(super) fn invalid(problem: LineProblem) -> HttpError {

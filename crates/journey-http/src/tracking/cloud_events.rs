@@ -12,12 +12,15 @@ use axum::http::{HeaderMap, HeaderValue, StatusCode};
 use axum::response::Response;
 use data_encoding::HEXLOWER;
 use journey_model::{JsonEventReader, LineDefaults};
+use journey_node::ingest::batch::Incoming;
 use journey_proto::v1 as wire;
 use journey_server::CallConnection;
-use journey_types::{ANONYMOUS_ID, DEFAULT_TRAITS, EventId, Timestamp, Value, percent_decode};
+use journey_types::{
+    ANONYMOUS_ID, CustomerEvent, DEFAULT_TRAITS, EventId, Timestamp, Value, percent_decode,
+};
 use ring::digest::{SHA256, digest};
 
-use super::call::{invalid, to_wire};
+use super::call::{add_to, invalid};
 use super::outcome::Outcome;
 use super::payload::{check_batch_size, parse_json};
 use crate::backend::{Backend, Port};
@@ -57,12 +60,12 @@ pub(crate) async fn receive(
 
     let mut outcome = Outcome::new(received.len(), false);
     let (sender, now) = (caller.sender(), backend.node.now());
-    let (mut indexes, mut events) = (Vec::new(), Vec::new());
+    let (mut indexes, mut events) = (Vec::new(), Incoming::default());
     for (index, event) in received.into_iter().enumerate() {
         match read(event.clone(), &caller.defaults, now) {
             Ok(event) => {
                 indexes.push(index);
-                events.push(event);
+                add_to(&mut events, event);
             }
             Err(error) => {
                 let known = readable_parts(&event, &caller.defaults);
@@ -135,11 +138,7 @@ fn decode_header(value: &HeaderValue) -> Option<String> {
 }
 
 /// Returns the event, or the reason for which it is permanently rejected.
-fn read(
-    event: Value,
-    defaults: &LineDefaults,
-    now: Timestamp,
-) -> Result<wire::CustomerEvent, HttpError> {
+fn read(event: Value, defaults: &LineDefaults, now: Timestamp) -> Result<CustomerEvent, HttpError> {
     let kind = event.kind();
     let Value::Map(mut fields) = event else {
         let message = format!("a CloudEvent must be a JSON object, found {kind}");
@@ -167,7 +166,7 @@ fn read(
     event.properties.remove(DEFAULT_TRAITS);
     let validated = event.validate(now);
     validated.map_err(|refused| invalid(refused.into()))?;
-    Ok(to_wire(event))
+    Ok(event)
 }
 
 /// The workspace, the ids and the name of an invalid event, as far as they are readable.

@@ -131,7 +131,7 @@ impl ReceiptWebhook {
         if !deferred.is_empty() {
             let size_bytes = events.iter().map(prost::Message::encoded_len).sum();
             let reserved = self.bodies.reserve(size_bytes)?;
-            results = submit(backend, &sender, events, reserved).await?;
+            results = submit(backend, &sender, events.into(), reserved).await?;
             let lookups: Vec<_> = (deferred.into_iter())
                 .map(|at| self.event_of(backend, &receipts[at]))
                 .collect();
@@ -142,7 +142,7 @@ impl ReceiptWebhook {
         let n_receipts = receipts.len();
         let n_ignored = n_receipts - results.len() - events.len();
         tracing::debug!(webhook = name, n_receipts, n_ignored, "receipts received");
-        results.extend(submit(backend, &sender, events, reservation).await?);
+        results.extend(submit(backend, &sender, events.into(), reservation).await?);
         respond(&results)
     }
 

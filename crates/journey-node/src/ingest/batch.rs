@@ -12,7 +12,7 @@ use journey_delivery::CONNECTOR_SOURCE;
 use journey_model::{Catalog, SENTIMENT};
 use journey_partition::SubmissionOrder;
 use journey_proto::v1 as wire;
-use journey_types::{CustomerEvent, PartitionId, Timestamp};
+use journey_types::{CustomerEvent, PartitionId, Timestamp, Value};
 use journey_wire::customer_of;
 use tokio::time::Instant;
 use tonic::Status;
@@ -23,7 +23,7 @@ use super::results::{NOT_MERGED_YET, answer_event, failed_as, rejected, warnings
 use super::route::{Route, current_route};
 use crate::access::grant::Workspaces;
 use crate::address_mask::unmask_property;
-use crate::convert::{event_from_wire, workspace_id};
+use crate::convert::{EventFault, event_from_parts, event_from_wire, workspace_id};
 use crate::error::ServerError;
 use crate::layout::Layout;
 use crate::limits::EVENTS_PER_BATCH_MAX;
@@ -75,6 +75,23 @@ impl Routing<'_> {
     }
 }
 
+/// The events of a batch. They keep their wire form, because any of them may be forwarded.
+#[derive(Debug, Default)]
+pub struct Incoming {
+    /// The events in order.
+    pub events: Vec<wire::CustomerEvent>,
+    /// The properties of each event, where the caller has already parsed them. The properties are
+    /// read from the event if its entry is missing or empty.
+    pub parsed: Vec<BTreeMap<String, Value>>,
+}
+
+impl From<Vec<wire::CustomerEvent>> for Incoming {
+    fn from(events: Vec<wire::CustomerEvent>) -> Self {
+        let parsed = Vec::new();
+        Self { events, parsed }
+    }
+}
+
 /// A submitted batch: the results so far and the shares in flight.
 pub struct Batch {
     results: Vec<wire::EventResult>,
@@ -99,13 +116,14 @@ impl Batch {
     ///
     /// # Errors
     /// When the batch is empty or too large.
-    #[tracing::instrument(level = "debug", name = "ingest", skip_all, fields(n_events = events.len()))]
+    #[tracing::instrument(level = "debug", name = "ingest", skip_all, fields(n_events = incoming.events.len()))]
     pub fn submit(
         node: &Arc<Node>,
-        events: Vec<wire::CustomerEvent>,
+        incoming: Incoming,
         mode: IngestMode,
         mut routing: Routing<'_>,
     ) -> Result<Self, ServerError> {
+        let events = &incoming.events;
         if events.is_empty() || events.len() > EVENTS_PER_BATCH_MAX {
             let n_events = events.len();
             let text =
@@ -114,7 +132,7 @@ impl Batch {
         }
         let mut results = vec![wire::EventResult::default(); events.len()];
         let kept = routing.resends_here().then(|| events.clone());
-        let sorted = sort(node, events, mode, &mut routing, &mut results);
+        let sorted = sort(node, incoming, mode, &mut routing, &mut results);
         let mut under_way = SharesUnderWay::begin();
         for (partition, (positions, commands)) in sorted.here {
             if let (Routing::Stream(lanes), Some(kept)) = (&mut routing, &kept) {
@@ -203,11 +221,12 @@ impl Batch {
 /// Groups events by destination, and records immediate rejections in `results`.
 fn sort(
     node: &Node,
-    events: Vec<wire::CustomerEvent>,
+    incoming: Incoming,
     mode: IngestMode,
     routing: &mut Routing<'_>,
     results: &mut [wire::EventResult],
 ) -> Sorted {
+    let (events, mut parsed) = (incoming.events, incoming.parsed.into_iter());
     let received_at = node.now();
     let (catalog, layout) = (node.catalog(), routing.layout(node));
     let needs_route = !node.routes().is_alone() || routing.resends_here();
@@ -217,6 +236,7 @@ fn sort(
     let capacity = (2 * events.len()).div_ceil(layout.slots.n_partitions() as usize);
     let new_share = || (Vec::with_capacity(capacity), Vec::with_capacity(capacity));
     for (position, event) in events.into_iter().enumerate() {
+        let properties = parsed.next().unwrap_or_default();
         if let Err(refused) = routing.admit(&event) {
             results[position] = rejected(refused.reason(), refused.to_string(), false);
             continue;
@@ -243,7 +263,7 @@ fn sort(
                 }
             }
         }
-        match checked(event, received_at, &catalog) {
+        match conformed(event_from_parts(event, properties, received_at), &catalog) {
             Ok(mut event) => {
                 unmask_property(node, &mut event);
                 if mode == IngestMode::Live {
@@ -295,8 +315,14 @@ pub fn checked(
     received_at: Timestamp,
     catalog: &Catalog,
 ) -> Result<CustomerEvent, (&'static str, String)> {
-    let mut event =
-        event_from_wire(event, received_at).map_err(|fault| (fault.code, fault.message))?;
+    conformed(event_from_wire(event, received_at), catalog)
+}
+
+fn conformed(
+    converted: Result<CustomerEvent, EventFault>,
+    catalog: &Catalog,
+) -> Result<CustomerEvent, (&'static str, String)> {
+    let mut event = converted.map_err(|fault| (fault.code, fault.message))?;
     let catalog = catalog.within(&event.customer.workspace);
     // A schema describes the user's own events of that name. A connector cannot adapt to it.
     if event.source.as_str() != CONNECTOR_SOURCE

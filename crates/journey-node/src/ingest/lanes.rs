@@ -398,7 +398,8 @@ impl Share {
                 before_resend();
                 // The stream has already checked the workspaces of these events.
                 let (scope, again) = (RequestScope::default(), self.events.select(&positions));
-                let resent = ingest_events(&self.node, &scope, again.events, self.mode, true);
+                let resent =
+                    ingest_events(&self.node, &scope, again.events.into(), self.mode, true);
                 let resent = Box::pin(resent).await;
                 let resent = resent.unwrap_or_else(|it| vec![failed_as(&it); positions.len()]);
                 for (position, result) in positions.into_iter().zip(resent) {

@@ -179,7 +179,7 @@ impl<'s> Subscriber<'s> {
         let reservation = self.backend.public_bodies.reserve(size_bytes)?;
         let mut sender = wire::Sender::default();
         sender.set_kind(wire::SenderKind::Link);
-        let results = submit(self.backend, &sender, events, reservation).await?;
+        let results = submit(self.backend, &sender, events.into(), reservation).await?;
         Ok(results.iter().all(|it| it.status() != Status::Rejected))
     }
 }
