@@ -37,7 +37,9 @@ pub(super) async fn export(
     node: &Arc<Node>,
     person: &Remembered,
 ) -> Result<wire::PortableExport, Status> {
-    let state = &person.state;
+    let state = &person
+        .state
+        .with_new_segments(&node.catalog(), node.cluster_key());
     let mut fields = of_state(state, node.catalog().within(&state.key.workspace));
     let mut events = Vec::new();
     let read = tokio::time::timeout(EXPORT_READS_FOR, read_events(node, state, &mut events)).await;

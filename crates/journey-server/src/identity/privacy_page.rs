@@ -92,7 +92,7 @@ impl OwnViewService for PrivacyPageApi {
         let consent = ConsentReader::new(&catalog, node.cluster_key(), &state.key.workspace);
         let purposes = view::purposes(&person.state, &consent);
         let view = view::of(
-            &person.state,
+            &person.state.with_new_segments(&catalog, node.cluster_key()),
             &timeline_items,
             catalog.within(&state.key.workspace),
             &link.correctable,
