@@ -14,7 +14,7 @@ const SMALL_SAMPLE_BUDGETS_MAX: u32 = 4;
 pub const EXACT_CUSTOMERS_MAX: u32 = 10_000;
 /// The time after which even such a workspace gets an estimate. The scan also passes the customers
 /// of all other workspaces.
-const EXACT_TIME_MAX: Duration = Duration::from_secs(30);
+pub(crate) const EXACT_TIME_MAX: Duration = Duration::from_secs(30);
 
 /// Whether an estimate stops after reading `n_customers`, which are the share `progress` of all.
 pub(crate) fn ends_sample(

@@ -8,7 +8,7 @@ use journey_node::archive::archive_of;
 use journey_node::archive::backfill_requests::BackfillRequest;
 use journey_node::archive::moved::refresh_layout;
 use journey_node::convert::requested_customer;
-use journey_node::error::ServerError;
+use journey_node::error::{ServerError, internal};
 use journey_node::limits::FORWARD_ANSWER_SIZE_BYTES_MAX;
 use journey_node::node::Node;
 use journey_node::router::route::Routed;
@@ -17,8 +17,8 @@ use journey_partition::PartitionHandle;
 use journey_proto::v1 as wire;
 use journey_proto::v1::archive_service_client::{ArchiveServiceClient, READ_ARCHIVE};
 use journey_transport::CallChannel;
-use journey_types::{PartitionId, WorkspaceId, slot_of};
-use journey_wire::timestamp_to_wire;
+use journey_types::{CustomerEvent, PartitionId, WorkspaceId, slot_of};
+use journey_wire::{event_from_archive, timestamp_to_wire};
 use tonic::Status;
 
 use super::{owners, page};
@@ -65,6 +65,20 @@ pub async fn read(
     let query = page::Query::of(admitted_workspace(scope, &request.workspace)?, request)?;
     let (local, page) = read_page(node, scope, request, &query).await?;
     Ok(query.answer(local, page))
+}
+
+/// Reads one page for this node's own use. The response has no events, only the page's position.
+pub(crate) async fn read_events(
+    node: &Node,
+    request: wire::ReadArchiveRequest,
+) -> Result<(Vec<CustomerEvent>, wire::ReadArchiveResponse), Status> {
+    let scope = RequestScope::default();
+    let query = page::Query::of(admitted_workspace(&scope, &request.workspace)?, &request)?;
+    let (local, mut page) = read_page(node, &scope, &request, &query).await?;
+    let remote = page.events.drain(..).filter_map(|it| it.event);
+    let events = local.into_iter().map(|it| Ok(it.event));
+    let events: Result<_, _> = events.chain(remote.map(event_from_archive)).collect();
+    Ok((events.map_err(internal)?, page))
 }
 
 /// Reads one page. Its events are in the first result if this node leads the partition, and in the

@@ -228,7 +228,7 @@ impl Count<'_> {
             return Ok(());
         };
         if let Some(backfill) = &self.backfill {
-            state = backfill.apply(preview, &state);
+            state = backfill.apply(preview, state);
         }
         let page = &mut self.page;
         page.scanned += 1;

@@ -157,8 +157,11 @@ impl Backfill {
     }
 
     /// The customer after the backfill. `preview` must use [`Self::catalog`].
-    pub(super) fn apply(&self, preview: &OperationPreview, state: &CustomerState) -> CustomerState {
-        let mut state = state.clone();
+    pub(super) fn apply(
+        &self,
+        preview: &OperationPreview,
+        mut state: CustomerState,
+    ) -> CustomerState {
         // A customer can still have a part of an aggregate that was published earlier.
         let is_new = |id: &AggregateId| {
             self.aggregates
@@ -169,12 +172,11 @@ impl Backfill {
             state.history.retain(|id, _| !is_new(id));
         }
         let ids = state.identifiers().chain([&state.key.customer]);
-        let own = ids.filter_map(|id| self.events.get(id)).flatten();
+        let own = ids.flat_map(|id| self.events.of(id));
         // The command takes the customer's own events in descending order of their facts.
         let numbered = (state.last_sequence.get() + 1..)
             .zip(own)
-            .map(|(number, event)| {
-                let mut event = event.clone();
+            .map(|(number, mut event)| {
                 event.customer = state.key.clone();
                 (Sequence::new(number), event)
             });

@@ -35,9 +35,15 @@ pub(super) const DETAILS_SIZE_BYTES_MAX: usize = 512 * 1024;
 /// it within the deadline of a read. The next call continues.
 pub(super) const COLLECTING_PER_CALL_MAX: Duration = Duration::from_secs(3);
 /// Total reading time after which an archive counts as too large, so that further calls fail at once.
-pub(super) const COLLECTING_MAX: Duration = Duration::from_secs(10);
-/// Maximum memory of the collected events of one condition: about 100,000 events without properties.
-pub(super) const COLLECTION_SIZE_BYTES_MAX: usize = 48 * 1024 * 1024;
+pub(super) const COLLECTING_MAX: Duration = Duration::from_secs(20);
+/// Archives that are read at once: enough to use the idle cores.
+pub(super) const PARTITIONS_COLLECTED_AT_ONCE: usize = 4;
+/// Divisor of the customer cache that gives the maximum memory of one condition's events.
+pub(super) const COLLECTION_PART_OF_CACHE: usize = 16;
+/// Memory for one condition's events on a small node: about 150,000 events without properties.
+pub(super) const COLLECTION_SIZE_BYTES_MIN: usize = 24 * 1024 * 1024;
+/// Estimated memory of a collected event beyond its encoding, with its share of the map.
+pub(super) const COLLECTED_EVENT_OVERHEAD_BYTES: usize = 96;
 /// Number of collections that a node keeps. A further one replaces the oldest.
 pub(super) const COLLECTIONS_MAX: usize = 2;
 /// How long a collection is kept: about one editing session.

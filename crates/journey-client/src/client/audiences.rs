@@ -6,12 +6,12 @@ use journey_proto::v1 as wire;
 use journey_proto::v1::audience_service_client::AudienceServiceClient;
 use journey_transport::CallChannel;
 use journey_wire::{add_audience, audience_counts, deduplicate_audience};
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep};
 
 use super::{Client, bounded};
 use crate::Pages;
 use crate::error::ClientError;
-use crate::limits::{DECODED_SIZE_BYTES_MAX, ends_sample};
+use crate::limits::{DECODED_SIZE_BYTES_MAX, EXACT_TIME_MAX, ends_sample};
 
 impl Client {
     fn audience_service(&self) -> AudienceServiceClient<CallChannel> {
@@ -34,7 +34,8 @@ impl Client {
 
     /// Returns the counts of a whole audience. If the scan takes longer than `budget`, the counts
     /// are extrapolated, and `progress` is below 1. [`Duration::MAX`] gives exact counts. A small
-    /// sample gets more time.
+    /// sample gets more time. The budget starts again after a node was busy, for example with
+    /// searching the event archive.
     ///
     /// # Errors
     /// As [`Self::count_audience`].
@@ -43,10 +44,22 @@ impl Client {
         request: wire::CountAudienceRequest,
         budget: Duration,
     ) -> Result<wire::CountAudienceResponse, ClientError> {
-        let started = Instant::now();
+        let mut started = Instant::now();
+        let retries_until = started + EXACT_TIME_MAX;
         let mut total = wire::CountAudienceResponse::default();
         let mut pages = Pages::new(request, |it| self.count_audience(it));
-        while let Some(page) = pages.next().await? {
+        loop {
+            let page = match pages.next().await {
+                Ok(Some(page)) => page,
+                Ok(None) => break,
+                Err(error) => {
+                    let delay = error.retry_after();
+                    let delay = delay.filter(|it| Instant::now() + *it < retries_until);
+                    sleep(delay.ok_or(error)?).await;
+                    started = Instant::now();
+                    continue;
+                }
+            };
             let n_sampled = u32::try_from(page.sample.len()).unwrap_or(u32::MAX);
             pages.request.sample_size = pages.request.sample_size.saturating_sub(n_sampled);
             let is_last = page.next_page_token.is_empty();
