@@ -1,12 +1,15 @@
 //! Segments on a node: counted from the publish on, listed by member, heard by journeys; and global
 //! variables.
 
-use journey_client::wire;
+use std::time::Duration;
+
+use journey_client::{Client, wire};
 use journey_types::Value;
 use serde_json::json;
-use tests::{ClusterProcess, wait_until};
+use tests::{ClusterProcess, Ctl, start_resize, wait_resized, wait_until};
 
 use crate::cluster_world::{accept_in_time, client_of, ctl_of, wait_healthy};
+use crate::restore::Original;
 use crate::world::{World, accept, counts, event_with, programs, publish};
 
 const SHOP: &str = "\
@@ -80,6 +83,29 @@ async fn a_segment_is_counted_listed_and_heard() -> anyhow::Result<()> {
     Ok(())
 }
 
+/// Imports 900 customers, of whom 600 have the plan `gold`.
+fn import_list(ctl: &Ctl) -> anyhow::Result<()> {
+    let mut list = "customer_id,plan\n".to_owned();
+    list.extend((0..900).map(|n| format!("c{n},{}\n", if n % 3 == 0 { "blue" } else { "gold" })));
+    let file = tempfile::NamedTempFile::with_suffix(".csv")?;
+    std::fs::write(&file, list)?;
+    ctl.json(&["customer", "import-list", &file.path().to_string_lossy()])?;
+    Ok(())
+}
+
+async fn first_complete_size(client: &Client, id: &str) -> anyhow::Result<u64> {
+    let size = async || {
+        let page = client.list_segments(Default::default()).await.ok()?;
+        let segment = page.segments.iter().find(|it| it.id == id)?;
+        (segment.partitions_behind == 0).then_some(segment.members)
+    };
+    wait_until("the size of the segment", size).await
+}
+
+fn n_listed(ctl: &Ctl, id: &str) -> anyhow::Result<usize> {
+    Ok(ctl.run(&["segment", "members", id])?.stdout.lines().count())
+}
+
 /// With more members than a sweep records in one page, the size comes from the query index.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_large_segment_is_usable_once_counted_and_survives_a_failover() -> anyhow::Result<()> {
@@ -90,27 +116,9 @@ async fn a_large_segment_is_usable_once_counted_and_survives_a_failover() -> any
         client_of(&cluster, (leader + 1) % 3).await?,
         ctl_of(&cluster),
     );
-    let mut list = "customer_id,plan\n".to_owned();
-    list.extend((0..900).map(|n| format!("c{n},{}\n", if n % 3 == 0 { "blue" } else { "gold" })));
-    let path = cluster.directory().join("list.csv");
-    std::fs::write(&path, list)?;
-    ctl.json(&["customer", "import-list", &path.to_string_lossy()])?;
-    let size = async || {
-        let size = async || {
-            let page = client.list_segments(Default::default()).await.ok()?;
-            let vip = page.segments.first()?;
-            (vip.partitions_behind == 0).then_some(vip.members)
-        };
-        wait_until("the size of the segment", size).await
-    };
-    let n_listed = || {
-        anyhow::Ok(
-            ctl.run(&["segment", "members", "vip"])?
-                .stdout
-                .lines()
-                .count(),
-        )
-    };
+    import_list(&ctl)?;
+    let size = async || first_complete_size(&client, "vip").await;
+    let n_listed = || n_listed(&ctl, "vip");
 
     publish(&client, SHOP).await?;
     assert_eq!(size().await?, 600);
@@ -120,6 +128,8 @@ async fn a_large_segment_is_usable_once_counted_and_survives_a_failover() -> any
     };
     let customer = client.get_customer(request).await?.customer;
     assert_eq!(customer.unwrap_or_default().segments, ["vip"]);
+    let exported = ctl.run(&["customer", "export", "c898"])?.stdout;
+    assert!(exported.contains("\"vip\""), "{exported}");
     for (customer, plan) in [
         ("c0", "gold"),
         ("c1", "gold"),
@@ -136,6 +146,63 @@ async fn a_large_segment_is_usable_once_counted_and_survives_a_failover() -> any
     assert_eq!(n_listed()?, 599);
     // Only the customer who was no member at the publish has entered.
     assert_eq!(counts(&client, "thanks").await?.entered, 1);
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_size_is_incomplete_until_the_past_events_are_counted() -> anyhow::Result<()> {
+    let world = World::start().await?;
+    let now = jiff::Timestamp::now();
+    let view = |n: u32| {
+        let (id, properties) = (format!("c{}", n % 900), json!({ "price": n % 900 }));
+        let event = json!({
+            "customer_id": id, "id": n.to_string(), "name": "viewed",
+            "occurred_at": now.to_string(), "properties": properties,
+        });
+        format!("{event}\n")
+    };
+    let file = tempfile::NamedTempFile::with_suffix(".jsonl")?;
+    std::fs::write(&file, (0..1_500).map(view).collect::<String>())?;
+    let path = file.path().to_string_lossy();
+    world.ctl.json(&["ingest", "--history", &path])?;
+
+    // The first 600 customers have two views.
+    let when = "history.count('viewed', '1d', 'event.properties.price >= 100') >= 2";
+    let request = wire::CountAudienceRequest {
+        condition: when.to_owned(),
+        ..Default::default()
+    };
+    let preview = world.client.estimate_audience(request, Duration::MAX);
+    assert_eq!(preview.await?.matching, 500);
+    publish(&world.client, &format!("segment: viewers\nwhen: {when}")).await?;
+    assert_eq!(first_complete_size(&world.client, "viewers").await?, 500);
+    assert_eq!(n_listed(&world.ctl, "viewers")?, 500);
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_segment_that_is_published_during_a_resize_has_all_members() -> anyhow::Result<()> {
+    let cluster = ClusterProcess::start(&programs(), 3, 1).await?;
+    wait_healthy(&cluster).await?;
+    let (client, ctl) = (client_of(&cluster, 0).await?, ctl_of(&cluster));
+    import_list(&ctl)?;
+    start_resize(&cluster.addresses(), 3).await?;
+    publish(&client, SHOP).await?;
+    wait_resized(&cluster.addresses(), 3).await?;
+    assert_eq!(first_complete_size(&client, "vip").await?, 600);
+    assert_eq!(n_listed(&ctl, "vip")?, 600);
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_new_segment_finds_the_customers_of_a_restored_backup() -> anyhow::Result<()> {
+    let original = Original::start_as(|programs| programs).await?;
+    import_list(&original.ctl)?;
+    original.back_up()?;
+    let (_node, client, ctl) = original.restored("restored", &["--no-hold"]).await?;
+    publish(&client, SHOP).await?;
+    assert_eq!(first_complete_size(&client, "vip").await?, 600);
+    assert_eq!(n_listed(&ctl, "vip")?, 600);
     Ok(())
 }
 

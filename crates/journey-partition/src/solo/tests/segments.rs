@@ -6,10 +6,13 @@ use std::sync::Arc;
 
 use journey_customer::kernel::{Command, CustomerState, Projection, RelayBody, RelayMessage};
 use journey_customer::profile::IngestMode;
-use journey_model::{Catalog, ConditionOwner, StandingCondition};
+use journey_expression::{Expression, Position, Site};
+use journey_model::{
+    Catalog, ConditionOwner, Directive, Instruction, OperationDraft, StandingCondition,
+};
 use journey_types::{
     ANONYMOUS_ID, CatalogRevision, ConditionId, CustomerEvent, CustomerKey, EventName, TimeSpan,
-    Value,
+    Value, Verb,
 };
 use rand::rngs::SmallRng;
 use rand::{RngExt as _, SeedableRng as _};
@@ -26,6 +29,10 @@ verified: [shop]
 ---
 segment: regular
 when: history.count('purchase', '30d') >= 2 || history.sum('purchase', 'value') > 100
+---
+journey: offer
+entry: [ { api: enroll } ]
+steps: { rest: { delay: 30d } }
 ";
 /// Conditions on each kind of indexed data. Customers spell `loyalty_tier` in two ways.
 const CONDITIONS: [&str; 7] = [
@@ -238,6 +245,42 @@ fn a_new_segment_is_counted_first_and_gives_only_its_members_a_turn() {
     while shop.step() {}
     assert_eq!(n_turns(&shop) - n_turns_before, n_members);
     shop.check_recorded(id, &standing);
+}
+
+#[test]
+fn a_launch_gives_only_its_audience_a_turn() {
+    let mut shop = Shop::new(1);
+    let audience = Expression::compile(CONDITIONS[0], &Site::at(Position::Segment)).unwrap();
+    let launch = Verb::Launch {
+        over: TimeSpan::from_ms(0),
+        is_by_list: false,
+    };
+    let published = Arc::clone(&shop.solo.catalog);
+    let mut draft = OperationDraft::new(&published, Instruction::new(shop.solo.now(), "test"));
+    let directive = Directive {
+        condition: Some(audience),
+        ..Directive::of_all("offer".parse().unwrap(), launch)
+    };
+    draft.add(directive).unwrap();
+    let mut next = draft.active_catalog();
+    next.revision = CatalogRevision::new(2);
+    let n_turns_before = shop.solo.core.counters().n_turns;
+    let offered = Input::CatalogOffered(Arc::new(next));
+    shop.solo.input(offered).unwrap();
+    while shop.step() {}
+
+    let (mut n_entered, mut n_failed) = (0, 0);
+    for person in shop.people() {
+        let plan = person.profile.traits.get("plan");
+        let is_pro = plan == Some(&Value::text("pro"));
+        assert_eq!(person.instances.len(), usize::from(is_pro), "{plan:?}");
+        n_entered += u64::from(is_pro);
+        n_failed += u64::from(plan.is_none());
+    }
+    assert!(n_entered > 100, "{n_entered}");
+    // A turn also reports that the filter fails for a customer without the trait.
+    let n_turns = shop.solo.core.counters().n_turns - n_turns_before;
+    assert_eq!(n_turns, n_entered + n_failed);
 }
 
 #[test]
