@@ -95,6 +95,11 @@ pub(crate) enum Command {
         /// File with the output of the other run.
         second: PathBuf,
     },
+    /// Count the instructions of the main paths with Valgrind, and fail if they have grown.
+    Instructions(InstructionsArguments),
+    /// The paths whose instructions are counted, as a process of its own.
+    #[command(hide = true)]
+    InstructionPaths,
     /// The node under test, as a process of its own.
     #[command(hide = true)]
     Node {
@@ -179,6 +184,16 @@ pub(crate) struct ShopArguments {
     /// First do the same work in another system on this machine, and report the ratios.
     #[arg(long, value_enum, value_name = "PEER")]
     pub(crate) beside: Option<Peer>,
+}
+
+#[derive(Debug, Clone, Args)]
+pub(crate) struct InstructionsArguments {
+    /// File with the recorded counts.
+    #[arg(long, default_value = "loadtest/instructions.toml")]
+    pub(crate) file: PathBuf,
+    /// Write the counts to the file instead of comparing them.
+    #[arg(long)]
+    pub(crate) record: bool,
 }
 
 /// An alternative system to compare with.

@@ -1,8 +1,8 @@
 //! The load test harness: generates traffic, compares the results with a baseline, and verifies
 //! that every acknowledged event is accounted for. A run whose totals cannot be verified fails.
 //!
-//! This crate never inspects a node's internals. It uses only the public API, the metrics and the
-//! operating system's process statistics.
+//! A load test never inspects a node's internals. It uses only the public API, the metrics and the
+//! operating system's process statistics. Only `instructions.rs` runs a partition in this process.
 //!
 //! ```text
 //!   scenario.toml ─► phases × connections ─► node ─► acks ─► ledger ─► latency by phase and second
@@ -20,6 +20,7 @@ mod baseline;
 mod changes;
 mod compare;
 mod drive;
+mod instructions;
 mod latency;
 mod launch;
 mod ledger;

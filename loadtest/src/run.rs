@@ -9,7 +9,9 @@ use clap::Parser as _;
 
 use crate::arguments::{Arguments, BaselineArguments, Command, OutputFormat, Peer, RunArguments};
 use crate::output::say;
-use crate::{baseline, compare, launch, measure, peer, report, scenario, shop, suite};
+use crate::{
+    baseline, compare, instructions, launch, measure, peer, report, scenario, shop, suite,
+};
 
 /// Default measurement time of `loadtest floor`.
 const BASELINE_SECONDS: u32 = 10;
@@ -53,6 +55,8 @@ fn carry_out(program_prefix: &[OsString], command: Command) -> anyhow::Result<()
     match command {
         Command::Node { .. } | Command::Ctl { .. } => anyhow::bail!("it runs without the harness"),
         Command::Shop(arguments) => runtime()?.block_on(shop::run(program_prefix, &arguments)),
+        Command::Instructions(arguments) => instructions::run(program_prefix, &arguments),
+        Command::InstructionPaths => instructions::run_all(),
         Command::FloorServer { data_dir } => baseline::serve(&data_dir),
         Command::List => {
             for name in scenario::names() {

@@ -1,6 +1,6 @@
 //! `loadtest shop`: a shop's everyday work, on customers with traits, events and journeys.
 
-mod data;
+pub(crate) mod data;
 mod peer;
 mod task;
 mod user;
@@ -23,7 +23,7 @@ use crate::node::{Launch, NodeUnderTest, ProcessMetrics, ServerKind, disk_bytes}
 use crate::output::say;
 
 /// The sample journeys and segments, which are live during the whole run.
-const DOCUMENTS: [&str; 10] = [
+pub(crate) const DOCUMENTS: [&str; 10] = [
     include_str!("../../cluster/journeys/abandoned_cart.yaml"),
     include_str!("../../cluster/journeys/back_in_stock.yaml"),
     include_str!("../../cluster/journeys/birthday.yaml"),
@@ -35,7 +35,8 @@ const DOCUMENTS: [&str; 10] = [
     include_str!("../../cluster/journeys/welcome.yaml"),
     include_str!("../../cluster/journeys/win_back.yaml"),
 ];
-const TRAIT_CONDITION: &str = r#"customer.traits.plan == "pro" && customer.traits.country == "UK""#;
+pub(crate) const TRAIT_CONDITION: &str =
+    r#"customer.traits.plan == "pro" && customer.traits.country == "UK""#;
 const EVENT_CONDITION: &str =
     r#"history.count("product_viewed", "14d", "event.properties.price > 30") >= 2"#;
 
@@ -96,16 +97,17 @@ pub(crate) async fn run(prefix: &[OsString], arguments: &ShopArguments) -> anyho
         "{n_customers} customers, {n_past} past events, seed {}",
         arguments.seed
     ))?;
+    say(&row([
+        "TASK",
+        "SECONDS",
+        "ITEMS",
+        "NODE CPU/ITEM",
+        "NODE PEAK",
+    ]))?;
     benchmark.run_tasks(&mut shop, arguments).await?;
 
-    let peak_bytes = ProcessMetrics::peak_bytes(node_id).unwrap_or(0);
-    let (memory, disk) = (
-        peak_bytes / n_customers,
-        disk_bytes(&data_dir) / n_customers,
-    );
-    say(&format!(
-        "per customer: {memory} bytes of peak memory, {disk} bytes on disk"
-    ))?;
+    let disk = disk_bytes(&data_dir) / n_customers;
+    say(&format!("disk usage per customer: {disk} bytes"))?;
     say("all consistency checks passed")
 }
 
@@ -152,7 +154,7 @@ impl Benchmark {
         }
         let percent = 100.0 * alone.div_duration_f64(began.elapsed());
         say(&format!(
-            "live events during scans: {percent:.0}% of their rate"
+            "live events beside new segments and searches: {percent:.0}% of their rate alone"
         ))
     }
 
@@ -185,10 +187,14 @@ impl Benchmark {
             let (seconds, ratio) = (peer.as_secs_f64(), duration.div_duration_f64(*peer));
             format!("  {ratio:.1} times PostgreSQL's {seconds:.2} s")
         });
-        let seconds = duration.as_secs_f64();
-        say(&format!(
-            "{label:<27}{seconds:8.2} s {cpu_us:7.1} µs of CPU each {peak_mib:6} MiB{comparison}"
-        ))?;
+        let cells = row([
+            label,
+            &format!("{:.2}", duration.as_secs_f64()),
+            &format!("{n_items} {}", task.unit()),
+            &format!("{cpu_us:.1} µs"),
+            &format!("{peak_mib} MiB"),
+        ]);
+        say(&(cells + &comparison))?;
         Ok((result, duration))
     }
 
@@ -209,6 +215,10 @@ impl Benchmark {
             .context("the node's metrics cannot be read from /proc")?
             .cpu_seconds)
     }
+}
+
+fn row([task, seconds, items, cpu, memory]: [&str; 5]) -> String {
+    format!("{task:<27}{seconds:>8}{items:>20}{cpu:>15}{memory:>11}")
 }
 
 fn verify(what: &str, found: u64, expected: u64) -> anyhow::Result<()> {

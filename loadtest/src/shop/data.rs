@@ -15,11 +15,11 @@ pub(super) const LIST_FILE: &str = "customers.csv";
 /// The file with the past events.
 pub(super) const EVENTS_FILE: &str = "events.jsonl";
 /// The columns of [`LIST_FILE`].
-pub(super) const COLUMNS: &str = "customer_id,email,first_name,last_name,country,city,plan,\
+pub(crate) const COLUMNS: &str = "customer_id,email,first_name,last_name,country,city,plan,\
     signed_up_on,points,company,channel,language,street,zip,size,color,sport,store,score,referrer,\
     consent.marketing";
 /// Events per HTTP request, as a server-side SDK sends them.
-pub(super) const EVENTS_PER_BATCH: u64 = 100;
+pub(crate) const EVENTS_PER_BATCH: u64 = 100;
 
 const COUNTRIES: [&str; 4] = ["Germany", "UK", "France", "Spain"];
 const PLANS: [&str; 3] = ["free", "free", "pro"];
@@ -30,19 +30,19 @@ const RECENT: TimeSpan = TimeSpan::from_days(13);
 const OLD: TimeSpan = TimeSpan::from_days(15);
 
 /// Generates the data, and keeps the right answers to the benchmark's queries.
-pub(super) struct Shop {
+pub(crate) struct Shop {
     rng: SmallRng,
     /// For each customer, the recent views of products that cost more than 30.
     n_views: Vec<u8>,
     n_live_events: u64,
     /// Customers in the UK with the plan `pro`.
-    pub(super) n_pro_in_uk: u64,
+    pub(crate) n_pro_in_uk: u64,
     /// Customers in Germany.
     pub(super) n_in_germany: u64,
 }
 
 impl Shop {
-    pub(super) fn new(n_customers: u32, seed: u64) -> Self {
+    pub(crate) fn new(n_customers: u32, seed: u64) -> Self {
         Self {
             rng: SmallRng::seed_from_u64(seed),
             n_views: vec![0; n_customers as usize],
@@ -61,28 +61,27 @@ impl Shop {
         let mut out = BufWriter::new(File::create(directory.join(LIST_FILE))?);
         writeln!(out, "{COLUMNS}")?;
         for number in 0..self.n_views.len() {
-            let country = COUNTRIES[self.rng.random_range(0..COUNTRIES.len())];
-            let plan = PLANS[self.rng.random_range(0..PLANS.len())];
-            self.n_pro_in_uk += u64::from(country == "UK" && plan == "pro");
-            self.n_in_germany += u64::from(country == "Germany");
-            let mut draw = |end: u32| self.rng.random_range(0..end);
-            let (host, name, city) = (draw(50), draw(900), draw(400));
-            write!(
-                out,
-                "u{number},person{number}@mail{host}.example,Name{name},"
-            )?;
-            write!(out, "Family{number},{country},City{city},{plan},")?;
-            let (year, month, day) = (2020 + draw(6), 1 + draw(12), 1 + draw(28));
-            let (points, company, house) = (draw(5_000), draw(9_000), draw(200));
-            write!(
-                out,
-                "{year}-{month:02}-{day:02},{points},Company {company},ads,en,"
-            )?;
-            let (zip, store, score) = (draw(100_000), draw(40), draw(100));
-            write!(out, "{house} High Street,{zip:05},M,blue,tennis,")?;
-            writeln!(out, "s{store},{score},search,yes")?;
+            writeln!(out, "{}", self.row(number))?;
         }
         Ok(out.flush()?)
+    }
+
+    /// The cells of a customer in [`COLUMNS`], separated by commas.
+    pub(crate) fn row(&mut self, number: usize) -> String {
+        let country = COUNTRIES[self.rng.random_range(0..COUNTRIES.len())];
+        let plan = PLANS[self.rng.random_range(0..PLANS.len())];
+        self.n_pro_in_uk += u64::from(country == "UK" && plan == "pro");
+        self.n_in_germany += u64::from(country == "Germany");
+        let mut draw = |end: u32| self.rng.random_range(0..end);
+        let (host, name, city) = (draw(50), draw(900), draw(400));
+        let (year, month, day) = (2020 + draw(6), 1 + draw(12), 1 + draw(28));
+        let (points, company, house) = (draw(5_000), draw(9_000), draw(200));
+        let (zip, store, score) = (draw(100_000), draw(40), draw(100));
+        format!(
+            "u{number},person{number}@mail{host}.example,Name{name},Family{number},{country},\
+             City{city},{plan},{year}-{month:02}-{day:02},{points},Company {company},ads,en,\
+             {house} High Street,{zip:05},M,blue,tennis,s{store},{score},search,yes"
+        )
     }
 
     /// Writes the past events of random customers, oldest first.
@@ -135,7 +134,7 @@ impl Shop {
     }
 
     /// The customer, the name and the properties of a random event.
-    fn event(&mut self, is_recent: bool) -> (String, &'static str, Value) {
+    pub(crate) fn event(&mut self, is_recent: bool) -> (String, &'static str, Value) {
         let customer = self.rng.random_range(0..self.n_views.len());
         let mut draw = |end: u32| self.rng.random_range(0..end);
         let (sku, cart_id) = (

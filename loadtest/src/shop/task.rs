@@ -26,4 +26,16 @@ impl Task {
             Self::Export => "export the events",
         }
     }
+
+    /// The items that the task reads or writes.
+    pub(super) const fn unit(self) -> &'static str {
+        match self {
+            Self::ImportEvents | Self::LiveEvents | Self::Export => "events",
+            Self::ImportList
+            | Self::TraitSegment
+            | Self::EventSegment
+            | Self::ListSegment
+            | Self::Search => "customers",
+        }
+    }
 }
