@@ -49,11 +49,11 @@ async fn segments(client: &Client) -> anyhow::Result<Vec<wire::Segment>> {
 fn list(segments: &[wire::Segment], missing: &[u32], output: &Output) -> anyhow::Result<()> {
     let json = partial::json(&segments, missing)?;
     let row = |segment: &wire::Segment| {
-        vec![
-            segment.id.clone(),
-            segment.members.to_string(),
-            segment.when.clone(),
-        ]
+        let size = match segment.partitions_behind {
+            0 => segment.members.to_string(),
+            _ => format!("{} (counting)", segment.members),
+        };
+        vec![segment.id.clone(), size, segment.when.clone()]
     };
     let headings = ["segment", "customers", "when"];
     let empty = "no segments are published";
