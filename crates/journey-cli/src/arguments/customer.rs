@@ -138,7 +138,7 @@ pub enum CustomerCommand {
 pub enum IdentityCommand {
     /// Merge two customers into one profile.
     ///
-    /// After the merge, both IDs refer to the same customer.
+    /// After the merge, both IDs refer to the same customer. The ID that sorts last survives.
     #[command(after_help = "Examples:
   journeyctl customer merge ann ann_2019")]
     Merge {

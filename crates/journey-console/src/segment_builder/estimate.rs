@@ -30,7 +30,7 @@ pub(super) async fn panel(app: &App, workspace: &str, when: &str) -> Html {
             Ok(counts) => html! {
                 (size(&counts, ""))
                 @if condition.is_some_and(|it| it.history_calls().iter().any(|it| !it.is_summarized)) { p.quiet {
-                    "A new sum, filter or count in a period reaches back as far as the event archive, by default 30 days."
+                    "A new sum, filter or count in a period includes the archived events: by default, all that were sent or imported in the last 30 days."
                 } }
                 (members(&counts, workspace))
             },
