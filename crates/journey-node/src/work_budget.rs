@@ -57,7 +57,7 @@ pub enum WorkKind {
     Checkpoint,
     /// Reads of the event archive that repeat continuously, and the backfills of an upgrade.
     Archive,
-    /// Reads of the event archive that a user waits for: exports, and backfills of new aggregates.
+    /// Reads that a user waits for: lists, searches, exports, and backfills of new aggregates.
     /// They never rest on an idle node.
     Query,
     /// Scans that must finish within minutes, such as erasure from files.

@@ -15,6 +15,7 @@ use journey_node::node::Node;
 use journey_node::paging::{Page, not_of_this_list, page_size};
 use journey_node::router::scope::{RequestScope, peer_request};
 use journey_node::routes::{Leader, Target};
+use journey_node::work_budget::WorkKind;
 use journey_partition::{OperationPreview, PartitionHandle, ScannedCustomer};
 use journey_transport::CallChannel;
 use journey_types::{CustomerId, CustomerKey, PartitionId, Slot, WorkspaceId, slot_of};
@@ -115,7 +116,10 @@ pub(crate) async fn page<S: Selection>(
     while !listing.page.is_full() {
         let partition = listing.owner();
         let next = match node.reader_of(scope, partition).await? {
-            Target::Here(handle) => listing.scan(&handle).await?,
+            Target::Here(handle) => {
+                let scan = Box::pin(listing.scan(&handle));
+                node.work_budget().pace(WorkKind::Query, scan).await?
+            }
             Target::There(leader) => listing.forward(partition, leader).await?,
         };
         if listing.page.is_full() {
