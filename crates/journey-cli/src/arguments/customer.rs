@@ -138,7 +138,9 @@ pub enum CustomerCommand {
 pub enum IdentityCommand {
     /// Merge two customers into one profile.
     ///
-    /// After the merge, both IDs refer to the same customer. The ID that sorts last survives.
+    /// After the merge, both IDs refer to the same customer.
+    ///
+    /// Of two IDs of the same kind, the one that sorts last survives.
     #[command(after_help = "Examples:
   journeyctl customer merge ann ann_2019")]
     Merge {
