@@ -83,7 +83,7 @@ async fn a_segment_is_counted_listed_and_heard() -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Imports 900 customers, of whom 600 have the plan `gold`.
+/// Imports 600 customers with the plan `gold`, and 300 with `blue`.
 fn import_list(ctl: &Ctl) -> anyhow::Result<()> {
     let mut list = "customer_id,plan\n".to_owned();
     list.extend((0..900).map(|n| format!("c{n},{}\n", if n % 3 == 0 { "blue" } else { "gold" })));
