@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use journey_customer::messaging::engagement::{
-    CLICKED, MACHINE_CLICKED, MACHINE_OPENED, OPENED, SENT, metric_named,
+    CLICKED, MACHINE_CLICKED, MACHINE_OPENED, OPENED, OPENED_MESSAGES, SENT, metric_named,
 };
 use journey_edit::condition::{message_name, past_events, selected_message};
 use journey_edit::{Document, Location, Value};
@@ -161,6 +161,10 @@ impl Check<'_> {
         };
         let events = events.iter().filter(|(event, _)| !event.is_empty());
         let findings = events.filter_map(|(event, message)| {
+            let event = match event.as_str() {
+                OPENED_MESSAGES => OPENED,
+                event => event,
+            };
             self.unknown_message(event, message.as_deref())
                 .or_else(|| self.untracked(event, message.as_deref(), is_trigger))
                 .or_else(|| self.unseen(event))

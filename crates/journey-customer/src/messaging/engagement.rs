@@ -18,6 +18,9 @@ pub use crate::kernel::{CLICKED, MACHINE_CLICKED, MACHINE_OPENED, OPENED};
 pub const SOURCE: &str = "journeyd.tracking";
 /// The name by which `history` calls count sent messages. No event has this name.
 pub const SENT: &str = "journeyd.message_sent";
+/// The name by which `history` calls count opened messages. Unlike [`OPENED`], it includes a message
+/// with only a click.
+pub const OPENED_MESSAGES: &str = "journeyd.message_opened";
 /// The start of the names by which `history` calls count messages. The name of one of
 /// [`Metric::OF_RECIPIENTS`] follows it, as in [`SENT`].
 pub const METRIC_PREFIX: &str = "journeyd.message_";

@@ -182,9 +182,9 @@ pub const OPERATORS: &[Operator] = operators! {
     Message "not_received" "was not received"
         ["history.absent('journeyd.message_sent', $U, $M)", "history.last('journeyd.message_sent', $M) == null"]
     Message "opened" "was opened"
-        ["history.count('message_opened', $U, $M) > 0", "history.last('message_opened', $M) != null"]
+        ["history.count('journeyd.message_opened', $U, $M) > 0", "history.last('journeyd.message_opened', $M) != null"]
     Message "not_opened" "was not opened"
-        ["history.absent('message_opened', $U, $M)", "history.last('message_opened', $M) == null"]
+        ["history.absent('journeyd.message_opened', $U, $M)", "history.last('journeyd.message_opened', $M) == null"]
     Message "clicked" "was clicked"
         ["history.count('message_clicked', $U, $M) > 0", "history.last('message_clicked', $M) != null"]
     Message "not_clicked" "was not clicked"

@@ -70,8 +70,10 @@ impl<'a> Turn<'a> {
             _ => return,
         };
         self.record_tone_response(event, metric);
-        self.track_reaction(event, metric);
+        // A click proves an open, also if the mail client has blocked the tracking pixel.
+        self.track_reaction(event, Metric::Opened);
         if metric == Metric::Clicked {
+            self.track_reaction(event, metric);
             self.track_link(event);
         }
     }
@@ -103,7 +105,11 @@ impl<'a> Turn<'a> {
         message.metrics |= before;
         if known.is_none_or(|it| it.status != message.status) {
             message.metrics |= Metric::from(message.status).bit();
-            if message.status == MessageStatus::Delivered {
+            // Rates are shares of the sent messages, and a mail server can bounce one at once.
+            if matches!(
+                message.status,
+                MessageStatus::Delivered | MessageStatus::Bounced
+            ) {
                 message.metrics |= Metric::Sent.bit();
             }
         }
