@@ -8,8 +8,8 @@ use journey_node::router::scope::RequestScope;
 use journey_partition::{PartitionHandle, ReportError};
 use journey_proto::v1 as wire;
 use journey_proto::v1::report_service_client::ReportServiceClient;
-use journey_types::JourneyId;
-use journey_types::report::{InvalidReport, Report, ReportQuery};
+use journey_types::report::{Dimension, InvalidReport, Report, ReportQuery};
+use journey_types::{JourneyId, StoredFormat};
 use journey_wire::report_from_wire;
 use tonic::Status;
 
@@ -27,6 +27,10 @@ pub async fn gather(
     let range = request.range.get_or_insert_default();
     range.from = query.buckets.start().to_string();
     range.to = query.buckets.end().to_string();
+    let is_upgrading = node.catalog().stored_format < StoredFormat::ATTRIBUTION;
+    if is_upgrading && !restrict_to_format_5(&mut request, query).map_err(invalid)? {
+        return Ok(Report::new(query.buckets.clone()));
+    }
     let call = |channel, request| async move {
         let mut service = ReportServiceClient::new(channel)
             .max_decoding_message_size(FORWARD_ANSWER_SIZE_BYTES_MAX);
@@ -50,6 +54,31 @@ pub async fn gather(
         sum.add(report).map_err(invalid)?;
     }
     Ok(sum)
+}
+
+/// Removes the names that a node of the previous release rejects. Returns whether the request can
+/// still select a counter.
+fn restrict_to_format_5(
+    request: &mut wire::GetReportRequest,
+    query: &ReportQuery,
+) -> Result<bool, InvalidReport> {
+    let mut named = Dimension::ALL
+        .iter()
+        .filter(|dimension| query.names(**dimension));
+    if let Some(dimension) = named.find(|dimension| dimension.needs_format_6()) {
+        return Err(InvalidReport {
+            field: "group_by",
+            problem: format!(
+                "cannot have `{dimension}` during an upgrade; run `journeyctl upgrade finalize` first"
+            ),
+        });
+    }
+    let known = query
+        .metrics
+        .iter()
+        .filter(|metric| !metric.needs_format_6());
+    request.metrics = known.map(ToString::to_string).collect();
+    Ok(query.metrics.is_empty() || !request.metrics.is_empty())
 }
 
 async fn read_local(

@@ -150,6 +150,7 @@ impl<'a> ReportRequest<'a> {
             metrics: self.layout.metrics.iter().copied().collect(),
             group_by: self.layout.group_by.iter().copied().collect(),
             filter: self.filter.clone(),
+            is_of_all_journeys: false,
         };
         series::print(&simulated.report(&plan.journey, &query)?, &self)
     }

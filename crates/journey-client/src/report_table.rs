@@ -11,13 +11,24 @@ use journey_types::{Amount, Timestamp};
 pub struct ReportTable {
     /// The dimensions that have a column.
     pub dimensions: Vec<Dimension>,
-    /// The metrics that have a column.
-    pub metrics: Vec<Metric>,
+    /// The columns of numbers.
+    pub columns: Vec<ReportColumn>,
     /// The rows in time order. With dimensions, rows of zeros are omitted. Empty for the interval
     /// `total`.
     pub rows: Vec<ReportRow>,
     /// The sums over the whole range, for each combination of labels.
     pub totals: Vec<ReportRow>,
+}
+
+/// One column of a [`ReportTable`]: a metric, and for an amount one of its currencies.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ReportColumn {
+    /// The metric.
+    pub metric: Metric,
+    /// The currency; empty if the metric has none.
+    pub currency: String,
+    /// The name in CSV and JSON. It ends with the currency if the report has several.
+    pub name: String,
 }
 
 /// One row of a [`ReportTable`].
@@ -27,7 +38,7 @@ pub struct ReportRow {
     pub time: Option<String>,
     /// One label per dimension.
     pub labels: Vec<String>,
-    /// One value per metric.
+    /// One value per column.
     pub values: Vec<i128>,
 }
 
@@ -44,27 +55,31 @@ pub struct ReportLayout {
     pub zone: TimeZone,
 }
 
+/// The values of each metric and currency.
+type ValuesByColumn<'r> = BTreeMap<(Metric, &'r str), &'r [i64]>;
+
 impl ReportTable {
     /// Arranges the series of a report.
     #[must_use]
     pub fn of(report: &Report, layout: &ReportLayout) -> Self {
         let dimensions = dimensions_of(report, &layout.group_by);
-        let mut columns: BTreeMap<Vec<String>, BTreeMap<Metric, &[i64]>> = BTreeMap::new();
+        let columns = columns_of(report, &layout.metrics);
+        let mut groups: BTreeMap<Vec<String>, ValuesByColumn<'_>> = BTreeMap::new();
         if dimensions.is_empty() {
-            columns.insert(Vec::new(), BTreeMap::new());
+            groups.insert(Vec::new(), BTreeMap::new());
         }
         for (key, values) in &report.series {
             let labels = dimensions.iter().map(|it| key.label(*it).to_owned());
-            let group = columns.entry(labels.collect()).or_default();
-            group.insert(key.metric, values);
+            let group = groups.entry(labels.collect()).or_default();
+            group.insert((key.metric, key.label(Dimension::Currency)), values);
         }
         let rows_of = |time: Option<String>, value: &dyn Fn(&[i64]) -> i128| {
-            let rows = columns.iter().map(|(labels, series)| {
-                let metrics = layout.metrics.iter();
+            let rows = groups.iter().map(|(labels, series)| {
+                let keys = columns.iter().map(|it| (it.metric, it.currency.as_str()));
                 ReportRow {
                     time: time.clone(),
                     labels: labels.clone(),
-                    values: (metrics.map(|it| series.get(it).copied().map_or(0, value))).collect(),
+                    values: (keys.map(|it| series.get(&it).copied().map_or(0, value))).collect(),
                 }
             });
             let rows = rows.filter(|row| row.labels.is_empty() || !row.is_zero());
@@ -79,7 +94,7 @@ impl ReportTable {
         Self {
             rows: rows.collect(),
             totals: rows_of(None, &|values| values.iter().copied().map(i128::from).sum()),
-            metrics: layout.metrics.clone(),
+            columns,
             dimensions,
         }
     }
@@ -89,17 +104,17 @@ impl ReportTable {
         self.remove_if_empty(|_| true);
     }
 
-    /// Removes the empty columns of the metrics that stored format 5 has added, so that a CSV or JSON
-    /// file without such counts keeps its released columns.
+    /// Removes the empty columns of the metrics that stored formats 5 and 6 have added, so that a CSV
+    /// or JSON file without such counts keeps its released columns.
     pub fn remove_empty_new_columns(&mut self) {
         self.remove_if_empty(|it| it.needs_format_5() && it != Metric::LinkClicked);
     }
 
     fn remove_if_empty(&mut self, is_optional: fn(Metric) -> bool) {
-        for idx in (0..self.metrics.len()).rev() {
+        for idx in (0..self.columns.len()).rev() {
             let mut rows = self.rows.iter().chain(&self.totals);
-            if is_optional(self.metrics[idx]) && rows.all(|row| row.values[idx] == 0) {
-                self.metrics.remove(idx);
+            if is_optional(self.columns[idx].metric) && rows.all(|row| row.values[idx] == 0) {
+                self.columns.remove(idx);
                 for row in self.rows.iter_mut().chain(&mut self.totals) {
                     row.values.remove(idx);
                 }
@@ -108,16 +123,16 @@ impl ReportTable {
     }
 
     /// The names of the columns after the time.
-    pub fn headings(&self) -> impl Iterator<Item = &'static str> {
+    pub fn headings(&self) -> impl Iterator<Item = &str> {
         let dimensions = self.dimensions.iter().map(|it| it.as_str());
-        dimensions.chain(self.metrics.iter().map(|it| it.as_str()))
+        dimensions.chain(self.columns.iter().map(|it| it.name.as_str()))
     }
 
     /// The exact values of a row as text.
     pub fn values_of(&self, row: &ReportRow) -> impl Iterator<Item = String> {
-        let values = self.metrics.iter().zip(&row.values);
-        values.map(|(metric, value)| {
-            if metric.is_amount() {
+        let values = self.columns.iter().zip(&row.values);
+        values.map(|(column, value)| {
+            if column.metric.is_amount() {
                 Amount::from_micros(*value).to_string()
             } else {
                 value.to_string()
@@ -150,6 +165,27 @@ impl ReportRow {
     }
 }
 
+/// One column for each metric, and for an amount one for each of its currencies.
+fn columns_of(report: &Report, metrics: &[Metric]) -> Vec<ReportColumn> {
+    let amounts = report.series.keys().filter(|key| key.metric.is_amount());
+    let all: BTreeSet<&str> = amounts.map(|key| key.label(Dimension::Currency)).collect();
+    let mut columns = Vec::new();
+    for &metric in metrics {
+        let mut currencies = Vec::from_iter(all.iter().copied().filter(|_| metric.is_amount()));
+        currencies.extend(currencies.is_empty().then_some(""));
+        columns.extend(currencies.into_iter().map(|currency| ReportColumn {
+            metric,
+            currency: currency.to_owned(),
+            name: if all.len() > 1 && !currency.is_empty() {
+                format!("{metric}_{}", currency.to_lowercase())
+            } else {
+                metric.to_string()
+            },
+        }));
+    }
+    columns
+}
+
 /// The requested dimensions in order. The report may add `experiment`, which then comes first.
 fn dimensions_of(report: &Report, group_by: &[Dimension]) -> Vec<Dimension> {
     let labeled = report.series.keys().flat_map(|key| key.labels.keys());
@@ -158,7 +194,8 @@ fn dimensions_of(report: &Report, group_by: &[Dimension]) -> Vec<Dimension> {
     let added = added.chain(by_arm.then_some(Dimension::Experiment));
     let mut seen = BTreeSet::new();
     let all = added.chain(group_by.iter().copied());
-    all.filter(|it| seen.insert(*it)).collect()
+    all.filter(|it| *it != Dimension::Currency && seen.insert(*it))
+        .collect()
 }
 
 /// The metrics to show if the user selects none: the metrics that have all these dimensions.
@@ -182,20 +219,35 @@ pub fn default_metrics(dimensions: &[Dimension]) -> Vec<Metric> {
 }
 
 fn has_dimension(metric: Metric, dimension: Dimension) -> bool {
+    use Metric::{AttributedOrders, AttributedRevenue, SubscribersGained, SubscribersLost};
+    let is_attributed = matches!(metric, AttributedOrders | AttributedRevenue);
     let is_message = (Metric::Queued..=Metric::Unsubscribed).contains(&metric)
-        || matches!(metric, Metric::Complained | Metric::LinkClicked);
+        || Metric::OF_RECIPIENTS.contains(&metric)
+        || is_attributed;
     let is_step = matches!(metric, Metric::StepEntered | Metric::StepCompleted);
+    let is_of_journey = !Metric::OF_WORKSPACE.contains(&metric);
     match dimension {
         Dimension::Step => {
             is_message || is_step || matches!(metric, Metric::Completed | Metric::Exited)
         }
         Dimension::Message | Dimension::Channel => is_message,
-        Dimension::Goal => {
-            metric.is_amount() || matches!(metric, Metric::Goals | Metric::GoalsBeforeMessage)
-        }
+        Dimension::Goal => matches!(
+            metric,
+            Metric::Goals
+                | Metric::Revenue
+                | Metric::GoalsBeforeMessage
+                | Metric::RevenueBeforeMessage
+        ),
         Dimension::Link => metric == Metric::LinkClicked,
-        Dimension::Reason => metric == Metric::Exited,
-        Dimension::Experiment | Dimension::Arm => !is_step && metric != Metric::HeldOut,
+        Dimension::Reason => {
+            is_attributed || matches!(metric, Metric::Exited | SubscribersGained | SubscribersLost)
+        }
+        Dimension::Experiment | Dimension::Arm => {
+            is_of_journey && !is_step && metric != Metric::HeldOut
+        }
+        Dimension::Currency => metric.is_amount(),
+        Dimension::Provider => Metric::OF_PROVIDERS.contains(&metric),
+        Dimension::Journey => is_of_journey,
     }
 }
 

@@ -15,7 +15,12 @@ const METRIC: u32 = 1;
 /// The labels before the link have consecutive numbers, in the order of the dimensions.
 const FIRST_LABEL: u32 = 2;
 const HOURS: u32 = 9;
-const LINK: u32 = 10;
+/// The numbers of the later labels. A stored series has no journey label.
+const LATER_LABELS: [(u32, Dimension); 3] = [
+    (10, Dimension::Link),
+    (11, Dimension::Currency),
+    (12, Dimension::Provider),
+];
 
 /// The bytes of the counters of one day. Equal counters have equal bytes.
 #[must_use]
@@ -52,7 +57,9 @@ impl Message for Series {
                 }
             });
         }
-        self.labels[Dimension::Link as usize].write(LINK, out);
+        for (number, dimension) in LATER_LABELS {
+            self.labels[dimension as usize].write(number, out);
+        }
     }
 
     fn read_fields(mut fields: Fields<'_>) -> Result<Self, CodecError> {
@@ -71,8 +78,12 @@ impl Message for Series {
                     series.labels[(field - FIRST_LABEL) as usize] = label;
                 }
                 HOURS => series.hours = read_hours(wire).map_err(at)?,
-                LINK => series.labels[Dimension::Link as usize] = String::take(wire).map_err(at)?,
-                _ => return Err(CodecError::UnknownField { message, field }),
+                _ => {
+                    let label = LATER_LABELS.iter().find(|(number, _)| *number == field);
+                    let (_, dimension) =
+                        label.ok_or(CodecError::UnknownField { message, field })?;
+                    series.labels[*dimension as usize] = String::take(wire).map_err(at)?;
+                }
             }
         }
         Ok(series)
@@ -106,11 +117,12 @@ mod tests {
     fn a_day_has_the_form_that_the_schema_describes() {
         let mut hours = [0; UtcDay::N_HOURS];
         (hours[1], hours[3]) = (-5, i64::MAX);
-        let series = vec![Series {
+        let mut series = vec![Series {
             metric: Metric::Revenue,
             labels: std::array::from_fn(|idx| Dimension::ALL[idx].to_string()),
             hours,
         }];
+        series[0].labels[Dimension::Journey as usize].clear();
         let day = SeriesDay { series };
         let described = durable::Series {
             metric: 19,
@@ -123,6 +135,8 @@ mod tests {
             arm: "arm".to_owned(),
             hours: vec![0, -5, 0, i64::MAX],
             link: "link".to_owned(),
+            currency: "currency".to_owned(),
+            provider: "provider".to_owned(),
         };
         let series = vec![described];
         let bytes = encode_series_day(&day);
@@ -135,7 +149,8 @@ mod tests {
         let stored = "entered held_out completed exited step_entered step_completed step_time_ms \
             queued dispatched sent delivered bounced failed suppressed withdrawn opened clicked \
             unsubscribed goals revenue complained link_clicked goals_before_message \
-            revenue_before_message";
+            revenue_before_message machine_opened orders total_revenue attributed_orders \
+            attributed_revenue subscribers_gained subscribers_lost";
         for (number, name) in (0_u8..).zip(stored.split(' ')) {
             assert_eq!(name.parse::<Metric>().unwrap() as u8, number);
         }

@@ -34,6 +34,8 @@ pub(crate) fn read_report(
     let mut report = Report::new(query.buckets.clone());
     report.retained_from = first_retained.start();
     let (first, last) = query.buckets.days().into_inner();
+    let label = Some(journey).filter(|id| !id.is_workspace_totals());
+    let label = label.map_or("", JourneyId::as_str);
     let mut scan = SeriesScan::of(journey, first.max(first_retained)..=last);
     loop {
         let page = scan.next_page(&replica.lock(), &BTreeMap::new())?;
@@ -41,7 +43,7 @@ pub(crate) fn read_report(
             return Ok(report);
         };
         for ((_, day), bytes) in page {
-            decode(&bytes)?.add_to_report(day, query, &mut report)?;
+            decode(&bytes)?.add_to_report(label, day, query, &mut report)?;
         }
     }
 }

@@ -1,9 +1,11 @@
 //! `ReportService`: sums the series of all partitions.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use journey_analysis::reports::{gather, invalid};
 use journey_analysis::requests::{admitted_workspace, published_id};
+use journey_node::access::grant::Workspaces;
 use journey_node::error::ServerError;
 use journey_node::node::Node;
 use journey_node::results::global_holdout;
@@ -11,7 +13,7 @@ use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
 use journey_proto::v1::report_service_server::ReportService;
 use journey_types::JourneyId;
-use journey_types::report::{Funnel, Interval, Report, ReportQuery};
+use journey_types::report::{Funnel, Interval, Metric, Report, ReportQuery};
 use journey_wire::{
     funnel_to_wire, report_query_from_wire, report_range_from_wire, report_to_wire,
 };
@@ -32,8 +34,12 @@ impl ReportService for ReportApi {
     ) -> Result<Response<wire::Report>, Status> {
         let (node, scope) = (&*self.0, RequestScope::of(request.metadata())?);
         let request = request.into_inner();
-        let journeys = journeys_of(node, &scope, &request.journey)?;
+        let mut journeys = journeys_of(node, &scope, &request.journey)?;
         let query = report_query_from_wire(&request, node.now()).map_err(invalid)?;
+        let is_of_workspace = |metric| Metric::OF_WORKSPACE.contains(metric);
+        if !query.metrics.is_empty() && query.metrics.iter().all(is_of_workspace) {
+            journeys.retain(JourneyId::is_workspace_totals);
+        }
         let (report, partitions_missing) = read(node, &scope, &journeys, &request, &query).await?;
         Ok(Response::new(wire::Report {
             partitions_missing,
@@ -102,6 +108,7 @@ fn journeys_of(
     let ids = match journey {
         "*" => transactional_ids(node, scope, "*").map(|mut ids| {
             ids.extend(catalog.journeys.keys().cloned());
+            ids.extend(workspace_totals_ids(node, scope));
             ids
         }),
         _ => match journey.strip_prefix(JourneyId::TRANSACTIONAL_PREFIX) {
@@ -110,6 +117,25 @@ fn journeys_of(
         },
     };
     retry_if_behind(scope, journey, ids)
+}
+
+/// The ids of the totals of the workspaces that the caller may see.
+fn workspace_totals_ids(node: &Node, scope: &RequestScope) -> BTreeSet<JourneyId> {
+    match &scope.workspaces {
+        Workspaces::All => {
+            let partitions = node.partitions();
+            let counted = partitions.values();
+            counted
+                .flat_map(|handle| handle.workspace_totals_ids())
+                .collect()
+        }
+        Workspaces::Only(only) => {
+            let catalog = node.catalog();
+            only.iter()
+                .map(|workspace| catalog.totals_id(workspace))
+                .collect()
+        }
+    }
 }
 
 /// Makes the failure to resolve a forwarded request's journey retryable. The node that forwards has

@@ -24,3 +24,33 @@ pub fn names_address(sender: &str) -> bool {
         })
     })
 }
+
+/// The large mailbox providers, with the names of their consumer domains.
+const MAILBOX_PROVIDERS: [(&str, &[&str]); 8] = [
+    ("Gmail", &["gmail", "googlemail"]),
+    ("Microsoft", &["outlook", "hotmail", "live", "msn"]),
+    ("Yahoo", &["yahoo", "ymail", "rocketmail", "aol"]),
+    ("Apple", &["icloud", "me", "mac", "privaterelay.appleid"]),
+    ("GMX", &["gmx", "web"]),
+    ("Proton", &["proton", "protonmail", "pm"]),
+    ("Comcast", &["comcast"]),
+    ("Orange", &["orange", "wanadoo"]),
+];
+
+/// The mailbox provider of an address, as far as its domain shows it.
+#[must_use]
+pub fn mailbox_provider(address: &str) -> &'static str {
+    let domain = address.rsplit('@').next().unwrap_or_default();
+    let domain = domain.trim_end_matches('>').to_ascii_lowercase();
+    // A suffix such as `.com` or `.co.uk`.
+    let is_suffix = |rest: &str| rest.split('.').all(|label| label.len() <= 3);
+    let has_name = |name: &&str| {
+        let rest = domain
+            .strip_prefix(name)
+            .and_then(|rest| rest.strip_prefix('.'));
+        rest.is_some_and(is_suffix)
+    };
+    let mut providers = MAILBOX_PROVIDERS.into_iter();
+    let found = providers.find(|(_, names)| names.iter().any(has_name));
+    found.map_or("Other", |(provider, _)| provider)
+}

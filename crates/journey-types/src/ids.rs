@@ -275,6 +275,8 @@ impl EventName {
 }
 
 impl JourneyId {
+    const TOTALS_PREFIX: &str = "journeyd/totals/";
+
     /// The start of the ids under which transactional messages are sent and counted. Documents
     /// cannot use it.
     pub const TRANSACTIONAL_PREFIX: &str = "transactional:";
@@ -321,6 +323,24 @@ impl JourneyId {
     #[must_use]
     pub fn is_transactional_service(&self) -> bool {
         matches!(self.transactional_parts(), Some((_, None)))
+    }
+
+    /// The id under which the orders and subscribers of a workspace are counted. It includes the
+    /// workspace's latest deletion, so that a new workspace of that name starts from zero.
+    #[must_use]
+    pub fn of_workspace_totals(
+        workspace: &WorkspaceId,
+        deleted_at: Option<crate::Timestamp>,
+    ) -> Self {
+        let deleted_at = deleted_at.map(|at| at.to_string()).unwrap_or_default();
+        let hash = crate::draw([workspace.as_str(), &deleted_at]);
+        Self(format!("{}{hash:016x}", Self::TOTALS_PREFIX).into())
+    }
+
+    /// Whether the id is one of [`Self::of_workspace_totals`].
+    #[must_use]
+    pub fn is_workspace_totals(&self) -> bool {
+        self.0.starts_with(Self::TOTALS_PREFIX)
     }
 }
 

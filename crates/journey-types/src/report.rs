@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
 pub use self::funnel::{Funnel, FunnelStep};
-pub use self::names::{Dimension, Interval, Metric};
+pub use self::names::{Dimension, Interval, Metric, Term};
 pub use self::range::{Buckets, ReportRange, UtcDay};
 use crate::{TimeSpan, Timestamp};
 
@@ -22,6 +22,9 @@ pub const OTHER_LINKS: &str = "(other)";
 
 /// The `reason` of a `step_completed` whose `timeout` led to the end.
 pub const TIMEOUT_REASON: &str = "timeout";
+
+/// The `reason` of a conversion or a value that another goal has counted for the same event.
+pub const SHARED_REASON: &str = "shared";
 
 /// The `reason` of a `step_completed` whose branch at this index led to the end.
 #[must_use]
@@ -40,8 +43,9 @@ pub const REPORT_RETENTIONS: RangeInclusive<TimeSpan> =
 pub const REPORT_BUCKETS_MAX: usize = 12_000;
 /// Maximum number of series times buckets of a report, which keeps its values below 3 MB.
 pub const REPORT_VALUES_MAX: usize = 300_000;
-/// Maximum number of series of a report. Each series also carries its labels.
-pub const REPORT_SERIES_MAX: usize = 5_000;
+/// Maximum number of series of a report: ten metrics of a thousand broadcasts. Each series also
+/// carries its labels.
+pub const REPORT_SERIES_MAX: usize = 10_000;
 
 /// A part of a query that is not valid.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -53,7 +57,7 @@ pub struct InvalidReport {
     pub problem: String,
 }
 
-/// Selects and groups the counters of one journey.
+/// Selects and groups the counters of journeys.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ReportQuery {
     /// The periods to sum over.
@@ -64,6 +68,8 @@ pub struct ReportQuery {
     pub group_by: BTreeSet<Dimension>,
     /// The labels that a counter must have.
     pub filter: BTreeMap<Dimension, String>,
+    /// Whether the query sums all journeys. An event that has reached several goals then counts once.
+    pub is_of_all_journeys: bool,
 }
 
 impl ReportQuery {
@@ -75,21 +81,35 @@ impl ReportQuery {
             metrics: BTreeSet::new(),
             group_by: BTreeSet::new(),
             filter: BTreeMap::new(),
+            is_of_all_journeys: false,
         }
+    }
+
+    /// Whether the query groups or filters by the dimension.
+    #[must_use]
+    pub fn names(&self, dimension: Dimension) -> bool {
+        self.group_by.contains(&dimension) || self.filter.contains_key(&dimension)
     }
 
     /// Whether the query reads the counters of experiment arms, which are kept beside the totals.
     #[must_use]
     pub fn is_by_arm(&self) -> bool {
-        let is_used = |it| self.group_by.contains(it) || self.filter.contains_key(it);
-        is_used(&Dimension::Experiment) || is_used(&Dimension::Arm)
+        self.names(Dimension::Experiment) || self.names(Dimension::Arm)
     }
 
-    /// Whether the series keep their labels of this dimension. A customer can be in several
-    /// experiments at once, so the counters of different experiments are never added up.
+    /// Whether the series keep their labels of this dimension. Currencies are never added up. Nor
+    /// are experiments, because a customer can be in several at once.
     #[must_use]
     pub fn groups_by(&self, dimension: Dimension) -> bool {
-        self.group_by.contains(&dimension) || dimension == Dimension::Experiment && self.is_by_arm()
+        self.group_by.contains(&dimension)
+            || dimension == Dimension::Currency
+            || dimension == Dimension::Experiment && self.is_by_arm()
+    }
+
+    /// Whether the query selects the metric.
+    #[must_use]
+    pub fn has_metric(&self, metric: Metric) -> bool {
+        self.metrics.is_empty() || self.metrics.contains(&metric)
     }
 }
 
@@ -165,7 +185,31 @@ impl Report {
         Ok(self.series.entry(key).or_insert_with(|| vec![0; n_buckets]))
     }
 
-    /// The sum of a metric over all buckets and labels.
+    /// The series with a label.
+    #[must_use]
+    pub fn select(&self, dimension: Dimension, label: &str) -> Self {
+        let series = self.series.iter();
+        let series = series.filter(|(key, _)| key.label(dimension) == label);
+        Self {
+            buckets: self.buckets.clone(),
+            series: (series.map(|(key, values)| (key.clone(), values.clone()))).collect(),
+            retained_from: self.retained_from,
+        }
+    }
+
+    /// The sum of a metric over all buckets, for each label of a dimension.
+    #[must_use]
+    pub fn totals_by(&self, metric: Metric, dimension: Dimension) -> BTreeMap<&str, i128> {
+        let mut totals = BTreeMap::new();
+        for (key, values) in self.series.iter().filter(|(key, _)| key.metric == metric) {
+            let total: &mut i128 = totals.entry(key.label(dimension)).or_default();
+            *total += values.iter().copied().map(i128::from).sum::<i128>();
+        }
+        totals
+    }
+
+    /// The sum of a metric over all buckets and labels. For an amount, use [`Self::totals_by`] with
+    /// [`Dimension::Currency`].
     #[must_use]
     pub fn total(&self, metric: Metric) -> i128 {
         let series = self.series.iter().filter(|(key, _)| key.metric == metric);

@@ -63,6 +63,9 @@ impl StoredFormat {
     pub const DELEGATED_CLAIMS: Self = Self(6);
     /// From this format on, an `email:` profile joins the customer who has its address.
     pub const ADDRESS_JOINS: Self = Self(6);
+    /// From this format on, reports count each conversion once, and have orders, subscribers,
+    /// currencies, mailbox providers and machine opens.
+    pub const ATTRIBUTION: Self = Self(6);
 
     /// The format of that number.
     #[must_use]

@@ -41,6 +41,7 @@ pub fn report_query_from_wire(
         metrics: metrics.collect::<Result<_, _>>()?,
         group_by: group_by.collect::<Result<_, _>>()?,
         filter: labels_from_wire("filter", request.filter.clone())?,
+        is_of_all_journeys: request.journey == "*",
     })
 }
 
@@ -48,11 +49,13 @@ pub fn report_query_from_wire(
 #[must_use]
 pub fn report_to_wire(report: &Report) -> wire::Report {
     let series = report.series.iter().map(|(key, values)| {
-        let labels = key.labels.iter();
+        // The currency has its own field, because a client has not asked for this label.
+        let labels = key.labels.iter().filter(|it| *it.0 != Dimension::Currency);
         wire::ReportSeries {
             metric: key.metric.to_string(),
             labels: labels.map(|it| (it.0.to_string(), it.1.clone())).collect(),
             values: values.clone(),
+            currency: key.label(Dimension::Currency).to_owned(),
         }
     });
     let starts = report.buckets.starts().iter().copied();
@@ -83,7 +86,10 @@ pub fn report_from_wire(sent: wire::Report) -> Result<Report, InvalidReport> {
             return Err(malformed("values"));
         }
         if let Ok(metric) = series.metric.parse() {
-            let labels = labels_from_wire("labels", series.labels)?;
+            let mut labels = labels_from_wire("labels", series.labels)?;
+            if !series.currency.is_empty() {
+                labels.insert(Dimension::Currency, series.currency);
+            }
             let key = SeriesKey { metric, labels };
             report.series.insert(key, series.values);
         }

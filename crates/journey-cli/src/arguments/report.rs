@@ -7,7 +7,8 @@ use journey_types::report::{Dimension, Interval, InvalidReport, Metric};
 /// `journeyctl report …`
 #[derive(Debug, Args)]
 pub struct ReportArguments {
-    /// The journey, or `transactional:CONTENT` or `transactional:*` for transactional messages.
+    /// The journey, `*` for all, or `transactional:CONTENT` or `transactional:*` for transactional
+    /// messages.
     #[arg(required_unless_present = "global_holdout")]
     pub journey: Option<String>,
     /// Show the lift of all journeys together, measured against the global holdout (global control
@@ -62,8 +63,7 @@ pub struct ReportOptions {
     )]
     #[arg(value_parser = one_of(Metric::ALL, Metric::as_str))]
     pub metrics: Vec<Metric>,
-    /// Count only this step, message, channel, goal, reason, experiment, arm or link, such as
-    /// `channel=email`; repeatable.
+    /// Count only this label of a dimension, such as `channel=email`; repeatable.
     #[arg(long, value_name = "DIMENSION=LABEL", value_parser = label, requires = "journey")]
     pub filter: Vec<(Dimension, String)>,
     /// Show the funnel: the drop-off and the mean time of each step.

@@ -18,16 +18,30 @@ pub(super) fn print(report: &Report, request: &ReportRequest<'_>) -> anyhow::Res
         return request.print_csv(table.to_csv(interval));
     }
     let objects = |rows: &[ReportRow]| Vec::from_iter(rows.iter().map(|it| object(&table, it)));
-    let json = json!({
+    let mut json = json!({
         "start": start.to_string(),
         "end": end.to_string(),
         "rows": objects(&table.rows),
         "totals": objects(&table.totals),
     });
+    for column in table
+        .columns
+        .iter()
+        .filter(|column| !column.currency.is_empty())
+    {
+        json["currencies"][&column.name] = json!(column.currency);
+    }
     if request.options.metrics.is_empty() {
         table.remove_empty_columns();
     }
-    if table.metrics.is_empty() || table.totals.is_empty() {
+    for column in table
+        .columns
+        .iter_mut()
+        .filter(|column| !column.currency.is_empty())
+    {
+        column.name = format!("{} ({})", column.metric, column.currency);
+    }
+    if table.columns.is_empty() || table.totals.is_empty() {
         return request.print(&json, format!("no results from {start} to {end}"));
     }
     let has_time = interval != Interval::Total;
@@ -46,9 +60,9 @@ fn object(table: &ReportTable, row: &ReportRow) -> Map<String, Value> {
     let labels = row.labels.iter().map(|label| json!(label));
     let values = table
         .values_of(row)
-        .zip(table.metrics.iter().zip(&row.values));
-    let values = values.map(|(text, (metric, value))| match i64::try_from(*value) {
-        Ok(number) if !metric.is_amount() => json!(number),
+        .zip(table.columns.iter().zip(&row.values));
+    let values = values.map(|(text, (column, value))| match i64::try_from(*value) {
+        Ok(number) if !column.metric.is_amount() => json!(number),
         _ => json!(text),
     });
     let time = row.time.as_ref().map(|time| ("time", json!(time)));

@@ -126,7 +126,7 @@ async fn results(app: &App, journey: &str, choice: &Choice) -> Result<Html, Faul
                 " are outside the retention period and appear as 0."
             }
         }
-        @if table.metrics.is_empty() {
+        @if table.columns.is_empty() {
             p { "No results in this range." }
         } @else {
             (cards(&report))

@@ -1,14 +1,14 @@
 //! The hourly counters of one journey on one UTC day, from which reports are summed.
 //!
-//! The counters depend only on facts and name no customer. A counter with an arm label repeats a
-//! part of a counter without one, so a report reads either kind but never both.
+//! The counters depend only on facts and name no customer. A counter with an arm or a provider
+//! repeats a part of a counter without one, so a report reads only one kind.
 
 mod update;
 
 use std::cmp::Ordering;
 
 use journey_types::report::{
-    Dimension, InvalidReport, Metric, Report, ReportQuery, SeriesKey, UtcDay,
+    Dimension, InvalidReport, Metric, Report, ReportQuery, SHARED_REASON, SeriesKey, UtcDay,
 };
 
 pub use self::update::SeriesUpdate;
@@ -56,10 +56,10 @@ impl SeriesDay {
         let idx = match found {
             Ok(idx) => idx,
             Err(idx) => {
-                let is_labeled = labels.iter().any(|it| !it.is_empty());
-                if is_labeled && self.series.len() >= SERIES_PER_DAY_MAX {
-                    if labels[Dimension::Arm as usize].is_empty() {
-                        self.add(metric, &Labels::default(), hour, n);
+                if self.series.len() >= SERIES_PER_DAY_MAX && *labels != essential(labels) {
+                    let repeats = [Dimension::Arm, Dimension::Provider];
+                    if repeats.iter().all(|it| labels[*it as usize].is_empty()) {
+                        self.add(metric, &essential(labels), hour, n);
                     }
                     return;
                 }
@@ -76,25 +76,31 @@ impl SeriesDay {
         *value = value.saturating_add(n);
     }
 
-    /// Adds the counters that the query selects to its report.
+    /// Adds the counters that the query selects to its report. `journey` is their label of
+    /// [`Dimension::Journey`].
     ///
     /// # Errors
     /// When the report exceeds its size limits.
     pub fn add_to_report(
         &self,
+        journey: &str,
         day: UtcDay,
         query: &ReportQuery,
         report: &mut Report,
     ) -> Result<(), InvalidReport> {
         let positions = query.buckets.positions(day);
-        for series in self.series.iter().filter(|it| it.is_selected_by(query)) {
+        for series in self
+            .series
+            .iter()
+            .filter(|it| it.is_selected_by(journey, query))
+        {
             let hours = positions.iter().zip(series.hours);
             let counts = hours.filter_map(|(position, n)| position.filter(|_| n != 0).zip(Some(n)));
             let mut counts = counts.peekable();
             if counts.peek().is_none() {
                 continue;
             }
-            let values = report.values_mut(series.key_in(query))?;
+            let values = report.values_mut(series.key_in(journey, query))?;
             for (position, n) in counts {
                 values[position] = values[position].saturating_add(n);
             }
@@ -103,24 +109,46 @@ impl SeriesDay {
     }
 }
 
+/// The labels that a count keeps on a full day: its currency.
+fn essential<'l>(labels: &Labels<&'l str>) -> Labels<&'l str> {
+    let mut kept = Labels::<&str>::default();
+    kept[Dimension::Currency as usize] = labels[Dimension::Currency as usize];
+    kept
+}
+
 impl Series {
-    fn label(&self, dimension: Dimension) -> &str {
-        &self.labels[dimension as usize]
+    fn label<'s>(&'s self, journey: &'s str, dimension: Dimension) -> &'s str {
+        if dimension == Dimension::Journey {
+            journey
+        } else {
+            &self.labels[dimension as usize]
+        }
     }
 
-    fn is_selected_by(&self, query: &ReportQuery) -> bool {
+    fn is_selected_by(&self, journey: &str, query: &ReportQuery) -> bool {
+        let label = |dimension| self.label(journey, dimension);
+        let is_shared = || {
+            label(Dimension::Reason) == SHARED_REASON
+                && self.metric != Metric::Exited
+                && !query.names(Dimension::Journey)
+                && !query.is_by_arm()
+        };
         let mut filter = query.filter.iter();
-        (query.metrics.is_empty() || query.metrics.contains(&self.metric))
-            && self.label(Dimension::Arm).is_empty() != query.is_by_arm()
-            && filter.all(|(dimension, label)| self.label(*dimension) == label.as_str())
+        query.has_metric(self.metric)
+            && label(Dimension::Arm).is_empty() != query.is_by_arm()
+            && label(Dimension::Provider).is_empty() != query.names(Dimension::Provider)
+            && !(query.is_of_all_journeys && is_shared())
+            && filter.all(|(dimension, wanted)| label(*dimension) == wanted.as_str())
     }
 
-    fn key_in(&self, query: &ReportQuery) -> SeriesKey {
-        let dimensions = Dimension::ALL.iter().copied();
-        let grouped = dimensions.filter(|it| !self.label(*it).is_empty() && query.groups_by(*it));
+    fn key_in(&self, journey: &str, query: &ReportQuery) -> SeriesKey {
+        let labels = Dimension::ALL
+            .iter()
+            .map(|it| (*it, self.label(journey, *it)));
+        let grouped = labels.filter(|(it, label)| !label.is_empty() && query.groups_by(*it));
         SeriesKey {
             metric: self.metric,
-            labels: grouped.map(|it| (it, self.label(it).to_owned())).collect(),
+            labels: grouped.map(|(it, label)| (it, label.to_owned())).collect(),
         }
     }
 }

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use journey_types::{Timestamp, stored};
+use journey_types::{JourneyId, Timestamp, WorkspaceId, stored};
 use serde::{Deserialize, Serialize};
 
+use super::Catalog;
 use crate::document::canonical::hash_of;
 
 /// The hash of a document version that deletes the document. The version stays in the metadata, so
@@ -44,5 +45,17 @@ impl WorkspaceDeletion {
         let text = serde_json::json!(self).to_string();
         let hash = hash_of(&text);
         (text, hash)
+    }
+}
+
+impl Catalog {
+    /// The id under which the orders and subscribers of a workspace are counted.
+    #[must_use]
+    pub fn totals_id(&self, workspace: &WorkspaceId) -> JourneyId {
+        let deleted_at = self
+            .deletions
+            .get(workspace)
+            .map(|deletion| deletion.started_at);
+        JourneyId::of_workspace_totals(workspace, deleted_at)
     }
 }

@@ -1,5 +1,7 @@
 //! The metrics, dimensions and intervals of reports, with their names in the API.
 //!
+//! The comment of a variant is the definition that the console and `journeyctl` show.
+//!
 //! The positions of metrics and dimensions are stored, so add new ones at the end.
 
 use std::fmt;
@@ -10,12 +12,12 @@ use crate::MessageStatus;
 
 macro_rules! named {
     ($(#[$doc:meta])* $name:ident in $field:literal {
-        $($(#[$variant_doc:meta])* $variant:ident = $text:literal,)*
+        $($(#[doc = $variant_doc:literal])* $variant:ident = $text:literal,)*
     }) => {
         $(#[$doc])*
         #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
         pub enum $name {
-            $($(#[$variant_doc])* $variant,)*
+            $($(#[doc = $variant_doc])* $variant,)*
         }
 
         impl $name {
@@ -27,6 +29,14 @@ macro_rules! named {
             pub const fn as_str(self) -> &'static str {
                 match self {
                     $(Self::$variant => $text,)*
+                }
+            }
+
+            /// The definition for users.
+            #[must_use]
+            pub const fn definition(self) -> &'static str {
+                match self {
+                    $(Self::$variant => concat!($($variant_doc),*).trim_ascii(),)*
                 }
             }
         }
@@ -59,7 +69,7 @@ macro_rules! named {
 named! {
     /// A quantity that is counted per hour. A message counts at most once for each metric.
     Metric in "metrics" {
-        /// Instances that entered the journey, including those that were held out.
+        /// Entries into the journey, including the holdout. A customer can enter several times.
         Entered = "entered",
         /// Instances that entered and were held out.
         HeldOut = "held_out",
@@ -77,7 +87,7 @@ named! {
         Queued = "queued",
         /// Messages that were dispatched to a worker or connector.
         Dispatched = "dispatched",
-        /// Messages that a provider accepted, including the delivered ones.
+        /// Messages that left for their recipient, including the delivered and the bounced ones.
         Sent = "sent",
         /// Messages that were delivered.
         Delivered = "delivered",
@@ -89,15 +99,17 @@ named! {
         Suppressed = "suppressed",
         /// Messages that were withdrawn.
         Withdrawn = "withdrawn",
-        /// Messages that a person opened.
+        /// Messages that a person opened or clicked.
         Opened = "opened",
         /// Messages in which a person clicked a link.
         Clicked = "clicked",
         /// Messages through which the customer opted out.
         Unsubscribed = "unsubscribed",
-        /// Goals that were reached.
+        /// Conversions: events that reached a goal. An event counts once for a goal, however many
+        /// instances the customer has.
         Goals = "goals",
-        /// The value of those goals, in millionths.
+        /// The value of the conversions, whether or not a message preceded them. Journeys can share
+        /// an order, so their values do not add up.
         Revenue = "revenue",
         /// Messages that the recipient reported as spam.
         Complained = "complained",
@@ -105,14 +117,29 @@ named! {
         LinkClicked = "link_clicked",
         /// The part of `goals` that preceded the journey's first message to the customer.
         GoalsBeforeMessage = "goals_before_message",
-        /// The value of those goals, in millionths. It is a part of `revenue`.
+        /// The part of `revenue` that preceded the journey's first message to the customer.
         RevenueBeforeMessage = "revenue_before_message",
+        /// Messages that a privacy proxy or a scanner opened. Such an open proves no reader.
+        MachineOpened = "machine_opened",
+        /// All orders, with or without a message. Refunds do not reduce the number.
+        Orders = "orders",
+        /// The value of all orders, less refunds.
+        TotalRevenue = "total_revenue",
+        /// Orders that are attributed to a message: to the last click, else to the last open, else
+        /// to the last message sent. An order has at most one such message.
+        AttributedOrders = "attributed_orders",
+        /// The value of the attributed orders, less their refunds.
+        AttributedRevenue = "attributed_revenue",
+        /// Customers who became subscribers.
+        SubscribersGained = "subscribers_gained",
+        /// Customers who stopped being subscribers.
+        SubscribersLost = "subscribers_lost",
     }
 }
 
 impl Metric {
-    /// The metrics by which customers can be listed and segmented.
-    pub const OF_RECIPIENTS: [Self; 8] = [
+    /// The metrics of messages by which customers can be segmented.
+    pub const OF_RECIPIENTS: [Self; 9] = [
         Self::Sent,
         Self::Delivered,
         Self::Opened,
@@ -121,18 +148,48 @@ impl Metric {
         Self::Unsubscribed,
         Self::Bounced,
         Self::Complained,
+        Self::MachineOpened,
+    ];
+
+    /// The metrics that belong to a workspace, and to none of its journeys.
+    pub const OF_WORKSPACE: [Self; 4] = [
+        Self::Orders,
+        Self::TotalRevenue,
+        Self::SubscribersGained,
+        Self::SubscribersLost,
+    ];
+
+    /// The metrics that are also counted by mailbox provider.
+    pub const OF_PROVIDERS: [Self; 5] = [
+        Self::Sent,
+        Self::Opened,
+        Self::Clicked,
+        Self::Bounced,
+        Self::Complained,
     ];
 
     /// Whether the values are millionths of the currency unit.
     #[must_use]
     pub const fn is_amount(self) -> bool {
-        matches!(self, Self::Revenue | Self::RevenueBeforeMessage)
+        matches!(
+            self,
+            Self::Revenue
+                | Self::RevenueBeforeMessage
+                | Self::TotalRevenue
+                | Self::AttributedRevenue
+        )
     }
 
     /// Whether the metric is counted only from stored format 5 on. Earlier releases reject its name.
     #[must_use]
     pub const fn needs_format_5(self) -> bool {
         self as u32 >= Self::Complained as u32
+    }
+
+    /// Whether the metric is counted only from stored format 6 on. Earlier releases reject its name.
+    #[must_use]
+    pub const fn needs_format_6(self) -> bool {
+        self as u32 >= Self::MachineOpened as u32
     }
 
     /// The bit of the metric in a set of metrics.
@@ -168,7 +225,7 @@ named! {
         Channel = "channel",
         /// The goal that was reached, or that ended an instance.
         Goal = "goal",
-        /// The reason of an exit.
+        /// The cause of an exit, of an attribution or of a change of the subscribers.
         Reason = "reason",
         /// The step of an experiment, `(holdout)` or `(canary)`.
         Experiment = "experiment",
@@ -176,6 +233,47 @@ named! {
         Arm = "arm",
         /// The clicked link, as the content spells it.
         Link = "link",
+        /// The currency of an amount. Amounts of different currencies are never added up.
+        Currency = "currency",
+        /// The mailbox provider of an email's recipient.
+        Provider = "provider",
+        /// The journey or broadcast, in a report of several.
+        Journey = "journey",
+    }
+}
+
+impl Dimension {
+    /// Whether the dimension exists only from stored format 6 on. Earlier releases reject its name.
+    #[must_use]
+    pub const fn needs_format_6(self) -> bool {
+        self as u32 >= Self::Currency as u32
+    }
+}
+
+named! {
+    /// A number or a status that is derived from metrics.
+    Term in "terms" {
+        /// One run of a journey for one customer. A customer can have several at once, so a step
+        /// can hold more instances than the journey has customers.
+        Instance = "instance",
+        /// Messages with the result, divided by the sent messages for which it can be measured.
+        MessageRate = "message rate",
+        /// Conversions divided by entries.
+        ConversionRate = "conversion rate",
+        /// Arrivals at a step, divided by the entries without the holdout.
+        Reach = "reach",
+        /// Instances that gave up at a step, divided by all that left it. An instance gives up if
+        /// it exits, or if a wait for an event times out and ends the journey. A restart and an
+        /// exit by the event of a goal do not count.
+        DropOff = "drop-off",
+        /// A step has failed today, and for at least 5% of its arrivals in all or 100 times today.
+        Failing = "failing",
+        /// The revenue per customer in the journey minus that in its holdout, times the customers
+        /// in the journey. It covers the whole life of the holdout, with a 95% interval.
+        CausedRevenue = "caused revenue",
+        /// A customer with an email address that is not suppressed, and with consent to email on
+        /// at least one topic.
+        Subscriber = "subscriber",
     }
 }
 

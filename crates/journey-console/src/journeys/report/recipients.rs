@@ -100,9 +100,13 @@ fn condition(journey: &str, metric: Metric, filter: &Labels) -> Option<String> {
                 tests.push(format!("{} in event.properties.arms", quoted(&arm)));
                 continue;
             }
-            Dimension::Link | Dimension::Experiment | Dimension::Goal | Dimension::Reason => {
-                return None;
-            }
+            Dimension::Link
+            | Dimension::Experiment
+            | Dimension::Goal
+            | Dimension::Reason
+            | Dimension::Currency
+            | Dimension::Provider
+            | Dimension::Journey => return None,
         };
         tests.push(format!("event.{path} == {}", quoted(label)));
     }

@@ -27,6 +27,18 @@ pub(super) fn title(name: &str) -> String {
     first.to_uppercase() + &rest.replace('_', " ")
 }
 
+/// The heading of a metric. It distinguishes the value of goals from the other kinds of revenue.
+pub(crate) fn metric_title(metric: Metric) -> String {
+    title(match metric.as_str() {
+        "goals" => "conversions",
+        "goals_before_message" => "conversions before message",
+        "revenue" => "goal value",
+        "revenue_before_message" => "goal value before message",
+        "machine_opened" => "machine opens",
+        name => name,
+    })
+}
+
 /// `1,400`, or `-1,400.50` for revenue, which is rounded to cents.
 pub(crate) fn number(metric: Metric, value: i128) -> String {
     let sign = if value < 0 { "-" } else { "" };
@@ -46,12 +58,14 @@ pub(super) fn short_time(name: &str) -> String {
 }
 
 fn metric_headings(table: &ReportTable) -> Html {
-    html! { @for metric in &table.metrics { th.n scope="col" { (title(metric.as_str())) } } }
+    html! { @for column in &table.columns {
+        th.n scope="col" { (metric_title(column.metric)) @if !column.currency.is_empty() { " (" (column.currency) ")" } }
+    } }
 }
 
 fn values(table: &ReportTable, row: &ReportRow) -> Html {
-    html! { @for (metric, value) in table.metrics.iter().zip(&row.values) {
-        td.n { (number(*metric, *value)) }
+    html! { @for (column, value) in table.columns.iter().zip(&row.values) {
+        td.n { (number(column.metric, *value)) }
     } }
 }
 

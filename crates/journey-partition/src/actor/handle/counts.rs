@@ -54,6 +54,14 @@ impl PartitionHandle {
         ids.filter(|it| it.is_transactional()).cloned().collect()
     }
 
+    /// The ids under which this partition has counted the totals of workspaces.
+    #[must_use]
+    pub fn workspace_totals_ids(&self) -> Vec<JourneyId> {
+        let replica = self.shared.options.replica.lock();
+        let ids = replica.counts().keys().map(|(journey, _)| journey);
+        ids.filter(|id| id.is_workspace_totals()).cloned().collect()
+    }
+
     /// This partition's part of a report. Blocks while it reads one row per day.
     ///
     /// # Errors
