@@ -219,11 +219,12 @@ fn record_of(fact: &FactBody) -> Option<(RecordType, Data)> {
             goal,
             conversion,
             ..
-        }) => {
+        }) if !conversion.is_some_and(|conversion| conversion.is_duplicate) => {
             let value = conversion.map(|it| Amount::from_micros(it.value_micros.into()));
             let data = Data::of(instance)
                 .text("goal", goal)
                 .optional("value", value)
+                .optional("currency", conversion.and_then(|it| it.currency))
                 .optional("occurred_at", conversion.map(|it| it.occurred_at));
             (RecordType::GoalReached, data)
         }

@@ -523,6 +523,7 @@ fn ending_fact() -> BoxedStrategy<FactBody> {
                             occurred_at,
                             value_micros,
                             is_before_message: value_micros % 2 == 0,
+                            ..Default::default()
                         }
                     }),
                 })

@@ -30,13 +30,13 @@ use journey_customer::messaging::{
     AddressFact, ContactFact, EffectFact, IncidentFact, IncidentRef, QuarantinedCommand,
 };
 use journey_customer::profile::{EarlierEvent, Feed, HistoryFact, ProfileFact};
-use journey_types::Generation;
+use journey_types::{Currency, Generation};
 
 pub use self::identity::{decode_relay_message, encode_relay_message};
 use crate::error::CodecError;
-use crate::wire::field::Field;
+use crate::wire::field::{Field, Plain};
 use crate::wire::message::{Kinds, Message, kinds, message, read_one_kind, read_table, shared};
-use crate::wire::{Fields, Wire, Writer};
+use crate::wire::{Fault, Fields, Wire, Writer};
 
 /// The number of [`FactBody::Created`].
 const CREATED: u32 = 16;
@@ -212,6 +212,21 @@ message! {
         1 => occurred_at,
         2 => value_micros,
         3 => is_before_message,
+        4 => currency,
+        5 => recent_idx,
+        6 => is_duplicate,
+        7 => is_shared,
+        8 => is_value_shared,
+    }
+}
+
+impl Plain for Currency {
+    fn put(&self, number: u32, out: &mut Writer<'_>) {
+        out.length_led(number, self.as_str().as_bytes());
+    }
+
+    fn take(wire: Wire<'_>) -> Result<Self, Fault> {
+        Self::parse(&String::take(wire)?).ok_or_else(|| Fault::new("not a currency"))
     }
 }
 

@@ -12,6 +12,7 @@
 mod arrival;
 mod entry;
 mod experiment;
+mod goals;
 mod instance;
 mod operations;
 mod overdue;
@@ -44,6 +45,7 @@ pub use self::segments::pending::PendingFact;
 // For the kernel and the areas above this one.
 pub(crate) use self::entry::dry_run::{DryRun, EntryStatus, is_underway, run_to_message};
 pub(crate) use self::entry::fact::forget_goals;
+pub(crate) use self::goals::micros_of;
 pub(crate) use self::instance::fact::ending_text;
 pub(crate) use self::instance::retry;
 pub(crate) use self::operations::controls::{may_resume, must_end, waits_for_condition};
@@ -52,4 +54,4 @@ pub(crate) use self::scratch::JourneysScratch;
 pub(crate) use self::segments::review::preview_conditions;
 pub(crate) use self::step::value::{read_input, within_limit};
 pub(crate) use self::step::{StepFailure, own_variables};
-pub(crate) use self::wait::events::{PlacedMatch, micros_of};
+pub(crate) use self::wait::events::PlacedMatch;

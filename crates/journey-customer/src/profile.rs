@@ -9,7 +9,7 @@ mod traits;
 
 pub use self::dedupe::{Dedupe, DedupeChunk, IdPlace, IdSegment, Lookup, RowsOfIds};
 pub use self::history::fact::HistoryFact;
-pub use self::history::recent_event::RecentEvent;
+pub use self::history::recent_event::{CountedGoal, RecentEvent};
 pub use self::history::summary::{EarlierEvent, EventSummaries, EventSummary};
 pub use self::history::{Aggregate, EarlierEvents, Feed, History, IngestMode};
 pub use self::traits::fact::ProfileFact;

@@ -5,13 +5,15 @@ use std::collections::BTreeSet;
 use journey_types::{AggregateId, JourneyId, Value, trait_key};
 
 use crate::calendar::ZONE_TRAITS;
-use crate::node::{Node, Place, SelectMode};
+use crate::node::{EventField, Node, Place, SelectMode};
 
 /// The inputs that can change the value of an expression.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Dependencies {
     /// Reads `event`.
     pub event: bool,
+    /// The properties of `event` that it reads; `*` when it reads them all.
+    pub event_properties: BTreeSet<String>,
     /// Reads `entry`.
     pub entry: bool,
     /// Reads `input`.
@@ -183,12 +185,14 @@ impl Dependencies {
         }
     }
 
-    /// Records a read of one trait or global variable. Returns `false` for any other place.
+    /// Records a read of one trait, event property or global variable. Returns `false` for any other
+    /// place.
     fn name(&mut self, place: &Node, name: &str) -> bool {
         match place {
             Node::Place(Place::CustomerTraits) => {
                 self.traits.insert(trait_key(name).into_owned());
             }
+            Node::Place(Place::Event(EventField::Properties)) => self.event_property(name),
             Node::Place(Place::Context) => self.context(name),
             _ => return false,
         }
@@ -203,6 +207,7 @@ impl Dependencies {
 
     fn place(&mut self, place: Place) {
         match place {
+            Place::Event(EventField::Properties) => self.event_property("*"),
             Place::Event(_) => self.event = true,
             Place::Entry(_) => self.entry = true,
             Place::InstanceKey | Place::InstanceStep | Place::InstanceEnteredAt => {
@@ -244,6 +249,11 @@ impl Dependencies {
                 self.zone();
             }
         }
+    }
+
+    fn event_property(&mut self, name: &str) {
+        self.event = true;
+        self.event_properties.insert(name.to_owned());
     }
 
     fn context(&mut self, name: &str) {

@@ -7,6 +7,7 @@ pub(crate) mod control;
 pub(crate) mod deletion;
 mod earlier_contents;
 mod index;
+pub(crate) mod kept_events;
 pub(crate) mod operation;
 mod parallel_runs;
 mod proofread;
@@ -84,6 +85,8 @@ pub struct Catalog {
     pub entries: BTreeMap<EventName, Vec<JourneyId>>,
     /// Events that an exit, a goal or a wait of some journey version listens to.
     pub listened_events: BTreeSet<EventName>,
+    /// The events that a customer keeps if no identity document makes it keep all listened events.
+    pub kept_events: kept_events::KeptEvents,
     /// For each journey, the journeys whose newest version is triggered by its end, in id order.
     pub entries_after: BTreeMap<JourneyId, Vec<JourneyId>>,
     /// Journeys of all workspaces whose newest version enrolls customers on a schedule.

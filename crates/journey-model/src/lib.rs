@@ -27,6 +27,7 @@ pub mod yaml;
 pub use catalog::canary::{Canary, CanarySettings, CanarySize};
 pub use catalog::control::{Instruction, JourneyControl, StopPeriod};
 pub use catalog::deletion::{TOMBSTONE_HASH, WorkspaceDeletion};
+pub use catalog::kept_events::KeptEvents;
 pub use catalog::operation::draft::OperationDraft;
 pub use catalog::operation::{ChangeSet, Directive, Operation, Operations, read_change_set};
 pub use catalog::purpose_choice::PurposeChoice;

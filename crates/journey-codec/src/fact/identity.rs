@@ -6,6 +6,7 @@ use journey_customer::identity::{
     Member, MergePeriod, Merges, MovedEffect, Share, TombstoneData,
 };
 use journey_customer::kernel::{Join, RelayBody, RelayMessage, Transfer};
+use journey_customer::profile::CountedGoal;
 use journey_customer::profile::RecentEvent;
 
 use crate::error::CodecError;
@@ -184,6 +185,13 @@ message! { RecentEvent as "RecentEvent" {
     1 => event,
     2 => received_at,
     3 => member,
+    4 => goals,
+}}
+
+message! { CountedGoal as "CountedGoal" {
+    1 => journey,
+    2 => goal,
+    3 => value_micros,
 }}
 
 message! { Assignment as "Assignment" {

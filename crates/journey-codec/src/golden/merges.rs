@@ -43,6 +43,7 @@ fn merges() -> Merges {
     };
     Merges {
         recent: vec![RecentEvent {
+            goals: Vec::new(),
             event: event(),
             received_at: at(1),
             member: Some(id("a")),

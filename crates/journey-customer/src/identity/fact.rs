@@ -292,6 +292,7 @@ fn change_recent(
         event: Arc::clone(event),
         received_at: stamp,
         member,
+        goals: Vec::new(),
     }));
     merges.evict_recent(evicted);
 }

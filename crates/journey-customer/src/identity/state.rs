@@ -203,9 +203,11 @@ impl Measure for Merges {
             .map(|it| RECORD_SIZE_BYTES + it.events.size_bytes());
         let split_from = self.split_from.iter().chain(self.split_off.keys());
         let split_from = split_from.map(|id| id.as_str().len());
+        let n_goals = self.recent.iter().map(|recent| recent.goals.len());
         members.chain(awaited).chain(split_from).sum::<usize>()
             + self.own.size_bytes()
             + self.recent.size_bytes()
+            + n_goals.sum::<usize>() * RECORD_SIZE_BYTES
             + self.splits.len() * size_of::<Timestamp>()
             + self.assignments.size_bytes()
     }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use journey_types::{ContentId, CustomerEvent, MessageStatus, StepId, Timestamp};
+use journey_types::{ContentId, Currency, CustomerEvent, MessageStatus, StepId, Timestamp};
 
 use super::skip_reason::{JourneyPlace, UnmetCondition};
 use crate::insight::{CareCounts, HoldoutMembership, Purchases, Trial};
@@ -170,7 +170,7 @@ pub struct TransferCount<'f> {
 }
 
 /// The details of a reached goal. They are recorded from stored format 4 on.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Conversion {
     /// The `occurred_at` of the event that reached the goal.
     pub occurred_at: Timestamp,
@@ -179,4 +179,15 @@ pub struct Conversion {
     pub value_micros: i64,
     /// Whether the event preceded the journey's first message. Set from stored format 5 on.
     pub is_before_message: bool,
+    /// The currency of the value. This and the following fields are set from stored format 6 on.
+    pub currency: Option<Currency>,
+    /// The position of the event among the customer's recent events.
+    pub recent_idx: Option<u32>,
+    /// Whether the goal has counted the event for another instance. The conversion then counts only
+    /// for the experiment arms of its instance.
+    pub is_duplicate: bool,
+    /// Whether another goal has counted the event, so that the total of all journeys omits it.
+    pub is_shared: bool,
+    /// Whether another goal has counted a value for the event.
+    pub is_value_shared: bool,
 }

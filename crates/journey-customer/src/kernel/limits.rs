@@ -167,9 +167,9 @@ pub const ADDRESS_JOIN_AWAITED_FOR: TimeSpan = TimeSpan::from_secs(60);
 /// eighth of the state size limit. Further events are not buffered.
 pub const MISSED_EVENTS_SIZE_BYTES_MAX: usize = 128 * 1024;
 
-/// Maximum number of recent events that a customer keeps for a later merge. A visit has only a few
-/// events that an exit, a goal or a wait listens to, and the list is rewritten with each of them.
-/// The oldest event with the most frequent name is evicted first.
+/// Maximum number of recent events that a customer keeps for merges and late triggers. A visit has
+/// only a few events that an exit, a goal or a wait listens to, and the list is rewritten with each
+/// of them. The oldest event with the most frequent name is evicted first.
 pub const RECENT_EVENTS_MAX: usize = 32;
 
 /// Maximum total size of the recent events: room for the largest event and several typical ones.

@@ -85,6 +85,7 @@ fn is_indexed(condition: &Expression) -> bool {
         habits,
         purchases,
         journeys,
+        event_properties: _,
         traits: _,
         consent: _,
         segments: _,

@@ -61,9 +61,12 @@ impl Found {
                 self.outcome.clear();
                 self.vars.clear();
             }
-            FactBody::Instance(InstanceFact::GoalReached { instance, goal, .. })
-                if instance.journey == *of =>
-            {
+            FactBody::Instance(InstanceFact::GoalReached {
+                instance,
+                goal,
+                conversion,
+                ..
+            }) if instance.journey == *of && !conversion.is_some_and(|it| it.is_duplicate) => {
                 self.goals.push(goal.clone());
             }
             FactBody::Effect(EffectFact::MessageGranted(granted)) if granted.journey == *of => {

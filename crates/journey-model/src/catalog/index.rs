@@ -10,6 +10,7 @@ use journey_types::{
     AggregateId, Channel, ContentId, ContentVersion, EventName, SchemaId, WorkspaceId,
 };
 
+use super::kept_events::KeptEvents;
 use super::{AggregateSpec, Catalog, ConditionOwner, EarlierContent, JourneyVersions};
 use crate::document::kind::DocumentKind;
 use crate::document::policy::Policies;
@@ -67,20 +68,23 @@ impl Catalog {
         let journeys = self.journeys.iter();
         let journeys = journeys.filter(|(id, _)| serves(DocumentKind::Journey, id.as_str()));
         let plans = journeys.flat_map(|(_, it)| it.versions.values());
-        catalog.listened_events = plans
-            .flat_map(|it| it.listeners.events())
-            .cloned()
-            .collect();
-        let goals = catalog.policies.global_holdout.iter();
-        let goals = goals.flat_map(|it| &it.goals);
-        let goal_events = goals.map(|it| it.reached_by.event.clone());
-        catalog.listened_events.extend(goal_events);
+        catalog.index_events(&Vec::from_iter(plans.map(|plan| &**plan)));
         catalog.apply_channel_kinds();
         catalog.apply_brand();
         catalog.prepare_digests();
         catalog.index_conditions(workspace);
         catalog.policies.care.complete();
         catalog
+    }
+
+    /// Indexes the events that these journey versions and the policies listen to.
+    fn index_events(&mut self, plans: &[&Plan]) {
+        let holdout = self.policies.global_holdout.as_deref();
+        let goals = holdout.map_or(&[][..], |holdout| &holdout.goals);
+        let of_journeys = plans.iter().flat_map(|plan| plan.listeners.events());
+        let of_policies = goals.iter().map(|goal| &goal.reached_by.event);
+        self.listened_events = of_journeys.chain(of_policies).cloned().collect();
+        self.kept_events = KeptEvents::of(plans, goals);
     }
 
     /// Applies `default_purpose` to every journey version that sends messages and names no purpose.

@@ -37,6 +37,12 @@ impl EventReads {
         Value::Map(fields)
     }
 
+    /// The names of the properties that are read; `*` stands for all.
+    pub(crate) fn property_names(&self) -> impl Iterator<Item = &str> {
+        let names = self.properties.iter().map(String::as_str);
+        names.chain(self.all_properties.then_some("*"))
+    }
+
     /// Adds a path below `vars.<step>`, such as `["properties", "total"]`. An empty path selects
     /// the whole event.
     fn add(&mut self, path: &[&str]) {

@@ -6,12 +6,21 @@ use super::{Plan, Step, StepIdx, StepKind, Target};
 use crate::document::step::{TransitionCause, transitions_of};
 
 impl Plan {
+    /// The waits at which a new instance can arrive without waiting before.
+    #[must_use]
+    pub fn first_waits(&self) -> Vec<StepIdx> {
+        self.waits_among(vec![self.start])
+    }
+
     /// The waits that an instance can reach from a step without waiting in between.
     #[must_use]
     pub fn waits_behind(&self, step: &Step) -> Vec<StepIdx> {
+        self.waits_among(next_of(step))
+    }
+
+    fn waits_among(&self, mut ahead: Vec<StepIdx>) -> Vec<StepIdx> {
         let mut waits = Vec::new();
         let mut seen = BTreeSet::new();
-        let mut ahead = next_of(step);
         while let Some(step_idx) = ahead.pop() {
             if !seen.insert(step_idx) {
                 continue;

@@ -5,7 +5,8 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use journey_types::{
-    AddressId, CustomerEvent, CustomerId, EffectKey, InstanceNumber, Sequence, Timestamp,
+    AddressId, CustomerEvent, CustomerId, EffectKey, InstanceNumber, Sequence, StoredFormat,
+    Timestamp,
 };
 
 use super::holdings::Holdings;
@@ -168,7 +169,7 @@ impl Turn<'_> {
             .max_by_key(Vec::len)
             .unwrap_or_default();
         let unseen_by_own = brought.merges.unseen_by(&holdings.merges, self.stamp);
-        let unseen_by_brought = holdings.merges.unseen_by(&brought.merges, self.stamp);
+        let mut unseen_by_brought = holdings.merges.unseen_by(&brought.merges, self.stamp);
         let repeated = self.repeated_entries(&holdings, &brought);
         holdings.backfill_assignments();
         brought.backfill_assignments();
@@ -203,6 +204,7 @@ impl Turn<'_> {
         self.end_excess(&come);
         self.apply_operations_for(first..next_instance, transfer.operation);
         self.match_missed(&come, &missed);
+        unseen_by_brought.retain(|recent| !missed.iter().any(|event| recent.is_copy_of(event)));
         self.catch_up(&(first..next_instance), &unseen_by_brought);
         self.reevaluate_person();
     }
@@ -332,19 +334,24 @@ impl Turn<'_> {
         Ok(())
     }
 
-    /// Keeps a live event for the journeys of identifiers that are merged later, and evicts old ones.
-    pub(crate) fn buffer_for_merge(&mut self, event: &Arc<CustomerEvent>) {
-        let is_prepared = self.prepares_for_merges();
-        if !is_prepared {
+    /// Keeps a live event for later merges and late triggers, and evicts old ones.
+    pub(crate) fn keep_recent(&mut self, event: &Arc<CustomerEvent>) {
+        let catalog = self.context.catalog;
+        let kept = if self.prepares_for_merges() {
+            (catalog.listened_events.contains(&event.name)).then(|| Arc::clone(event))
+        } else {
             self.buffer_in_transit(event);
-        }
-        let is_kept = is_prepared && self.context.catalog.listened_events.contains(&event.name);
+            let has_format = self.context.stored_format >= StoredFormat::ATTRIBUTION;
+            let copy = has_format.then(|| catalog.kept_events.copy_of(event));
+            copy.flatten().map(Arc::new)
+        };
         let recent = &self.state.identity.merges.recent;
-        if !is_kept && !recent.first().is_some_and(|it| it.is_expired(self.stamp)) {
+        if kept.is_none() && !recent.first().is_some_and(|it| it.is_expired(self.stamp)) {
             return;
         }
-        let added = is_kept.then(|| RecentEvent {
-            event: Arc::clone(event),
+        let added = kept.map(|event| RecentEvent {
+            event,
+            goals: Vec::new(),
             received_at: self.stamp,
             member: self.state.identity.speaker.clone(),
         });

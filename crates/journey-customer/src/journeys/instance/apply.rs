@@ -8,6 +8,7 @@ use journey_types::{CustomerEvent, InstanceNumber, JourneyId, StepId, TimeSpan, 
 use super::fact::{InstanceEntered, InstanceFact};
 use super::{ArmedTimer, Departure, EarlyMatch, Ending, Instance, PauseHold, TimerKind, WaitState};
 use crate::journeys::entry::{EntrySource, JourneyRecord, WatchedGoal};
+use crate::journeys::goals;
 use crate::journeys::operations::apply::forget_ended;
 use crate::kernel::CustomerState;
 use crate::profile::write;
@@ -46,7 +47,12 @@ impl InstanceFact {
                 name,
                 value,
             } => write(&mut of(state, *instance).vars, name, value.as_ref()),
-            Self::GoalReached { instance, goal, .. } => reach_goal(state, instance.number, goal),
+            Self::GoalReached {
+                instance,
+                goal,
+                conversion,
+                ..
+            } => goals::apply_conversion(state, instance, goal, *conversion),
             Self::Parked {
                 instance, reason, ..
             } => park(state, instance.number, reason),
@@ -235,19 +241,6 @@ fn disarm(state: &mut CustomerState, number: InstanceNumber, kind: TimerKind, du
         timers.len() < n_armed,
         "a timer of instance {number} fires that is not armed"
     );
-}
-
-/// Removes a reached goal from a running or ended instance.
-fn reach_goal(state: &mut CustomerState, number: InstanceNumber, goal: &str) {
-    if state.instances.contains_key(&number) {
-        of(state, number).open_goals.remove(goal);
-    } else {
-        let is_reached = |watched: &WatchedGoal| watched.instance == number && watched.goal == goal;
-        state
-            .journeys
-            .watched_goals
-            .retain(|watched| !is_reached(watched));
-    }
 }
 
 /// Parks an instance: its timers are disarmed.

@@ -250,7 +250,7 @@ impl InstanceFact {
                 goal,
                 conversion,
                 ..
-            } => FactMeta::of(instance, Count::GoalReached(goal, *conversion)),
+            } => of_conversion(instance, goal, *conversion),
             Self::Parked {
                 instance,
                 reason,
@@ -306,6 +306,18 @@ fn of_move<'f>(
 ) -> FactMeta<'f> {
     let traces = FactMeta::of(instance, Count::StepMoved { from, how, to });
     traces.changing(Change::Instance(instance.number))
+}
+
+fn of_conversion<'f>(
+    instance: &'f InstanceRef,
+    goal: &'f str,
+    conversion: Option<Conversion>,
+) -> FactMeta<'f> {
+    if conversion.is_some_and(|conversion| conversion.is_duplicate) {
+        FactMeta::new()
+    } else {
+        FactMeta::of(instance, Count::GoalReached(goal, conversion))
+    }
 }
 
 /// The traces of a fact that changes the customer's status in the journey.

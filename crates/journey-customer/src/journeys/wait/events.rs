@@ -10,21 +10,16 @@ use journey_expression::Expression;
 use journey_model::{
     EventMatch, ExitTrigger, Goal, MatchKey, Plan, StepKind, WaitBranch, WaitTrigger,
 };
-use journey_types::{Amount, CustomerEvent, InstanceNumber, MessageStatus, Timestamp, Value};
+use journey_types::{CustomerEvent, InstanceNumber, Timestamp};
 
 use crate::journeys::entry::WatchedGoal;
+use crate::journeys::goals::OpenGoal;
 use crate::journeys::instance::fact::InstanceFact;
 use crate::journeys::instance::{Departure, Ending, Instance, key};
 use crate::journeys::step::wait_until;
 use crate::kernel::limits::ATTRIBUTION_WINDOW;
-use crate::kernel::stored_constants::FINISHED_MESSAGES_MAX;
-use crate::kernel::{
-    ConditionPlace, Conversion, EvaluationSubject, InstanceRef, Position, SkipReason, Turn,
-};
+use crate::kernel::{ConditionPlace, EvaluationSubject, InstanceRef, Position, SkipReason, Turn};
 use crate::profile::RecentEvent;
-
-/// Maximum absolute value of one conversion. In millionths, it fits in 64 bits.
-const CONVERSION_VALUE_MAX: i128 = 1_000_000_000_000;
 
 /// An event pattern with its place in the journey, where evaluation errors are reported.
 #[derive(Clone, Copy)]
@@ -216,7 +211,13 @@ impl<'a> Turn<'a> {
             let reached_by = PlacedMatch::of_goal(goal);
             if is_open && self.matches(reached_by, instance, plan, event) {
                 let subject = EvaluationSubject::of(instance, plan);
-                self.reach_goal(instance.to_ref(), instance.entered_at, goal, subject, event);
+                let open = OpenGoal {
+                    instance: instance.to_ref(),
+                    opened_at: instance.entered_at,
+                    goal,
+                    subject,
+                };
+                open.reach(self, event);
                 if goal.exit && ending.is_none() {
                     ending = Some(goal.id.clone());
                 }
@@ -248,16 +249,22 @@ impl<'a> Turn<'a> {
             ..EvaluationSubject::outside(plan)
         };
         let key = watched.key.as_deref();
-        let counts_still = at <= watched.until;
+        let window = goal.within.unwrap_or(ATTRIBUTION_WINDOW);
+        let opened_at = watched.until.minus(window);
         let reached_by = PlacedMatch::of_goal(goal);
-        if counts_still && self.matches_as(reached_by, key, subject, event) {
+        if at <= watched.until && self.matches_as(reached_by, key, subject, event) {
             let instance = InstanceRef {
                 number: watched.instance,
                 journey: watched.journey.clone(),
                 version: watched.version,
             };
-            let window = goal.within.unwrap_or(ATTRIBUTION_WINDOW);
-            self.reach_goal(instance, watched.until.minus(window), goal, subject, event);
+            let open = OpenGoal {
+                instance,
+                opened_at,
+                goal,
+                subject,
+            };
+            open.reach(self, event);
         }
     }
 
@@ -403,59 +410,6 @@ impl<'a> Turn<'a> {
         }
     }
 
-    /// A value that cannot be evaluated counts as 0 and is recorded as a failure reason.
-    fn reach_goal(
-        &mut self,
-        instance: InstanceRef,
-        entered_at: Timestamp,
-        goal: &Goal,
-        subject: EvaluationSubject<'_>,
-        event: &CustomerEvent,
-    ) {
-        let computed_micros = goal.value_expression().map(|expression| {
-            let value = self.evaluate(expression, subject.with_event(event));
-            let micros = value.map_err(|it| it.reason).and_then(|it| micros_of(&it));
-            micros.unwrap_or_else(|reason| {
-                let place = ConditionPlace::Goal(&goal.id);
-                self.report_skip(subject, place, SkipReason::GoalValueInvalid(reason));
-                0
-            })
-        });
-        let computed = computed_micros.map(|it| Amount::from_micros(it.into()).to_f64());
-        self.reward_goal(instance.number, computed.or_else(|| goal.constant_value()));
-        let conversion = Some(Conversion {
-            occurred_at: event.occurred_at,
-            value_micros: computed_micros.unwrap_or_else(|| goal.constant_value_micros()),
-            is_before_message: subject
-                .plan
-                .is_some_and(|it| self.precedes_messages(event, it, entered_at)),
-        });
-        let journey = instance.journey.clone();
-        self.record(InstanceFact::GoalReached {
-            arms: self.arms_of(&journey, instance.number),
-            instance,
-            goal: goal.id.clone(),
-            conversion,
-        });
-        self.clear_evidence(&journey);
-    }
-
-    /// Whether a journey with a message step had sent nothing between an entry and the event. If the
-    /// status of a message may have been evicted since the entry, the message counts as sent.
-    fn precedes_messages(&self, event: &CustomerEvent, plan: &Plan, entered_at: Timestamp) -> bool {
-        use MessageStatus::{Bounced, Delivered, Dispatched, Sent};
-        let messages = self.state.contact.messages.values();
-        let mut recent = messages.filter(|it| it.since >= entered_at);
-        let mut steps = plan.steps.iter();
-        steps.any(|it| matches!(it.kind, StepKind::Message(_)))
-            && recent.clone().count() < FINISHED_MESSAGES_MAX
-            && !recent.any(|it| {
-                it.journey == plan.journey
-                    && (entered_at..=event.occurred_at).contains(&it.created_at)
-                    && [Dispatched, Sent, Delivered, Bounced].contains(&it.status)
-            })
-    }
-
     /// Records early matches for the waits that follow a deferred message.
     pub(super) fn match_behind_deferral(&mut self, position: &Position<'a>, event: &CustomerEvent) {
         let Position {
@@ -494,16 +448,4 @@ impl<'a> Turn<'a> {
             }
         }
     }
-}
-
-/// The error does not quote the value, so that all such failures are counted as one reason.
-pub(crate) fn micros_of(value: &Value) -> Result<i64, String> {
-    let amount = Amount::of_value(value);
-    if amount.is_none() && !matches!(value, Value::Double(_)) {
-        return Err(format!("the value is not numeric (found {})", value.kind()));
-    }
-    amount
-        .filter(|it| it.micros().abs() <= CONVERSION_VALUE_MAX * 1_000_000)
-        .and_then(|it| i64::try_from(it.micros()).ok())
-        .ok_or_else(|| format!("the value exceeds the limit of {CONVERSION_VALUE_MAX}"))
 }

@@ -88,7 +88,7 @@ impl Turn<'_> {
                 self.changes = Changes::default();
             }
             IngestMode::Live => {
-                self.buffer_for_merge(&incoming.event);
+                self.keep_recent(&incoming.event);
                 self.count_holdout_conversion(&incoming.event);
                 self.exit_completed(&incoming.event, |_| true);
                 self.match_instances(&incoming.event);

@@ -1,8 +1,8 @@
-//! An event that is kept for a later merge.
+//! An event that is kept for a later merge, and for a trigger that arrives late.
 
 use std::sync::Arc;
 
-use journey_types::{CustomerEvent, CustomerId, Timestamp};
+use journey_types::{CustomerEvent, CustomerId, JourneyId, Timestamp};
 
 use crate::kernel::limits::{ARRIVAL_ORDER_TOLERANCE, RECENT_EVENTS_KEPT_FOR};
 use crate::kernel::{Measure, RAISED_SOURCE, RECORD_SIZE_BYTES};
@@ -16,6 +16,19 @@ pub struct RecentEvent {
     pub received_at: Timestamp,
     /// The member that takes the event along in a split; `None` for the person's own events.
     pub member: Option<CustomerId>,
+    /// The goals that have counted the event. Since stored format 6.
+    pub goals: Vec<CountedGoal>,
+}
+
+/// A goal that has counted an event.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct CountedGoal {
+    /// The journey.
+    pub journey: JourneyId,
+    /// The goal id.
+    pub goal: String,
+    /// The value of the conversion, in millionths.
+    pub value_micros: i64,
 }
 
 impl RecentEvent {

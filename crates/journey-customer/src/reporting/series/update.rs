@@ -2,14 +2,16 @@
 //!
 //! Merges, migrations and reverts move an instance with other facts, so they change no counter.
 
-use journey_types::report::{Dimension, Metric, TIMEOUT_REASON, UtcDay, branch_reason};
-use journey_types::{Channel, JourneyId, StepId, TimeSpan, Timestamp};
+use journey_types::report::{
+    Dimension, Metric, SHARED_REASON, TIMEOUT_REASON, UtcDay, branch_reason,
+};
+use journey_types::{Channel, Currency, JourneyId, StepId, TimeSpan, Timestamp};
 
 use super::{LABEL_SIZE_BYTES_MAX, Labels, SeriesDay};
 use crate::journeys::{
     ArmRef, BranchFact, Departure, Ending, ExperimentFact, InstanceEntered, InstanceFact,
 };
-use crate::kernel::{Fact, FactBody};
+use crate::kernel::{Conversion, Fact, FactBody};
 use crate::messaging::{ContactFact, TrackedMessage};
 
 /// The change that one fact makes to the counters of a journey.
@@ -40,8 +42,7 @@ enum Change<'f> {
     },
     Goal {
         goal: &'f str,
-        value_micros: i64,
-        is_before_message: bool,
+        conversion: Conversion,
         arms: &'f [ArmRef],
     },
     Message {
@@ -135,8 +136,7 @@ impl<'f> SeriesUpdate<'f> {
                 at = conversion.map_or(at, |it| it.occurred_at.min(at));
                 let change = Change::Goal {
                     goal,
-                    value_micros: conversion.map_or(0, |it| it.value_micros),
-                    is_before_message: conversion.is_some_and(|it| it.is_before_message),
+                    conversion: conversion.unwrap_or_default(),
                     arms,
                 };
                 (&instance.journey, change)
@@ -189,18 +189,9 @@ impl<'f> SeriesUpdate<'f> {
             }
             Change::Goal {
                 goal,
-                value_micros,
-                is_before_message,
+                conversion,
                 arms,
-            } => {
-                let labels = [(Dimension::Goal, goal)];
-                counter.add(Metric::Goals, &labels, arms, 1);
-                counter.add(Metric::Revenue, &labels, arms, value_micros);
-                if is_before_message {
-                    counter.add(Metric::GoalsBeforeMessage, &labels, arms, 1);
-                    counter.add(Metric::RevenueBeforeMessage, &labels, arms, value_micros);
-                }
-            }
+            } => counter.add_conversion(goal, conversion, arms),
             Change::Message { message, metrics } => counter.add_message(message, metrics),
         }
     }
@@ -215,6 +206,40 @@ struct Counter<'d> {
 impl Counter<'_> {
     fn arrive(&mut self, step: &StepId) {
         self.add(Metric::StepEntered, &[step_label(Some(step))], &[], 1);
+    }
+
+    fn add_conversion(&mut self, goal: &str, conversion: Conversion, arms: &[ArmRef]) {
+        let reason = |is_shared| {
+            (
+                Dimension::Reason,
+                if is_shared { SHARED_REASON } else { "" },
+            )
+        };
+        let of_count = [(Dimension::Goal, goal), reason(conversion.is_shared)];
+        let of_value = [
+            (Dimension::Goal, goal),
+            reason(conversion.is_value_shared),
+            currency_label(conversion.currency.as_ref()),
+        ];
+        let n_before = i64::from(conversion.is_before_message);
+        let counts: [(Metric, &[_], i64); 4] = [
+            (Metric::Goals, &of_count, 1),
+            (Metric::Revenue, &of_value, conversion.value_micros),
+            (Metric::GoalsBeforeMessage, &of_count, n_before),
+            (
+                Metric::RevenueBeforeMessage,
+                &of_value,
+                n_before * conversion.value_micros,
+            ),
+        ];
+        for (metric, named, n) in counts.into_iter().filter(|(.., n)| *n != 0) {
+            if !conversion.is_duplicate {
+                self.add(metric, named, &[], n);
+            }
+            for arm in arms {
+                self.add_to_arm(metric, labels_of(named), arm, n);
+            }
+        }
     }
 
     fn add_message(&mut self, message: &TrackedMessage, metrics: u32) {
@@ -237,10 +262,7 @@ impl Counter<'_> {
         if n == 0 {
             return;
         }
-        let mut labels = Labels::<&str>::default();
-        for (dimension, label) in named {
-            labels[*dimension as usize] = truncated(label);
-        }
+        let labels = labels_of(named);
         self.day.add(metric, &labels, self.hour, n);
         for arm in arms {
             self.add_to_arm(metric, labels, arm, n);
@@ -272,6 +294,18 @@ fn end_reason(how: &Departure) -> String {
             String::new()
         }
     }
+}
+
+fn labels_of<'l>(named: &[(Dimension, &'l str)]) -> Labels<&'l str> {
+    let mut labels = Labels::<&str>::default();
+    for (dimension, label) in named {
+        labels[*dimension as usize] = truncated(label);
+    }
+    labels
+}
+
+fn currency_label(currency: Option<&Currency>) -> (Dimension, &str) {
+    (Dimension::Currency, currency.map_or("", Currency::as_str))
 }
 
 fn step_label(step: Option<&StepId>) -> (Dimension, &str) {

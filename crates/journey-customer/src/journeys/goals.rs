@@ -1,0 +1,154 @@
+//! Conversions. An event counts once for a goal, however many instances it reaches.
+//!
+//! Every instance closes the goal, so that none counts the next event instead. The recent event lists
+//! the goals that have counted it, which also covers a replay for a merge or for a late trigger.
+
+use std::sync::Arc;
+
+use journey_model::{Goal, Plan, StepKind};
+use journey_types::{
+    Amount, Currency, CustomerEvent, MessageStatus, StoredFormat, Timestamp, Value,
+};
+
+use super::instance::fact::InstanceFact;
+use crate::kernel::stored_constants::FINISHED_MESSAGES_MAX;
+use crate::kernel::{
+    ConditionPlace, Conversion, CustomerState, EvaluationSubject, InstanceRef, SkipReason, Turn,
+};
+use crate::profile::CountedGoal;
+
+/// Maximum absolute value of one conversion. In millionths, it fits in 64 bits.
+const CONVERSION_VALUE_MAX: i128 = 1_000_000_000_000;
+
+/// An open goal of a running or ended instance.
+pub(super) struct OpenGoal<'g> {
+    pub(super) instance: InstanceRef,
+    /// The start of the goal's window.
+    pub(super) opened_at: Timestamp,
+    pub(super) goal: &'g Goal,
+    pub(super) subject: EvaluationSubject<'g>,
+}
+
+impl OpenGoal<'_> {
+    /// A value that cannot be evaluated counts as 0 and is recorded as a failure reason.
+    pub(super) fn reach(self, turn: &mut Turn<'_>, event: &CustomerEvent) {
+        let Self { goal, subject, .. } = self;
+        let computed_micros = goal.value_expression().map(|expression| {
+            let value = turn.evaluate(expression, subject.with_event(event));
+            let micros = value.map_err(|it| it.reason).and_then(|it| micros_of(&it));
+            micros.unwrap_or_else(|reason| {
+                let place = ConditionPlace::Goal(&goal.id);
+                turn.report_skip(subject, place, SkipReason::GoalValueInvalid(reason));
+                0
+            })
+        });
+        let computed = computed_micros.map(|it| Amount::from_micros(it.into()).to_f64());
+        turn.reward_goal(
+            self.instance.number,
+            computed.or_else(|| goal.constant_value()),
+        );
+        let precedes = |plan| precedes_messages(&turn.state, event, plan, self.opened_at);
+        let conversion = Conversion {
+            occurred_at: event.occurred_at,
+            value_micros: computed_micros.unwrap_or_else(|| goal.constant_value_micros()),
+            is_before_message: subject.plan.is_some_and(precedes),
+            ..self.compare_with_earlier(turn, event)
+        };
+        let journey = self.instance.journey.clone();
+        turn.record(InstanceFact::GoalReached {
+            arms: turn.arms_of(&journey, self.instance.number),
+            instance: self.instance,
+            goal: goal.id.clone(),
+            conversion: Some(conversion),
+        });
+        turn.clear_evidence(&journey);
+    }
+
+    /// The fields of the conversion that stored format 6 has added.
+    fn compare_with_earlier(&self, turn: &Turn<'_>, event: &CustomerEvent) -> Conversion {
+        if turn.context.stored_format < StoredFormat::ATTRIBUTION {
+            return Conversion::default();
+        }
+        let recent = &turn.state.identity.merges.recent;
+        let copies = recent.iter().filter(|recent| recent.is_copy_of(event));
+        let mut counted = copies.flat_map(|recent| &recent.goals);
+        let position = recent.iter().rposition(|recent| recent.is_copy_of(event));
+        let of_event = self
+            .goal
+            .value_expression()
+            .and_then(|_| currency_of(event));
+        Conversion {
+            currency: of_event,
+            recent_idx: position.and_then(|idx| u32::try_from(idx).ok()),
+            is_shared: counted.clone().next().is_some(),
+            is_value_shared: counted.clone().any(|other| other.value_micros != 0),
+            is_duplicate: counted
+                .any(|other| other.journey == self.instance.journey && other.goal == self.goal.id),
+            ..Conversion::default()
+        }
+    }
+}
+
+/// The currency that an event names.
+pub(crate) fn currency_of(event: &CustomerEvent) -> Option<Currency> {
+    Currency::parse(event.properties.get("currency")?.as_text()?)
+}
+
+/// Whether a journey with a message step had sent nothing between an entry and the event. If the
+/// status of a message may have been evicted since the entry, the message counts as sent.
+fn precedes_messages(
+    state: &CustomerState,
+    event: &CustomerEvent,
+    plan: &Plan,
+    entered_at: Timestamp,
+) -> bool {
+    use MessageStatus::{Bounced, Delivered, Dispatched, Sent};
+    let messages = state.contact.messages.values();
+    let mut recent = messages.filter(|it| it.since >= entered_at);
+    let mut steps = plan.steps.iter();
+    steps.any(|it| matches!(it.kind, StepKind::Message(_)))
+        && recent.clone().count() < FINISHED_MESSAGES_MAX
+        && !recent.any(|it| {
+            it.journey == plan.journey
+                && (entered_at..=event.occurred_at).contains(&it.created_at)
+                && [Dispatched, Sent, Delivered, Bounced].contains(&it.status)
+        })
+}
+
+/// The error does not quote the value, so that all such failures are counted as one reason.
+pub(crate) fn micros_of(value: &Value) -> Result<i64, String> {
+    let amount = Amount::of_value(value);
+    if amount.is_none() && !matches!(value, Value::Double(_)) {
+        return Err(format!("the value is not numeric (found {})", value.kind()));
+    }
+    amount
+        .filter(|it| it.micros().abs() <= CONVERSION_VALUE_MAX * 1_000_000)
+        .and_then(|it| i64::try_from(it.micros()).ok())
+        .ok_or_else(|| format!("the value exceeds the limit of {CONVERSION_VALUE_MAX}"))
+}
+
+/// Closes a goal of a running or ended instance, and notes it with its event. Part of `apply`.
+pub(super) fn apply_conversion(
+    state: &mut CustomerState,
+    instance: &InstanceRef,
+    goal: &str,
+    conversion: Option<Conversion>,
+) {
+    if state.instances.contains_key(&instance.number) {
+        let running = state.instances.get_mut(&instance.number).map(Arc::make_mut);
+        running.and_then(|running| running.open_goals.remove(goal));
+    } else {
+        let watched = &mut state.journeys.watched_goals;
+        watched.retain(|watched| watched.instance != instance.number || watched.goal != goal);
+    }
+    if let Some(conversion) = conversion.filter(|conversion| !conversion.is_duplicate)
+        && let Some(idx) = conversion.recent_idx
+        && let Some(recent) = state.identity.merges.recent.get_mut(idx as usize)
+    {
+        recent.goals.push(CountedGoal {
+            journey: instance.journey.clone(),
+            goal: goal.to_owned(),
+            value_micros: conversion.value_micros,
+        });
+    }
+}
