@@ -4,6 +4,7 @@
 mod admission;
 pub(super) mod dry_run;
 pub(crate) mod fact;
+mod late;
 pub(super) mod old_events;
 mod pending;
 mod rules;

@@ -182,7 +182,7 @@ pub const RECENT_EVENTS_KEPT_FOR: TimeSpan = TimeSpan::from_days(30);
 
 /// Two partitions may stamp events this close together in either order: each node's clock can be
 /// 500 ms off, and one batch reaches its partitions at different times. Within the tolerance, a
-/// merge orders events by `occurred_at`.
+/// merge orders events by `occurred_at`, and an event does not count as earlier than a trigger.
 pub const ARRIVAL_ORDER_TOLERANCE: TimeSpan = TimeSpan::from_secs(2);
 
 /// Maximum number of splits that a customer remembers. Splits are rare manual corrections. The

@@ -9,7 +9,7 @@ use journey_types::{Fingerprint, InstanceNumber, JourneyId, TimeSpan, Timestamp,
 
 use super::fact::EntryFact;
 use super::rules::KEY_INVALID;
-use super::{EndedJourney, Enrollment, EntrySource, old_events, pending};
+use super::{EndedJourney, Enrollment, EntrySource, late, old_events, pending};
 use crate::journeys::experiment::ArmRef;
 use crate::journeys::instance::fact::{InstanceEntered, InstanceFact};
 use crate::journeys::instance::{Ending, Instance};
@@ -62,6 +62,7 @@ impl<'a> Turn<'a> {
         for journey in journeys {
             if incoming.raised_by.is_some() || !old_events::skips_entry(self, journey, entry) {
                 self.try_enter(journey, entry, None);
+                late::catch_up(self, journey, event);
             }
         }
     }
@@ -327,11 +328,19 @@ impl<'a> Turn<'a> {
             return Admission::Refuse(EXIT_RULE);
         }
         let n_places = usize::try_from(reentry.concurrent).unwrap_or(usize::MAX);
+        let is_later = |number: &InstanceNumber| {
+            let other = self.state.instances.get(number).zip(entry.event());
+            other.is_some_and(|(other, event)| other.entry.follows(event, other.entered_at))
+        };
         let mut restarting = Vec::new();
         if running.len() >= n_places {
             match reentry.on_conflict {
                 OnConflict::Ignore => return Admission::Refuse("conflict"),
                 OnConflict::Queue => return Admission::Queue,
+                // A trigger that arrives late does not replace the instance of a later one.
+                OnConflict::Restart if running.iter().all(is_later) => {
+                    return Admission::Refuse("conflict");
+                }
                 OnConflict::Restart => {
                     let n_ending = running.len() + 1 - n_places.max(1);
                     restarting = running.into_iter().take(n_ending).collect();

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use journey_expression::Expression;
 use journey_model::{
-    EventMatch, ExitTrigger, Goal, MatchKey, Plan, StepKind, WaitBranch, WaitTrigger,
+    EventMatch, ExitTrigger, Goal, MatchKey, Plan, StepIdx, StepKind, WaitBranch, WaitTrigger,
 };
 use journey_types::{CustomerEvent, InstanceNumber, Timestamp};
 
@@ -128,7 +128,7 @@ impl<'a> Turn<'a> {
 
     /// Matches exits and goals against an event that was received at that stamp. Returns whether the
     /// instance ended.
-    fn match_endings(
+    pub(in crate::journeys) fn match_endings(
         &mut self,
         position: &Position<'a>,
         event: &CustomerEvent,
@@ -252,7 +252,10 @@ impl<'a> Turn<'a> {
         let window = goal.within.unwrap_or(ATTRIBUTION_WINDOW);
         let opened_at = watched.until.minus(window);
         let reached_by = PlacedMatch::of_goal(goal);
-        if at <= watched.until && self.matches_as(reached_by, key, subject, event) {
+        if at <= watched.until
+            && !watched.entry.excludes(&goal.reached_by, event, opened_at)
+            && self.matches_as(reached_by, key, subject, event)
+        {
             let instance = InstanceRef {
                 number: watched.instance,
                 journey: watched.journey.clone(),
@@ -321,7 +324,11 @@ impl<'a> Turn<'a> {
     }
 
     /// Records early matches for `since: entry` branches of later waits.
-    pub(super) fn remember_early_match(&mut self, position: &Position<'a>, event: &CustomerEvent) {
+    pub(in crate::journeys) fn remember_early_match(
+        &mut self,
+        position: &Position<'a>,
+        event: &CustomerEvent,
+    ) {
         let Position { instance, plan, .. } = position;
         let Some(listeners) = plan.listeners.of_event(&event.name) else {
             return;
@@ -358,6 +365,7 @@ impl<'a> Turn<'a> {
         // Compare the name first, which rules out most events.
         let key = instance.key.as_deref();
         pattern.matching.event == event.name
+            && !(instance.entry).excludes(pattern.matching, event, instance.entered_at)
             && self.matches_as(pattern, key, EvaluationSubject::of(instance, plan), event)
     }
 
@@ -417,34 +425,34 @@ impl<'a> Turn<'a> {
             plan,
             step,
         } = position;
-        if !instance.is_deferred() || !plan.listeners.has_wait_for(&event.name) {
-            return;
+        if instance.is_deferred() && plan.listeners.has_wait_for(&event.name) {
+            match_next_waits(self, position, &plan.waits_behind(step), event);
         }
-        for step_idx in plan.waits_behind(step) {
-            let wait = plan.step(step_idx);
-            let StepKind::WaitUntil(branches) = &wait.kind else {
-                continue;
-            };
-            let place = ConditionPlace::Step(&wait.id);
-            for (branch_idx, branch) in (0..).zip(branches) {
-                let WaitTrigger::Event { matching, .. } = &branch.trigger else {
-                    continue;
-                };
-                let is_known = self
-                    .state
-                    .instances
-                    .get(&instance.number)
-                    .is_some_and(|it| wait_until::early_event(it, &wait.id, branch_idx).is_some());
-                let pattern = PlacedMatch { matching, place };
-                if !is_known && self.matches(pattern, instance, plan, event) {
-                    self.record(InstanceFact::MatchedEarly {
-                        instance: instance.number,
-                        step: wait.id.clone(),
-                        branch_idx,
-                        event: plan.event_reads.get(&wait.id).map(|reads| reads.of(event)),
-                        is_of_deferral: true,
-                    });
-                }
+    }
+}
+
+/// Records early matches that count only if one of these waits is the next of the instance.
+pub(in crate::journeys) fn match_next_waits(
+    turn: &mut Turn<'_>,
+    position: &Position<'_>,
+    waits: &[StepIdx],
+    event: &CustomerEvent,
+) {
+    let Position { instance, plan, .. } = position;
+    for wait in waits.iter().map(|step_idx| plan.step(*step_idx)) {
+        let place = ConditionPlace::Step(&wait.id);
+        for (branch_idx, matching) in wait.awaited_events() {
+            let current = turn.state.instances.get(&instance.number);
+            let known = current.and_then(|it| wait_until::early_event(it, &wait.id, branch_idx));
+            let pattern = PlacedMatch { matching, place };
+            if known.is_none() && turn.matches(pattern, instance, plan, event) {
+                turn.record(InstanceFact::MatchedEarly {
+                    instance: instance.number,
+                    step: wait.id.clone(),
+                    branch_idx,
+                    event: plan.event_reads.get(&wait.id).map(|reads| reads.of(event)),
+                    is_of_deferral: true,
+                });
             }
         }
     }
