@@ -6,7 +6,15 @@ owner: shop
 entry: [{ event: notify_me }]
 key: event.properties.sku
 policy: { purpose: marketing }
-goals: [{ id: bought, event: purchase, match_key: true, within: 3d }]
+goals:
+  - id: bought
+    event: purchase
+    # The product is the whole order, or one of its items.
+    where: >-
+      ([event.properties] + event.properties.?items.orValue([]))
+        .exists(item, item.?sku.orValue(null) == entry.properties.sku)
+    within: 3d
+    since: message
 steps:
   wait:
     wait_until:

@@ -156,6 +156,11 @@ kinds! {
                 3 => conversion,
                 20 => arms,
             },
+            630 => GoalWindowStarted as "GoalWindowStarted" {
+                1 => instance,
+                2 => goal,
+                3 => until,
+            },
             15 => MatchedEarly as "BranchForeseen" {
                 1 => instance,
                 2 => step,

@@ -11,6 +11,7 @@ mod embedded_test;
 mod event_reads;
 mod experiment;
 mod expressions;
+mod goal;
 mod goal_values;
 pub(crate) mod graph;
 mod listeners;
@@ -33,6 +34,7 @@ pub use self::customer_view::{CustomerView, Eta, MILESTONES, Milestone};
 pub use self::embedded_test::{EmbeddedTest, Expectation, ExpectedRequest, Given, GivenKind};
 pub use self::event_reads::EventReads;
 pub use self::experiment::{Experiment, ExperimentArm, HOLDOUT_WHOLE};
+pub use self::goal::Goal;
 pub use self::listeners::{EventListeners, Listeners};
 pub use self::migration::{Migration, MigrationChoice, TimerRule};
 pub use self::parallel_run::ParallelRun;
@@ -287,22 +289,6 @@ pub enum OnConflict {
     Restart,
     /// Queue the newest 10 entries until a slot is free.
     Queue,
-}
-
-/// A `goals` item.
-#[derive(Debug, Clone)]
-pub struct Goal {
-    /// Its id, unique in the journey.
-    pub id: String,
-    /// The conversion event.
-    pub reached_by: EventMatch,
-    /// The attribution window from entry, which can outlast the instance. `None` means until the
-    /// instance ends.
-    pub within: Option<TimeSpan>,
-    /// Ends the instance as completed.
-    pub exit: bool,
-    /// The revenue of a conversion: a number, or an expression on the goal's event.
-    pub value: Option<ValueSource>,
 }
 
 /// An `exit` item.

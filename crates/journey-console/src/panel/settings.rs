@@ -71,6 +71,11 @@ fn goals(form: &mut Form<'_>) {
         goal.parsed(field("id", "Goal name").required(), id);
         event_match(goal);
         goal.duration(field("within", "Conversion window"));
+        let starts = [
+            ("entry", "At the entry"),
+            ("message", "At the first message"),
+        ];
+        goal.choice(field("since", "Window starts"), &starts);
         let hint = "A number, or a property such as event.properties.total.";
         let value = |text: &str| number(text).or_else(|| Some(text.into()));
         goal.parsed(field("value", "Revenue").hint(hint), value);

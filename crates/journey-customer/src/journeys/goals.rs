@@ -7,10 +7,11 @@ use std::sync::Arc;
 
 use journey_model::{Goal, Plan, StepKind};
 use journey_types::{
-    Amount, Currency, CustomerEvent, MessageStatus, StoredFormat, Timestamp, Value,
+    Amount, Currency, CustomerEvent, InstanceNumber, MessageStatus, StoredFormat, Timestamp, Value,
 };
 
 use super::instance::fact::InstanceFact;
+use crate::kernel::limits::ARRIVAL_ORDER_TOLERANCE;
 use crate::kernel::stored_constants::FINISHED_MESSAGES_MAX;
 use crate::kernel::{
     ConditionPlace, Conversion, CustomerState, EvaluationSubject, InstanceRef, SkipReason, Turn,
@@ -87,6 +88,32 @@ impl OpenGoal<'_> {
             ..Conversion::default()
         }
     }
+}
+
+/// Starts the windows that wait for the first message of an instance or of one of its branches.
+pub(crate) fn start_goal_windows(turn: &mut Turn<'_>, sender: InstanceNumber) {
+    let Some(position) = turn.position(turn.root_of(sender)) else {
+        return;
+    };
+    for goal in &position.plan.goals {
+        if let Some(within) = goal.within
+            && position.instance.open_goals.get(&goal.id) == Some(&Some(Goal::NOT_STARTED))
+        {
+            turn.record(InstanceFact::GoalWindowStarted {
+                instance: position.instance.number,
+                goal: goal.id.clone(),
+                until: turn.stamp.plus(within),
+            });
+        }
+    }
+}
+
+/// Whether the event occurred before the message that starts a window with this deadline.
+pub(super) fn precedes_window(goal: &Goal, until: Timestamp, event: &CustomerEvent) -> bool {
+    let started_at = until.minus(goal.within.unwrap_or_default());
+    goal.starts_at_message
+        && (until == Goal::NOT_STARTED
+            || event.occurred_at.plus(ARRIVAL_ORDER_TOLERANCE) < started_at)
 }
 
 /// The currency that an event names.

@@ -193,6 +193,7 @@ phrases! {
     ReservedUntil "" = " until {until}",
     ReservationDenied "contact_denied" = "contact by {sender} on {channel} for {purpose} denied: {reason}",
     ReasonGiven "public_reason" = "{-effect}reason for the customer: {public_reason}",
+    GoalWindowStarted "" = "#{instance} goal {goal} counts until {until}",
 }
 
 impl Phrase {

@@ -262,6 +262,18 @@ fn instance(fact: &InstanceFact, out: &mut Phrases) {
             Phrase::GoalReached,
             &[number(instance.number), goal.as_str().into()],
         ),
+        InstanceFact::GoalWindowStarted {
+            instance,
+            goal,
+            until,
+        } => out.push(
+            Phrase::GoalWindowStarted,
+            &[
+                number(*instance),
+                goal.as_str().into(),
+                PhraseValue::At(*until),
+            ],
+        ),
         InstanceFact::Parked {
             instance, reason, ..
         } => out.push(

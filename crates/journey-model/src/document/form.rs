@@ -5,7 +5,7 @@ use journey_types::{ContentId, TemplateId, Value, WorkspaceId};
 use crate::document::canonical::{map, text, texts};
 use crate::document::owners;
 use crate::document::policy::SERVICE_PURPOSE;
-use crate::document::policy::purposes::{check_reference, require_label_format};
+use crate::document::policy::purposes::{check_reference, require_format_6};
 use crate::document::step::message::read_content;
 use crate::limits::{FORM_ROWS_MAX, FORM_TEXT_SIZE_BYTES_MAX};
 use crate::reader::{Fields, Reader};
@@ -135,7 +135,7 @@ fn read_rows(
         keys.finish(reader.problems);
         let is_required = required.and_then(|it| reader.flag(it)).unwrap_or(false);
         if label.is_none() && !is_field {
-            require_label_format(reader, item, "a form's topic without `label`");
+            require_format_6(reader, item, "a form's topic without `label`");
         }
         let label = label.and_then(|node| reader.line(node)).unwrap_or_default();
         let Some(name) = name.and_then(|node| reader.line(node)) else {

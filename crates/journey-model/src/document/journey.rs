@@ -129,6 +129,12 @@ pub(crate) fn read_journey(reader: &mut Reader<'_, '_>, root: &Node) -> Option<P
         migration,
         tests,
     };
+    if let Some(node) = parts
+        .goals
+        .filter(|_| reader.problems.n_errors() == n_errors)
+    {
+        goal::check_windows(reader, node, &plan);
+    }
     (reader.problems.n_errors() == n_errors).then_some(plan)
 }
 

@@ -427,10 +427,8 @@ impl<'a> Turn<'a> {
     pub(super) fn enter(&mut self, candidate: Candidate<'a, '_>) {
         let Candidate { plan, entry, key } = candidate;
         let stamp = self.stamp;
-        let goals = plan.goals.iter().map(|goal| {
-            let until = goal.within.map(|within| stamp.plus(within));
-            (goal.id.clone(), until)
-        });
+        let goals = plan.goals.iter();
+        let goals = goals.map(|goal| (goal.id.clone(), goal.deadline(stamp)));
         let remembered_until = match plan.reentry.again {
             Again::Never => Some(Timestamp::MAX),
             Again::Always | Again::WhileQualified if plan.reentry.min_gap > TimeSpan::ZERO => {

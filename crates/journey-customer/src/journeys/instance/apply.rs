@@ -53,6 +53,11 @@ impl InstanceFact {
                 conversion,
                 ..
             } => goals::apply_conversion(state, instance, goal, *conversion),
+            Self::GoalWindowStarted {
+                instance,
+                goal,
+                until,
+            } => drop((of(state, *instance).open_goals).insert(goal.clone(), Some(*until))),
             Self::Parked {
                 instance, reason, ..
             } => park(state, instance.number, reason),

@@ -82,6 +82,15 @@ pub enum InstanceFact {
         /// The experiment arms for which the goal counts, since stored format 4.
         arms: Vec<ArmRef>,
     },
+    /// The first message of an instance started the window of a goal. Since stored format 6.
+    GoalWindowStarted {
+        /// The instance.
+        instance: InstanceNumber,
+        /// The goal id.
+        goal: String,
+        /// The end of the window.
+        until: Timestamp,
+    },
     /// A step without `on_error` failed. The instance is parked until an operator acts. Exits and
     /// goals still apply.
     Parked {
@@ -293,7 +302,9 @@ impl InstanceFact {
                 let still_enrolled = *still_enrolled;
                 of_status(instance, Count::HoldoutEnded { still_enrolled })
             }
-            Self::PauseHold { .. } | Self::BufferedEventTaken { .. } => FactMeta::new(),
+            Self::PauseHold { .. }
+            | Self::BufferedEventTaken { .. }
+            | Self::GoalWindowStarted { .. } => FactMeta::new(),
         }
     }
 }

@@ -287,9 +287,7 @@ impl<'a> Turn<'a> {
 fn open_goals_in(plan: &Plan, at: &Position<'_>) -> BTreeMap<String, Option<Timestamp>> {
     let open = plan.goals.iter().filter(|goal| !at.has_reached(&goal.id));
     let open = open.map(|goal| {
-        let until = goal
-            .within
-            .map(|within| at.instance.entered_at.plus(within));
+        let until = goal.deadline(at.instance.entered_at);
         // An experiment sets a deadline for goals that have none.
         let drawn = at.instance.open_goals.get(&goal.id).copied().flatten();
         let had_none = at
@@ -297,7 +295,12 @@ fn open_goals_in(plan: &Plan, at: &Position<'_>) -> BTreeMap<String, Option<Time
             .goals
             .iter()
             .any(|it| it.id == goal.id && it.within.is_none());
-        (goal.id.clone(), until.or(drawn.filter(|_| had_none)))
+        // A window that a message has started keeps its deadline.
+        let started = drawn.filter(|_| goal.starts_at_message && !had_none);
+        (
+            goal.id.clone(),
+            started.or(until).or(drawn.filter(|_| had_none)),
+        )
     });
     open.collect()
 }

@@ -13,7 +13,7 @@ use journey_model::{
 use journey_types::{CustomerEvent, InstanceNumber, Timestamp};
 
 use crate::journeys::entry::WatchedGoal;
-use crate::journeys::goals::OpenGoal;
+use crate::journeys::goals::{OpenGoal, precedes_window};
 use crate::journeys::instance::fact::InstanceFact;
 use crate::journeys::instance::{Departure, Ending, Instance, key};
 use crate::journeys::step::wait_until;
@@ -204,23 +204,27 @@ impl<'a> Turn<'a> {
         let mut ending = None;
         for goal_idx in &listeners.goals {
             let goal = &plan.goals[usize::from(*goal_idx)];
-            let is_open = instance
-                .open_goals
-                .get(&goal.id)
-                .is_some_and(|until| until.is_none_or(|until| at <= until));
-            let reached_by = PlacedMatch::of_goal(goal);
-            if is_open && self.matches(reached_by, instance, plan, event) {
-                let subject = EvaluationSubject::of(instance, plan);
+            let Some(&until) = instance.open_goals.get(&goal.id) else {
+                continue;
+            };
+            // Such an event is no conversion, but the customer needs no message after it.
+            let is_early = until.is_some_and(|until| precedes_window(goal, until, event));
+            let is_open = !is_early && until.is_none_or(|until| at <= until);
+            let may_apply = is_open || (is_early && goal.exit);
+            if !may_apply || !self.matches(PlacedMatch::of_goal(goal), instance, plan, event) {
+                continue;
+            }
+            if is_open {
                 let open = OpenGoal {
                     instance: instance.to_ref(),
                     opened_at: instance.entered_at,
                     goal,
-                    subject,
+                    subject: EvaluationSubject::of(instance, plan),
                 };
                 open.reach(self, event);
-                if goal.exit && ending.is_none() {
-                    ending = Some(goal.id.clone());
-                }
+            }
+            if goal.exit && ending.is_none() {
+                ending = Some(goal.id.clone());
             }
         }
         ending
@@ -253,6 +257,7 @@ impl<'a> Turn<'a> {
         let opened_at = watched.until.minus(window);
         let reached_by = PlacedMatch::of_goal(goal);
         if at <= watched.until
+            && !precedes_window(goal, watched.until, event)
             && !watched.entry.excludes(&goal.reached_by, event, opened_at)
             && self.matches_as(reached_by, key, subject, event)
         {

@@ -63,6 +63,7 @@ impl<'a> Turn<'a> {
         if intent.holds_its_instance()
             && let Some(position) = self.position(intent.instance.number)
         {
+            crate::journeys::start_goal_windows(self, position.instance.number);
             self.go_to(&position, Departure::Done, position.step.next);
         }
     }

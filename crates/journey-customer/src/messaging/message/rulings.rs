@@ -258,6 +258,7 @@ impl<'a> Turn<'a> {
         let Some(position) = position else {
             return;
         };
+        crate::journeys::start_goal_windows(self, position.instance.number);
         match intent.message.awaits {
             MessageAwait::Granted => self.go_to(&position, Departure::Done, position.step.next),
             MessageAwait::Sent | MessageAwait::Delivered => {

@@ -82,7 +82,7 @@ parallel_run:
     receipt: ["101"]
   # Whether the journey sends. It then skips the messages that the other tool has already sent.
   live: true
-# The conversion goals. Each counts once per instance.
+# The conversion goals. Each counts at most once per instance, and once per event.
 goals:
   # The goal id. It is also the outcome of instances that the goal ends.
   - id: paid
@@ -92,8 +92,10 @@ goals:
     where: event.properties.total > 0
     # Whether the event must match the instance's key, or an expression for the event's key.
     match_key: true
-    # The conversion window, measured from entry. It stays open after the instance ends.
+    # The conversion window. It stays open after the instance ends.
     within: 14d
+    # The start of the window: entry, which is the default, or message for the first message.
+    since: entry
     # The revenue of a conversion: a number, or an expression such as event.properties.total.
     value: 3.5
     # Whether the goal ends the instance.

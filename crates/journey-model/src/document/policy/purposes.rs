@@ -29,7 +29,7 @@ pub(super) fn read_rule(
     let [channels, label, hidden] = ["channels", "label", "hidden"].map(|name| fields.take(name));
     fields.finish(reader.problems);
     if let Some(node) = label.or(hidden) {
-        require_label_format(reader, node, "a purpose with `label` or `hidden`");
+        require_format_6(reader, node, "a purpose with `label` or `hidden`");
     }
     let is_granted = default.and_then(|node| reader.word(node, &DEFAULTS));
     let channels = channels.map_or_else(Vec::new, |node| {
@@ -46,7 +46,7 @@ pub(super) fn read_rule(
 }
 
 /// Rejects `feature` while a node of the previous release, which cannot read it, may be running.
-pub(crate) fn require_label_format(reader: &mut Reader<'_, '_>, node: &Node, feature: &str) {
+pub(crate) fn require_format_6(reader: &mut Reader<'_, '_>, node: &Node, feature: &str) {
     if reader
         .known
         .purposes

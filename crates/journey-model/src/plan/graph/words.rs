@@ -48,6 +48,9 @@ pub(super) fn goal(goal: &Goal) -> String {
     if let Some(within) = goal.within {
         text.push_str(&format!(" within {within}"));
     }
+    if goal.starts_at_message {
+        text.push_str(" of the first message");
+    }
     if goal.exit {
         text.push_str(", ends the journey");
     }

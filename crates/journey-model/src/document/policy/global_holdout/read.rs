@@ -112,6 +112,7 @@ fn read_goal(reader: &mut Reader<'_, '_>, node: &Node) -> Option<Goal> {
             match_key: MatchKey::Any,
         },
         within: None,
+        starts_at_message: false,
         exit: false,
         value,
     })
