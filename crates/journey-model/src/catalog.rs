@@ -9,6 +9,7 @@ mod earlier_contents;
 mod index;
 pub(crate) mod kept_events;
 pub(crate) mod operation;
+pub(crate) mod orders;
 mod parallel_runs;
 mod proofread;
 pub(crate) mod purpose_choice;
@@ -87,6 +88,8 @@ pub struct Catalog {
     pub listened_events: BTreeSet<EventName>,
     /// The events that a customer keeps if no identity document makes it keep all listened events.
     pub kept_events: kept_events::KeptEvents,
+    /// The events that can be orders or refunds.
+    pub order_rules: BTreeMap<EventName, Vec<orders::OrderRule>>,
     /// For each journey, the journeys whose newest version is triggered by its end, in id order.
     pub entries_after: BTreeMap<JourneyId, Vec<JourneyId>>,
     /// Journeys of all workspaces whose newest version enrolls customers on a schedule.

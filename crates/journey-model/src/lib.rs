@@ -30,6 +30,7 @@ pub use catalog::deletion::{TOMBSTONE_HASH, WorkspaceDeletion};
 pub use catalog::kept_events::KeptEvents;
 pub use catalog::operation::draft::OperationDraft;
 pub use catalog::operation::{ChangeSet, Directive, Operation, Operations, read_change_set};
+pub use catalog::orders::OrderRule;
 pub use catalog::purpose_choice::PurposeChoice;
 pub use catalog::topics::{Topic, Topics};
 pub use catalog::{
@@ -64,10 +65,10 @@ pub use document::map::{MapDocument, RowEnd, line_size_bytes, n_line_ends};
 pub use document::owners::Owners;
 pub use document::policy::risks::channels_of;
 pub use document::policy::{
-    BrakeSignal, BrakeTrip, Cap, CapScope, ChannelRule, Coverage, ExclusiveGroup, GlobalHoldout,
-    HoldAction, InboxRule, JourneyPattern, MessageLogPolicy, Policies, PolicyDocument, PublishRisk,
-    PurposeRule, QuietHours, RetentionRule, SERVICE_PURPOSE, SafetyBrake, SuppressionCause,
-    TrackingPolicy, WarmUp,
+    AttributionPolicy, BrakeSignal, BrakeTrip, Cap, CapScope, ChannelRule, Coverage,
+    ExclusiveGroup, GlobalHoldout, HoldAction, InboxRule, JourneyPattern, MessageLogPolicy,
+    Policies, PolicyDocument, PublishRisk, PurposeRule, QuietHours, RetentionRule, SERVICE_PURPOSE,
+    SafetyBrake, SuppressionCause, TrackingPolicy, WarmUp,
 };
 pub use document::public_reason::{DefaultReasons, PUBLIC_REASON_SIZE_BYTES_MAX};
 pub use document::purpose::{MARKETING_PURPOSE, TRACKING_PURPOSE};

@@ -11,6 +11,7 @@ use journey_types::{
 };
 
 use super::kept_events::KeptEvents;
+use super::orders::order_rules;
 use super::{AggregateSpec, Catalog, ConditionOwner, EarlierContent, JourneyVersions};
 use crate::document::kind::DocumentKind;
 use crate::document::policy::Policies;
@@ -85,6 +86,11 @@ impl Catalog {
         let of_policies = goals.iter().map(|goal| &goal.reached_by.event);
         self.listened_events = of_journeys.chain(of_policies).cloned().collect();
         self.kept_events = KeptEvents::of(plans, goals);
+        let is_newest = |plan: &&Plan| {
+            let newest = self.newest_plan(&plan.journey);
+            newest.is_some_and(|newest| newest.version == plan.version)
+        };
+        self.order_rules = order_rules(&self.policies, plans.iter().copied().filter(is_newest));
     }
 
     /// Applies `default_purpose` to every journey version that sends messages and names no purpose.

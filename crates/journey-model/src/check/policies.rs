@@ -240,6 +240,8 @@ fn names(rules: &Policies) -> impl Iterator<Item = (&'static str, String)> {
         ("message_log", rules.message_log.is_some()),
         ("sentiment", rules.care.scorer.is_some()),
         ("global_holdout", rules.global_holdout.is_some()),
+        ("attribution", rules.attribution.is_some()),
+        ("currency", rules.currency.is_some()),
         ("purchases", rules.learning.purchases.is_some()),
     ];
     let settings = settings.into_iter().filter(|(_, is_set)| *is_set);

@@ -4,6 +4,7 @@
 //! There can be several documents. Each purpose, channel, cap and exclusive group is declared in
 //! only one of them.
 
+mod attribution;
 mod canonical;
 mod caps;
 mod emails;
@@ -26,7 +27,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use journey_expression::{CalendarPeriod, DailyTime, Expression, ZoneChoice};
 use journey_types::{
-    CapId, Channel, ChannelKind, ContentId, CustomerId, JourneyId, PolicyId, Rate, TimeSpan,
+    CapId, Channel, ChannelKind, ContentId, Currency, CustomerId, JourneyId, PolicyId, Rate,
+    TimeSpan,
 };
 
 use crate::document::care::CareRules;
@@ -36,6 +38,7 @@ pub use crate::document::purpose::SERVICE_PURPOSE;
 use crate::document::purpose::{MARKETING_PURPOSE, TRACKING_PURPOSE, has_marketing};
 use crate::plan::MessageStep;
 
+pub use attribution::AttributionPolicy;
 pub(crate) use canonical::{canonical, of_hours};
 pub use inbox::InboxRule;
 pub use message_log::MessageLogPolicy;
@@ -84,6 +87,10 @@ pub struct Policies {
     pub message_log: Option<Box<MessageLogPolicy>>,
     /// The global holdout; off unless a policy configures it.
     pub global_holdout: Option<Box<GlobalHoldout>>,
+    /// The attribution windows; `None` for the defaults.
+    pub attribution: Option<Box<AttributionPolicy>>,
+    /// The currency of the amounts whose event names none.
+    pub currency: Option<Currency>,
     /// The rules for emotions and struggles.
     pub care: CareRules,
     /// Placements.
@@ -346,6 +353,8 @@ impl Policies {
         self.report_retention = other.report_retention.or(self.report_retention);
         self.message_log = other.message_log.or(self.message_log.take());
         self.global_holdout = other.global_holdout.or(self.global_holdout.take());
+        self.attribution = other.attribution.or(self.attribution.take());
+        self.currency = other.currency.or(self.currency);
         self.care.add(other.care);
         self.learning.placements.extend(other.learning.placements);
         self.learning.purchases = other.learning.purchases.or(self.learning.purchases.take());

@@ -912,7 +912,19 @@ global_holdout:
       where: event.properties.total > 0
       # The revenue of one conversion: a number, or an expression on the event.
       value: event.properties.total
-# The events from which each customer's churn risk and lifetime value are predicted.
+# The currency of the amounts whose event has no property `currency`.
+currency: EUR
+# How long before an order a message can earn it. 0s turns a rule off.
+attribution:
+  # The window after a click. Defaults to 5d.
+  click: 5d
+  # The window after an open. Defaults to 5d.
+  open: 5d
+  # The window after a message was sent. Defaults to 1d.
+  sent: 1d
+  # The purposes whose messages earn nothing.
+  except: [service]
+# The orders and refunds for revenue reports, churn risk and lifetime value.
 purchases:
   # The event that is a purchase.
   event: order_completed

@@ -66,6 +66,10 @@ pub(crate) fn canonical(policy: &PolicyDocument) -> Value {
         fields.extend(message_log.map(|it| ("message_log".to_owned(), it.canonical())));
         let global_holdout = rules.global_holdout.as_ref();
         fields.extend(global_holdout.map(|it| ("global_holdout".to_owned(), it.canonical())));
+        let attribution = rules.attribution.as_ref();
+        fields.extend(attribution.map(|it| ("attribution".to_owned(), it.canonical())));
+        let currency = rules.currency.as_ref().map(journey_types::Currency::as_str);
+        fields.extend(optional_text("currency", currency));
         let report_retention = rules.report_retention.map(|it| it.to_string());
         fields.extend(optional_text(
             "report_retention",

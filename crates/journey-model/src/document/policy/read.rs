@@ -3,6 +3,7 @@
 use journey_expression::{Position, optional};
 use journey_types::{Channel, ChannelKind, Rate};
 
+use super::attribution::{AttributionPolicy, read_currency};
 use super::global_holdout::read::read as read_global_holdout;
 use super::hours::{read_action, read_quiet_hours};
 use super::names::{check_purpose, named, read_key, read_patterns};
@@ -45,6 +46,8 @@ pub(crate) fn read_policy(reader: &mut Reader<'_, '_>, root: &Node) -> Option<Po
     let safety_brake = fields.take("safety_brake");
     let message_log = fields.take("message_log");
     let global_holdout = fields.take("global_holdout");
+    let attribution = fields.take("attribution");
+    let currency = fields.take("currency");
     let placements = fields.take("placements");
     let purchases = fields.take("purchases");
     let sentiment = fields.take("sentiment");
@@ -73,6 +76,8 @@ pub(crate) fn read_policy(reader: &mut Reader<'_, '_>, root: &Node) -> Option<Po
         message_log: message_log
             .and_then(|node| message_log::read::read(reader, node).map(Box::new)),
         global_holdout: global_holdout.and_then(|it| read_global_holdout(reader, it).map(Box::new)),
+        attribution: attribution.and_then(|it| AttributionPolicy::read(reader, it).map(Box::new)),
+        currency: currency.and_then(|node| read_currency(reader, node)),
         care,
         learning: LearningRules {
             placements: named(reader, placements, "placements", read_inbound),
