@@ -1,6 +1,6 @@
 //! Messages and other effects: consent, addresses, the arbiter, delivery and receipts.
 //!
-//! Other areas may call these functions of a turn: `apply_address_status`, `call`, `cancel_work`,
+//! Other areas may call these functions of a turn: `apply_address_status`, `attribute_after_merge`, `call`, `cancel_work`,
 //! `catch_up_global_holdout`, `dissolve_digests`, `emit_scoring_call`, `exit_completed`,
 //! `include_stored`, `is_identity_pending`, `joining_address`, `joining_address_id`,
 //! `match_receipt`, `reconsider_deferred`, `reconsider_excluded`, `recount_global_holdout`,
@@ -19,6 +19,7 @@ pub mod inbox;
 mod incident;
 mod intent;
 pub(crate) mod message;
+pub(crate) mod orders;
 pub mod parallel_run;
 mod receipts;
 mod scratch;
@@ -59,6 +60,7 @@ pub use self::incident::{
     Closing, DeadLetter, IncidentRef, Incidents, Parking, QuarantinedCommand,
 };
 pub use self::message::proofread::{ExpectedSend, ProofreadCopy, Review, ReviewOutcome};
+pub use self::orders::{Attribution, Order, Touch};
 pub use self::receipts::feedback::{Cohorts, Feedback};
 pub use self::receipts::stored::{is_lift, is_suppression_cause};
 pub use self::transactional::SendRequest;

@@ -23,6 +23,9 @@ pub const OTHER_LINKS: &str = "(other)";
 /// The `reason` of a `step_completed` whose `timeout` led to the end.
 pub const TIMEOUT_REASON: &str = "timeout";
 
+/// The `reason` of the part of `total_revenue` that refunds have subtracted.
+pub const REFUND_REASON: &str = "refund";
+
 /// The `reason` of a conversion or a value that another goal has counted for the same event.
 pub const SHARED_REASON: &str = "shared";
 

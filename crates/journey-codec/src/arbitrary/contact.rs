@@ -98,6 +98,7 @@ pub(crate) fn contact() -> BoxedStrategy<Contact> {
             reservations: Vec::new(),
             history: None,
             run_records: Vec::new(),
+            orders: Vec::new(),
             inbox: Default::default(),
             devices: Default::default(),
         })

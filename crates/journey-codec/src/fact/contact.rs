@@ -2,9 +2,9 @@
 
 use journey_customer::messaging::inbox::InboxMessage;
 use journey_customer::messaging::{
-    BatchedMessage, ConsentAnswer, ConsentScope, Contact, ContactFact, CountedMessage, Digest,
-    DigestItems, LogEntry, MessageBlock, MessageDetails, MessageHistory, SendRecord, Suppression,
-    TrackedMessage,
+    Attribution, BatchedMessage, ConsentAnswer, ConsentScope, Contact, ContactFact, CountedMessage,
+    Digest, DigestItems, LogEntry, MessageBlock, MessageDetails, MessageHistory, Order, SendRecord,
+    Suppression, Touch, TrackedMessage,
 };
 use journey_types::MessageStatus;
 
@@ -67,6 +67,20 @@ kinds! {
             },
             239 => MessagesBackfilled as "MessagesBackfilled" {
                 1 => aggregates,
+            },
+            631 => MessageTouched as "MessageTouched" {
+                1 => effect,
+                2 => touch,
+                3 => at,
+            },
+            632 => OrderRecorded as "OrderRecorded" {
+                1 => totals,
+                2 => order,
+            },
+            633 => OrderAttributed as "OrderAttributed" {
+                1 => position,
+                2 => order,
+                3 => is_removed,
             },
             139 => AnswerKeptForSplit as "ConsentAnswered" {
                 1 => scope,
@@ -180,6 +194,8 @@ message! {
         6 => delivered_at,
         7 => opened_at,
         8 => clicked_at,
+        9 => opens,
+        10 => clicks,
     }
 }
 
@@ -200,6 +216,44 @@ impl Plain for MessageBlock {
 
     fn take(wire: Wire<'_>) -> Result<Self, Fault> {
         Ok(Self(wire.bytes()?.to_vec()))
+    }
+}
+
+shared!(Order, Attribution);
+message! {
+    Order as "Order" {
+        1 => id,
+        2 => occurred_at,
+        3 => value_micros,
+        4 => currency,
+        5 => member,
+        6 => attribution,
+    }
+}
+
+message! {
+    Attribution as "Attribution" {
+        1 => touch,
+        2 => touched_at,
+        3 => journey,
+        4 => content,
+        5 => step,
+        6 => channel,
+        7 => arms,
+    }
+}
+
+impl Plain for Touch {
+    fn put(&self, number: u32, out: &mut Writer<'_>) {
+        out.varint(number, *self as u64 + 1);
+    }
+
+    fn take(wire: Wire<'_>) -> Result<Self, Fault> {
+        let stored = usize::from(u8::take(wire)?);
+        let touch = stored.checked_sub(1).and_then(|idx| Self::ALL.get(idx));
+        touch
+            .copied()
+            .ok_or_else(|| Fault::new(format!("unknown touch {stored}")))
     }
 }
 
@@ -290,6 +344,7 @@ message! {
         4 => digests,
         5 => messages,
         6 => history,
+        7 => orders,
         230 => reservations,
         210 => inbox,
         200 => devices,

@@ -168,6 +168,7 @@ fn contact() -> Contact {
         reservations: Vec::new(),
         history: None,
         run_records: Vec::new(),
+        orders: Vec::new(),
         inbox: BTreeMap::new(),
         devices: BTreeMap::new(),
     }

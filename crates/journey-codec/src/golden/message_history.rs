@@ -22,6 +22,7 @@ pub(super) fn facts() -> Vec<FactBody> {
         delivered_at: Some(at(2)),
         opened_at: Some(at(3)),
         clicked_at: Some(at(4)),
+        ..MessageDetails::NONE.clone()
     };
     let recalled = ContactFact::MessageRecalled {
         effect: EffectKey::own(7),

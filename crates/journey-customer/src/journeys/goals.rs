@@ -79,7 +79,7 @@ impl OpenGoal<'_> {
             .value_expression()
             .and_then(|_| currency_of(event));
         Conversion {
-            currency: of_event,
+            currency: of_event.or(turn.context.catalog.policies.currency),
             recent_idx: position.and_then(|idx| u32::try_from(idx).ok()),
             is_shared: counted.clone().next().is_some(),
             is_value_shared: counted.clone().any(|other| other.value_micros != 0),

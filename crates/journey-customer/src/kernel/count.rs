@@ -144,6 +144,8 @@ pub enum Count<'f> {
         /// The memberships that are added.
         after: &'f [HoldoutMembership],
     },
+    /// The totals of a workspace changed. They have only series.
+    Totals,
     /// A branch began at this step.
     Forked(&'f StepId),
     /// A branch ended: at which step, if at one, and whether it was parked.

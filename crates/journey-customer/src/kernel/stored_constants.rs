@@ -80,6 +80,14 @@ pub const MESSAGE_SEGMENTS_MAX: u64 = 256;
 /// Size of a message's stored subject or address. Mail clients show much less of a subject.
 pub const MESSAGE_DETAIL_SIZE_BYTES_MAX: usize = 200;
 
+/// Opens and clicks of one message whose time is kept for attribution, of each kind. The earliest is
+/// evicted first, and matters only for an order that arrives after all the others.
+pub const MESSAGE_TOUCHES_MAX: usize = 4;
+
+/// Orders and refunds that a customer keeps: a year of weekly orders. The refund of an earlier order
+/// reduces only the total revenue.
+pub const ORDERS_KEPT_MAX: usize = 50;
+
 /// Experiment arms of a message in the history, so that the largest message fits a row.
 pub const MESSAGE_ARMS_MAX: usize = 4;
 

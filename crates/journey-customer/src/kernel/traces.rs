@@ -114,6 +114,12 @@ impl<'f> FactMeta<'f> {
             .counting(&instance.journey, instance.version, count)
     }
 
+    /// Lists the totals of a workspace among the counts, so that their series are found and expire.
+    #[must_use]
+    pub(crate) const fn of_totals(totals: &'f JourneyId) -> Self {
+        Self::new().counting(totals, DefinitionVersion::new(0), Count::Totals)
+    }
+
     /// Adds a variable-size payload to the fact's size.
     #[must_use]
     pub(crate) const fn payload(mut self, carried: &'f dyn Measure) -> Self {

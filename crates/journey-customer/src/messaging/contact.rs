@@ -35,6 +35,7 @@ pub use self::tracking::{LogEntry, SendRecord, TrackedMessage};
 use super::address::Address;
 use super::effect::BatchedMessage;
 use super::inbox::Inbox;
+use super::orders::Order;
 use super::parallel_run::record::RunRecord;
 use crate::kernel::{Empty, Measure, MeasureInMemory, RECORD_SIZE_BYTES};
 
@@ -67,6 +68,8 @@ pub struct Contact {
     pub devices: BTreeMap<AddressId, DeviceEntry>,
     /// The records of parallel runs, oldest first.
     pub run_records: Vec<RunRecord>,
+    /// The latest orders and refunds, in the order of their arrival.
+    pub orders: Vec<Arc<Order>>,
 }
 
 /// Why a channel is not used.
@@ -107,6 +110,7 @@ impl Empty for Contact {
         inbox: BTreeMap::new(),
         devices: BTreeMap::new(),
         run_records: Vec::new(),
+        orders: Vec::new(),
     };
 }
 
@@ -172,6 +176,7 @@ impl Measure for Contact {
             + digests.sum::<usize>()
             + self.reservations.size_bytes()
             + self.run_records.size_bytes()
+            + self.orders.size_bytes()
             + self.history.size_bytes()
             + self.inbox.values().map(Measure::size_bytes).sum::<usize>()
             + self
@@ -192,6 +197,7 @@ impl MeasureInMemory for Contact {
             + n_records * 2 * size_of::<CountedMessage>()
             + self.reservations.len() * size_of::<Reservation>()
             + self.run_records.len() * size_of::<RunRecord>()
+            + self.orders.len() * size_of::<Order>()
             + self.messages.len() * size_of::<TrackedMessage>()
     }
 }

@@ -328,6 +328,7 @@ impl JourneyCounts {
             }
             Count::ArmDrawn { arm, is_first } => self.arm(arm).people += u64::from(is_first),
             Count::Results(results) => self.add_results(results),
+            Count::Totals => {}
             Count::MessageGranted(content) => add_one(&mut self.messages, content),
             Count::MessageWithdrawn(content) => add_one(&mut self.withdrawn, content),
             Count::MessageRefused(reason) => self.count_skipped(reason, format),

@@ -194,6 +194,8 @@ phrases! {
     ReservationDenied "contact_denied" = "contact by {sender} on {channel} for {purpose} denied: {reason}",
     ReasonGiven "public_reason" = "{-effect}reason for the customer: {public_reason}",
     GoalWindowStarted "" = "#{instance} goal {goal} counts until {until}",
+    Order "order" = "{type} of {amount}",
+    AttributedTo "" = " attributed to message {content} of {journey} (last touch: {touch})",
 }
 
 impl Phrase {

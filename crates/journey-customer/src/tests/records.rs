@@ -50,7 +50,7 @@ impl Records {
     }
 }
 
-/// Whether a fact only maintains address lookups or message statuses.
+/// Whether a fact only maintains address lookups, message statuses or the data of reports.
 pub(super) fn is_bookkeeping(fact: &FactBody) -> bool {
     match fact {
         FactBody::Address(fact) => !matches!(
@@ -59,7 +59,11 @@ pub(super) fn is_bookkeeping(fact: &FactBody) -> bool {
         ),
         FactBody::Identity(IdentityFact::Sent(it)) => matches!(it.body, RelayBody::ToAddress(_)),
         FactBody::Identity(IdentityFact::ResendArmed { .. } | IdentityFact::Delivered { .. })
-        | FactBody::Contact(ContactFact::StatusChanged { .. }) => true,
+        | FactBody::Contact(
+            ContactFact::StatusChanged { .. }
+            | ContactFact::MessageTouched { .. }
+            | ContactFact::OrderRecorded { .. },
+        ) => true,
         _ => false,
     }
 }

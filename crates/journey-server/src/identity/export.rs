@@ -74,6 +74,7 @@ pub(super) async fn export(
         ("parallel_runs", run_records(state)),
         ("transactional_messages", transactional_messages(state)),
         ("message_history", messages::history(node, state)),
+        ("orders", messages::orders(state)),
         ("format", text(FORMAT)),
         ("exported_at", text(node.now())),
         ("timeline", Value::List(timeline.collect())),

@@ -105,9 +105,7 @@ impl Holdings {
         member: Option<(CustomerId, Member)>,
         now: Timestamp,
     ) {
-        other
-            .merges
-            .reassign(None, member.as_ref().map(|(id, _)| id));
+        other.reassign(None, member.as_ref().map(|(id, _)| id));
         self.merges.merge_recent(&mut other.merges, now);
         self.merge_assignments(&mut other);
         let (mut own, brought) = (self.own_share(), other.own_share());
@@ -203,6 +201,9 @@ impl Holdings {
             .recent
             .extract_if(.., |it| it.member.as_ref().is_some_and(is_leaving));
         gone.merges.recent = recent.collect();
+        let orders = &mut self.contact.orders;
+        let orders = orders.extract_if(.., |order| order.member.as_ref().is_some_and(is_leaving));
+        gone.contact.orders = orders.collect();
         let pending = self
             .journeys
             .pending
@@ -210,7 +211,7 @@ impl Holdings {
         gone.journeys.pending = pending.collect();
         gone.merges.splits.clone_from(&self.merges.splits);
         self.split_assignments(&mut gone, &leaving);
-        gone.merges.reassign(Some(member), None);
+        gone.reassign(Some(member), None);
         gone.learning.global_holdout = taken.global_holdout;
         self.learning.global_holdout = left.global_holdout;
         (self.profile, self.history) = (left.profile, left.history);
@@ -220,6 +221,15 @@ impl Holdings {
             (left.contact.consents, left.contact.suppressed);
         self.repair_instances();
         gone
+    }
+
+    /// Transfers orders, recent events and assignments between members; `None` is the person.
+    fn reassign(&mut self, from: Option<&CustomerId>, to: Option<&CustomerId>) {
+        self.merges.reassign(from, to);
+        let orders = self.contact.orders.iter_mut();
+        for order in orders.filter(|order| order.member.as_ref() == from) {
+            Arc::make_mut(order).member = to.cloned();
+        }
     }
 
     /// Must precede the move of the recent messages, which supersede their copies in the history.

@@ -18,6 +18,7 @@ use crate::insight::{Care, Learning};
 use crate::journeys::{Instance, Journeys, Overrides};
 use crate::kernel::limits::SPLIT_WITHIN;
 use crate::kernel::{Changes, CustomerState, FactBody, Rejection, RelayBody, Transfer, Turn};
+use crate::messaging::orders::attribute_after_merge;
 use crate::messaging::{
     AddressBook, AddressFact, Closing, Contact, FallbackScope, IncidentFact, IncidentRef, Outbox,
     recall,
@@ -206,6 +207,7 @@ impl Turn<'_> {
         self.match_missed(&come, &missed);
         unseen_by_brought.retain(|recent| !missed.iter().any(|event| recent.is_copy_of(event)));
         self.catch_up(&(first..next_instance), &unseen_by_brought);
+        attribute_after_merge(self);
         self.reevaluate_person();
     }
 

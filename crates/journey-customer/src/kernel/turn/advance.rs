@@ -15,6 +15,7 @@ use crate::kernel::instance_ref::PositionRef;
 use crate::kernel::paused_turn::PausedTurn;
 use crate::kernel::paused_turn::fact::TurnFact;
 use crate::kernel::rejection::Rejection;
+use crate::messaging::orders::record_order;
 use crate::profile::{HistoryFact, IngestMode, read_summaries};
 
 impl Turn<'_> {
@@ -84,6 +85,7 @@ impl Turn<'_> {
                 if is_import && let Ok(summaries) = read_summaries(&incoming.event, self.stamp) {
                     self.record(HistoryFact::SummariesImported { summaries });
                 }
+                record_order(self, &incoming.event);
                 self.store_all_conditions();
                 self.changes = Changes::default();
             }
@@ -92,6 +94,7 @@ impl Turn<'_> {
                 self.count_holdout_conversion(&incoming.event);
                 self.exit_completed(&incoming.event, |_| true);
                 self.match_instances(&incoming.event);
+                record_order(self, &incoming.event);
                 let enter = |turn: &mut Self| turn.enter_by_event(incoming);
                 match &incoming.raised_by {
                     Some(instance) => self.enter_for(instance.number, enter),

@@ -8,8 +8,9 @@ use journey_types::report::Metric;
 use journey_types::{ContentVersion, MessageStatus, Timestamp};
 
 use super::TrackedMessage;
-use crate::kernel::stored_constants::MESSAGE_DETAIL_SIZE_BYTES_MAX;
+use crate::kernel::stored_constants::{MESSAGE_DETAIL_SIZE_BYTES_MAX, MESSAGE_TOUCHES_MAX};
 use crate::messaging::effect::OutboxRow;
+use crate::messaging::orders::Touch;
 
 /// The details of a message, from stored format 6 on.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -30,6 +31,10 @@ pub struct MessageDetails {
     pub opened_at: Option<Timestamp>,
     /// The first click by a person.
     pub clicked_at: Option<Timestamp>,
+    /// When the latest opens occurred, oldest first.
+    pub opens: Vec<Timestamp>,
+    /// When the latest clicks occurred, oldest first.
+    pub clicks: Vec<Timestamp>,
 }
 
 impl MessageDetails {
@@ -43,6 +48,8 @@ impl MessageDetails {
         delivered_at: None,
         opened_at: None,
         clicked_at: None,
+        opens: Vec::new(),
+        clicks: Vec::new(),
     };
 
     pub(super) fn into_stored(self) -> Option<Arc<Self>> {
@@ -93,6 +100,20 @@ impl TrackedMessage {
     #[must_use]
     pub fn details(&self) -> &MessageDetails {
         self.details.as_deref().unwrap_or(MessageDetails::NONE)
+    }
+
+    /// Stores the time of an open or a click. Part of `apply`.
+    pub(super) fn add_touch(&mut self, touch: Touch, at: Timestamp) {
+        let details = self
+            .details
+            .get_or_insert_with(|| Arc::new(MessageDetails::NONE.clone()));
+        let details = Arc::make_mut(details);
+        let times = match touch {
+            Touch::Click => &mut details.clicks,
+            Touch::Open | Touch::Sent => &mut details.opens,
+        };
+        times.insert(times.partition_point(|other| *other <= at), at);
+        times.drain(..times.len().saturating_sub(MESSAGE_TOUCHES_MAX));
     }
 
     /// The subject that was sent, as plain text. Empty if it is not stored.

@@ -9,7 +9,7 @@ use journey_types::{
 
 use super::reservation::{self, Reservation};
 use super::{
-    ConsentAnswer, ConsentScope, CountedMessage, DeviceEntry, MessageDetails, SendRecord,
+    ConsentAnswer, ConsentScope, Contact, CountedMessage, DeviceEntry, MessageDetails, SendRecord,
     Suppression, TrackedMessage, mark_reached,
 };
 use crate::kernel::stored_constants::{FINISHED_MESSAGES_MAX, SENDS_KEPT_MAX};
@@ -17,6 +17,7 @@ use crate::kernel::{Change, Count, CustomerState, FactMeta};
 use crate::messaging::contact;
 use crate::messaging::effect::{BatchedMessage, OutboxRow};
 use crate::messaging::inbox::InboxMessage;
+use crate::messaging::orders::{self, Order, Touch};
 use crate::messaging::parallel_run::record::{self, RunRecord, RunRecordKind};
 
 /// A change to the customer's contact state.
@@ -126,6 +127,31 @@ pub enum ContactFact {
         /// Identifies the set of these aggregates.
         aggregates: u64,
     },
+    /// The customer opened or clicked a message. Since stored format 6, like the facts about orders.
+    MessageTouched {
+        /// The message.
+        effect: EffectKey,
+        /// An open or a click.
+        touch: Touch,
+        /// When it occurred.
+        at: Timestamp,
+    },
+    /// An order or a refund was counted.
+    OrderRecorded {
+        /// The id of the workspace's totals.
+        totals: JourneyId,
+        /// The order, without an attribution.
+        order: Arc<Order>,
+    },
+    /// An order was added to the revenue of a message, or removed from it.
+    OrderAttributed {
+        /// The position among the customer's orders.
+        position: u32,
+        /// The order, with that message.
+        order: Arc<Order>,
+        /// Whether the message loses the order.
+        is_removed: bool,
+    },
     /// A push device was registered, removed or forgotten.
     DeviceSet {
         /// The device.
@@ -233,6 +259,12 @@ impl ContactFact {
                 traces.payload(message)
             }
             Self::MessageRecalled { message, .. } => FactMeta::new().payload(message),
+            Self::MessageTouched { .. } => FactMeta::new(),
+            Self::OrderRecorded { totals, order } => FactMeta::of_totals(totals).payload(order),
+            Self::OrderAttributed {
+                order, is_removed, ..
+            } if *is_removed => FactMeta::new().payload(order),
+            Self::OrderAttributed { order, .. } => FactMeta::new().shown().payload(order),
             Self::DeviceSet { entry, note, .. } => match note {
                 Some(note) => FactMeta::new().shown().payload(entry).and_payload(note),
                 None => FactMeta::new().payload(entry),
@@ -311,6 +343,9 @@ impl ContactFact {
             Self::StatusChanged { .. }
             | Self::MessageRecalled { .. }
             | Self::MessagesBackfilled { .. } => self.apply_to_messages(state),
+            Self::MessageTouched { .. }
+            | Self::OrderRecorded { .. }
+            | Self::OrderAttributed { .. } => self.apply_to_orders(contact),
             Self::SendAccepted { instance, record } => accept_send(state, *instance, record),
             Self::DeviceSet { id, entry, .. } => set(&mut contact.devices, *id, entry.clone()),
             Self::DeviceReached { id, tag } => mark_reached(&mut contact.devices, *id, tag),
@@ -326,6 +361,24 @@ impl ContactFact {
             Self::OptOutWidened { .. }
             | Self::AnswerKeptForSplit { .. }
             | Self::ReservationDenied { .. } => {}
+        }
+    }
+
+    fn apply_to_orders(&self, contact: &mut Contact) {
+        if let Self::MessageTouched { effect, touch, at } = self
+            && let Some(message) = contact.messages.get_mut(effect)
+        {
+            Arc::make_mut(message).add_touch(*touch, *at);
+        } else if let Self::OrderRecorded { order, .. } = self {
+            orders::append(&mut contact.orders, [Arc::clone(order)]);
+        } else if let Self::OrderAttributed {
+            position,
+            order,
+            is_removed,
+        } = self
+            && let Some(stored) = contact.orders.get_mut(*position as usize)
+        {
+            Arc::make_mut(stored).attribution = order.attribution.clone().filter(|_| !is_removed);
         }
     }
 

@@ -15,6 +15,7 @@ use crate::messaging::arbiter::is_granted;
 use crate::messaging::contact::TrackedMessage;
 use crate::messaging::effect::OutboxRow;
 use crate::messaging::message;
+use crate::messaging::orders::{Touch, record_touch};
 
 impl<'a> Turn<'a> {
     /// Whether a message that is dispatched now may be tracked. A digest may be tracked only if each
@@ -64,9 +65,9 @@ impl<'a> Turn<'a> {
 
     /// Counts the event if it is a person's first open or first click of a message.
     pub(in crate::messaging) fn track_open_or_click(&mut self, event: &CustomerEvent) {
-        let metric = match event.name.as_str() {
-            OPENED => Metric::Opened,
-            CLICKED => Metric::Clicked,
+        let (metric, touch) = match event.name.as_str() {
+            OPENED => (Metric::Opened, Touch::Open),
+            CLICKED => (Metric::Clicked, Touch::Click),
             _ => return,
         };
         self.record_tone_response(event, metric);
@@ -76,6 +77,7 @@ impl<'a> Turn<'a> {
             self.track_reaction(event, metric);
             self.track_link(event);
         }
+        record_touch(self, event, touch);
     }
 
     /// Adds the message that the event names to a metric, unless the metric has counted it.

@@ -196,6 +196,7 @@ pub(super) fn implied_by(count: Count<'_>) -> Option<(JourneyPlace, SkipReason)>
         | Count::Raised(_)
         | Count::TimerFired
         | Count::GoalReached(..)
+        | Count::Totals
         | Count::Retried
         | Count::EventDropped
         | Count::Ended { .. }

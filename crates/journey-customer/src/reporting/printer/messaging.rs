@@ -1,13 +1,13 @@
 //! Describes the facts about effects, consent and frequency caps.
 
-use journey_types::{CapId, Channel, EffectKey, Timestamp};
+use journey_types::{Amount, CapId, Channel, EffectKey, Timestamp};
 
 use super::{effect_number, number};
 use crate::messaging::inbox::InboxMessage;
 use crate::messaging::parallel_run::record::{RunRecord, RunRecordKind};
 use crate::messaging::{
-    AddressFact, Assignee, BatchedMessage, ConsentScope, ContactFact, Digest, EffectFact,
-    MessageGranted, Outcome, Reservation, WorkEmitted, sender_name,
+    AddressFact, Assignee, Attribution, BatchedMessage, ConsentScope, ContactFact, Digest,
+    EffectFact, MessageGranted, Order, Outcome, Reservation, WorkEmitted, sender_name,
 };
 use crate::reporting::phrases::{Phrase, PhraseValue, Phrases};
 
@@ -72,6 +72,21 @@ pub(super) fn contact(fact: &ContactFact, out: &mut Phrases) {
         ContactFact::RunRecorded { record, .. } => run_record(record, out),
         ContactFact::MessageRecalled { .. } => out.push(Phrase::Text, &["message recalled".into()]),
         ContactFact::MessagesBackfilled { .. } => out.push(Phrase::Text, &["backfilled".into()]),
+        ContactFact::MessageTouched { touch, .. } => {
+            out.push(Phrase::Text, &[touch.as_str().into()])
+        }
+        ContactFact::OrderRecorded {
+            order: recorded, ..
+        } => order(recorded, None, out),
+        ContactFact::OrderAttributed {
+            order: attributed,
+            is_removed,
+            ..
+        } => order(
+            attributed,
+            attributed.attribution.as_deref().filter(|_| !is_removed),
+            out,
+        ),
         ContactFact::RunRecordsExpired { .. } => out.push(Phrase::Text, &["run expired".into()]),
         ContactFact::SendAccepted { .. } => {
             out.push(Phrase::Text, &["transactional message accepted".into()]);
@@ -83,6 +98,17 @@ pub(super) fn contact(fact: &ContactFact, out: &mut Phrases) {
             Phrase::MessageCounted,
             &[effect_number(*effect), PhraseValue::At(*until)],
         ),
+    }
+}
+
+fn order(order: &Order, attribution: Option<&Attribution>, out: &mut Phrases) {
+    let kind = if order.is_refund() { "refund" } else { "order" };
+    let mut amount = Amount::from_micros(order.value_micros.abs().into()).to_string();
+    amount.extend(order.currency.map(|currency| format!(" {currency}")));
+    out.push(Phrase::Order, &[kind.into(), amount.as_str().into()]);
+    if let Some(to) = attribution {
+        let names = [to.content.as_str(), to.journey.as_str(), to.touch.as_str()];
+        out.push(Phrase::AttributedTo, &names.map(PhraseValue::Text));
     }
 }
 

@@ -3,7 +3,7 @@
 //! Merges, migrations and reverts move an instance with other facts, so they change no counter.
 
 use journey_types::report::{
-    Dimension, Metric, SHARED_REASON, TIMEOUT_REASON, UtcDay, branch_reason,
+    Dimension, Metric, REFUND_REASON, SHARED_REASON, TIMEOUT_REASON, UtcDay, branch_reason,
 };
 use journey_types::{Channel, Currency, JourneyId, StepId, TimeSpan, Timestamp};
 
@@ -12,14 +12,15 @@ use crate::journeys::{
     ArmRef, BranchFact, Departure, Ending, ExperimentFact, InstanceEntered, InstanceFact,
 };
 use crate::kernel::{Conversion, Fact, FactBody};
-use crate::messaging::{ContactFact, TrackedMessage};
+use crate::messaging::{Attribution, ContactFact, Order, TrackedMessage};
 
 /// The change that one fact makes to the counters of a journey.
 #[derive(Debug, Clone, Copy)]
 pub struct SeriesUpdate<'f> {
     /// The journey.
     pub journey: &'f JourneyId,
-    /// The time for which the fact counts: its stamp, or the earlier time of a goal's event.
+    /// The time for which the fact counts: its stamp, or the earlier time of a goal's event or an
+    /// order.
     pub at: Timestamp,
     change: Change<'f>,
 }
@@ -49,6 +50,12 @@ enum Change<'f> {
         message: &'f TrackedMessage,
         metrics: u32,
     },
+    Ordered(&'f Order),
+    Attributed {
+        order: &'f Order,
+        attribution: &'f Attribution,
+        is_removed: bool,
+    },
 }
 
 impl<'f> SeriesUpdate<'f> {
@@ -69,6 +76,7 @@ impl<'f> SeriesUpdate<'f> {
                 let metrics = *metrics;
                 (&message.journey, Change::Message { message, metrics })
             }
+            FactBody::Contact(body) => return Self::of_order(body),
             FactBody::Experiment(ExperimentFact::ArmDrawn {
                 instance,
                 arm,
@@ -83,6 +91,30 @@ impl<'f> SeriesUpdate<'f> {
         Some(Self {
             journey,
             at: fact.stamp,
+            change,
+        })
+    }
+
+    fn of_order(fact: &'f ContactFact) -> Option<Self> {
+        let (journey, order, change) = if let ContactFact::OrderRecorded { totals, order } = fact {
+            (totals, order, Change::Ordered(order))
+        } else if let ContactFact::OrderAttributed {
+            order, is_removed, ..
+        } = fact
+        {
+            let attribution = order.attribution.as_deref()?;
+            let change = Change::Attributed {
+                order,
+                attribution,
+                is_removed: *is_removed,
+            };
+            (&attribution.journey, order, change)
+        } else {
+            return None;
+        };
+        Some(Self {
+            journey,
+            at: order.occurred_at,
             change,
         })
     }
@@ -193,6 +225,20 @@ impl<'f> SeriesUpdate<'f> {
                 arms,
             } => counter.add_conversion(goal, conversion, arms),
             Change::Message { message, metrics } => counter.add_message(message, metrics),
+            Change::Ordered(order) => {
+                counter.add(Metric::Orders, &[], &[], i64::from(!order.is_refund()));
+                let reason = (
+                    Dimension::Reason,
+                    if order.is_refund() { REFUND_REASON } else { "" },
+                );
+                let labels = [reason, currency_label(order.currency.as_ref())];
+                counter.add(Metric::TotalRevenue, &labels, &[], order.value_micros);
+            }
+            Change::Attributed {
+                order,
+                attribution,
+                is_removed,
+            } => counter.add_attributed(order, attribution, if is_removed { -1 } else { 1 }),
         }
     }
 }
@@ -240,6 +286,30 @@ impl Counter<'_> {
                 self.add_to_arm(metric, labels_of(named), arm, n);
             }
         }
+    }
+
+    fn add_attributed(&mut self, order: &Order, attribution: &Attribution, sign: i64) {
+        let channel = attribution.channel.as_ref().map_or("", Channel::as_str);
+        let labels = [
+            currency_label(order.currency.as_ref()),
+            step_label(attribution.step.as_ref()),
+            (Dimension::Message, attribution.content.as_str()),
+            (Dimension::Channel, channel),
+            (Dimension::Reason, attribution.touch.as_str()),
+        ];
+        let (arms, n_orders) = (&attribution.arms, i64::from(!order.is_refund()));
+        self.add(
+            Metric::AttributedOrders,
+            &labels[1..],
+            arms,
+            sign * n_orders,
+        );
+        self.add(
+            Metric::AttributedRevenue,
+            &labels,
+            arms,
+            sign * order.value_micros,
+        );
     }
 
     fn add_message(&mut self, message: &TrackedMessage, metrics: u32) {

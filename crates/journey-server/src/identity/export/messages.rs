@@ -1,8 +1,8 @@
-//! The message history in an export.
+//! The message history and the attributed orders in an export.
 
 use journey_customer::kernel::CustomerState;
 use journey_node::node::Node;
-use journey_types::Value;
+use journey_types::{Amount, Value};
 
 use super::{object, optional, text, was_split};
 
@@ -34,4 +34,27 @@ pub(super) fn history(node: &Node, state: &CustomerState) -> Value {
         ])
     });
     Value::List(messages.collect())
+}
+
+/// The customer's latest orders and refunds, each with the message that has earned it.
+pub(super) fn orders(state: &CustomerState) -> Value {
+    let orders = state.contact.orders.iter().map(|order| {
+        let attribution = order.attribution.as_deref();
+        object([
+            (
+                "order_id",
+                optional(Some(&order.id).filter(|id| !id.is_empty())),
+            ),
+            ("occurred_at", text(order.occurred_at)),
+            (
+                "value",
+                text(Amount::from_micros(order.value_micros.into())),
+            ),
+            ("currency", optional(order.currency)),
+            ("journey", optional(attribution.map(|to| &to.journey))),
+            ("content", optional(attribution.map(|to| &to.content))),
+            ("touch", optional(attribution.map(|to| to.touch.as_str()))),
+        ])
+    });
+    Value::List(orders.collect())
 }

@@ -2,7 +2,8 @@
 //!
 //! ```text
 //!   message: origin, sequence, flags, creation (from the previous message), instance, version,
-//!            content version, metrics, six times (from the creation), nine texts, arms, links
+//!            content version, metrics, six times (from the creation), nine texts, arms, links,
+//!            times of opens and clicks
 //!   text:    2 × index + 1 of an earlier text of the block, or else
 //!            2 × length of the suffix, length of the prefix, [index of the text with it], suffix
 //! ```
@@ -146,6 +147,12 @@ impl<'m> Writer<'m> {
         for link in &message.clicked_links {
             self.text(link.as_bytes());
         }
+        for times in [&message.details().opens, &message.details().clicks] {
+            self.number(times.len() as u64);
+            for at in times {
+                self.number(zigzag(at.since(message.created_at).ms()) + 1);
+            }
+        }
     }
 
     fn number(&mut self, number: u64) {
@@ -196,7 +203,7 @@ impl Reader<'_> {
         let (journey, content) = (self.text()?, self.text()?);
         let (step, channel) = (self.text()?, self.text()?);
         let (reason, tone) = (self.text()?, self.text()?);
-        let details = MessageDetails {
+        let mut details = MessageDetails {
             content_version,
             subject: self.text()?,
             address: self.text()?,
@@ -205,8 +212,9 @@ impl Reader<'_> {
             delivered_at,
             opened_at,
             clicked_at,
+            ..MessageDetails::NONE.clone()
         };
-        let message = TrackedMessage {
+        let mut message = TrackedMessage {
             status: MessageStatus::ALL[usize::try_from(flags & STATUS_MASK).ok()?],
             since,
             created_at: self.created_at,
@@ -229,8 +237,11 @@ impl Reader<'_> {
             log: None,
             send: None,
             tone: Some(tone).filter(|tone| !tone.is_empty()),
-            details: details.into_stored(),
+            details: None,
         };
+        details.opens = self.list(|reader| reader.time()?)?;
+        details.clicks = self.list(|reader| reader.time()?)?;
+        message.details = details.into_stored();
         Some((effect, Arc::new(message)))
     }
 

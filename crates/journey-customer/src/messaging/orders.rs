@@ -1,0 +1,151 @@
+//! A customer's orders and refunds, and the message that has earned each of them.
+//!
+//! The customer keeps the latest orders, so that a refund, a late click or a merge can still change
+//! what a message has earned.
+
+mod attribution;
+
+use std::sync::Arc;
+
+use journey_model::OrderRule;
+use journey_types::{Currency, CustomerEvent, CustomerId, StoredFormat, Timestamp, Value};
+
+pub(crate) use self::attribution::attribute_after_merge;
+pub(super) use self::attribution::record_touch;
+pub use self::attribution::{Attribution, Touch};
+use super::contact::fact::ContactFact;
+use crate::journeys::{currency_of, micros_of};
+use crate::kernel::limits::KEY_SIZE_BYTES_MAX;
+use crate::kernel::stored_constants::ORDERS_KEPT_MAX;
+use crate::kernel::{EvaluationSubject, Measure, Turn};
+
+/// The size of an order without its texts.
+const ORDER_SIZE_BYTES: usize = 24;
+
+/// An order or a refund.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Order {
+    /// The event's `order_id`; empty if it has none.
+    pub id: String,
+    /// When the event occurred, or its arrival if that is earlier.
+    pub occurred_at: Timestamp,
+    /// The value in millionths. It is negative for a refund.
+    pub value_micros: i64,
+    /// The currency, if the event or a policy names one.
+    pub currency: Option<Currency>,
+    /// The member that takes the order along in a split; `None` for the person's own orders.
+    pub member: Option<CustomerId>,
+    /// The message that has earned the order. A refund has that of its order.
+    pub attribution: Option<Arc<Attribution>>,
+}
+
+impl Order {
+    /// Whether it is a refund.
+    #[must_use]
+    pub const fn is_refund(&self) -> bool {
+        self.value_micros < 0
+    }
+
+    /// The order that this refund belongs to: the one with its id, or without an id the last before it.
+    fn refunded<'o>(&self, orders: &'o [Arc<Self>]) -> Option<&'o Arc<Self>> {
+        let candidates = orders.iter().filter(|order| match self.id.as_str() {
+            _ if order.is_refund() => false,
+            "" => order.occurred_at <= self.occurred_at,
+            id => order.id == id,
+        });
+        candidates.max_by_key(|order| order.occurred_at)
+    }
+}
+
+impl Measure for Order {
+    fn size_bytes(&self) -> usize {
+        let member = self.member.as_ref().map_or(0, |id| id.as_str().len());
+        ORDER_SIZE_BYTES + self.id.len() + member + self.attribution.size_bytes()
+    }
+}
+
+/// Counts the event if it is an order or a refund. Call it after the event has reached its goals.
+pub(crate) fn record_order(turn: &mut Turn<'_>, event: &CustomerEvent) {
+    let catalog = turn.context.catalog;
+    let rules = catalog.order_rules.get(&event.name);
+    let rules = rules.filter(|_| turn.context.stored_format >= StoredFormat::ATTRIBUTION);
+    let Some((value_micros, currency)) = rules.and_then(|rules| amount_of(turn, rules, event))
+    else {
+        return;
+    };
+    let (identity, orders) = (&turn.state.identity, &turn.state.contact.orders);
+    let mut order = Order {
+        id: order_id_of(event),
+        occurred_at: event.occurred_at.min(turn.stamp),
+        value_micros,
+        currency,
+        member: identity.speaker.clone(),
+        attribution: None,
+    };
+    let refunded = order.refunded(orders);
+    if !order.is_refund() && !order.id.is_empty() && refunded.is_some() {
+        // Two systems have reported the same order.
+        return;
+    }
+    let inherited = refunded
+        .filter(|_| order.is_refund())
+        .and_then(|order| order.currency);
+    order.currency = currency.or(inherited).or(catalog.policies.currency);
+    turn.record(ContactFact::OrderRecorded {
+        totals: catalog.totals_id(&turn.state.key.workspace),
+        order: Arc::new(order),
+    });
+    attribution::attribute_newest(turn);
+}
+
+/// The value of an order in millionths, with the currency that its event names for it.
+fn amount_of(
+    turn: &Turn<'_>,
+    rules: &[OrderRule],
+    event: &CustomerEvent,
+) -> Option<(i64, Option<Currency>)> {
+    let subject = EvaluationSubject::default().with_event(event);
+    let by_rule = rules.iter().find_map(|rule| match rule {
+        OrderRule::Property { path, is_refund } => {
+            let mut names = path.split('.');
+            let first = names.next().and_then(|name| event.properties.get(name));
+            let value = names.fold(first, |value, name| value?.field(name));
+            let micros = value.and_then(|value| micros_of(value).ok()).unwrap_or(0);
+            let micros = if *is_refund { -micros.abs() } else { micros };
+            (micros != 0 || !is_refund).then(|| (micros, currency_of(event)))
+        }
+        OrderRule::Goal(goal) if !turn.passes(goal.reached_by.condition.as_ref(), subject) => None,
+        OrderRule::Goal(goal) => Some(match goal.value_expression() {
+            Some(value) => (
+                micros_of(&turn.evaluate(value, subject).ok()?).ok()?,
+                currency_of(event),
+            ),
+            None => (goal.constant_value_micros(), None),
+        }),
+    });
+    // A goal that reads its instance has a value only if the event has reached it.
+    by_rule.or_else(|| {
+        let recent = turn.state.identity.merges.recent.last();
+        let reached = &recent.filter(|recent| recent.is_copy_of(event))?.goals;
+        let valued = reached.iter().find(|goal| goal.value_micros != 0)?;
+        let is_by_goals = matches!(rules, [OrderRule::Goal(_), ..]);
+        is_by_goals.then(|| (valued.value_micros, currency_of(event)))
+    })
+}
+
+fn order_id_of(event: &CustomerEvent) -> String {
+    let value = event.properties.get("order_id");
+    let of_number = || value?.as_integer().map(|number| number.to_string());
+    let id = value
+        .and_then(Value::as_text)
+        .map(|text| text.trim().to_owned());
+    let id = id.or_else(of_number);
+    id.filter(|id| id.len() <= KEY_SIZE_BYTES_MAX)
+        .unwrap_or_default()
+}
+
+/// Adds orders after the known ones, and evicts those that arrived first. Part of `apply`.
+pub(crate) fn append(orders: &mut Vec<Arc<Order>>, added: impl IntoIterator<Item = Arc<Order>>) {
+    orders.extend(added);
+    orders.drain(..orders.len().saturating_sub(ORDERS_KEPT_MAX));
+}
