@@ -23,6 +23,7 @@ pub(crate) mod orders;
 pub mod parallel_run;
 mod receipts;
 mod scratch;
+mod subscriber;
 mod suspension;
 mod transactional;
 
@@ -83,4 +84,5 @@ pub(crate) use self::parallel_run::record as run_record;
 pub(crate) use self::receipts::stored::apply_stored_reports;
 pub(crate) use self::receipts::{feedback, outbox};
 pub(crate) use self::scratch::MessagingScratch;
+pub(crate) use self::subscriber::count_subscriber;
 pub(crate) use self::transactional::send;

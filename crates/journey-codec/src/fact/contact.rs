@@ -59,6 +59,7 @@ kinds! {
                 4 => is_complaint,
                 20 => new_metrics,
                 21 => keep_days,
+                22 => provider,
             },
             238 => MessageRecalled as "MessageRecalled" {
                 1 => effect,
@@ -81,6 +82,11 @@ kinds! {
                 1 => position,
                 2 => order,
                 3 => is_removed,
+            },
+            634 => SubscriberCounted as "SubscriberCounted" {
+                1 => totals,
+                2 => is_lost,
+                3 => reason,
             },
             139 => AnswerKeptForSplit as "ConsentAnswered" {
                 1 => scope,

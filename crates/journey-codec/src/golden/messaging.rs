@@ -255,6 +255,7 @@ pub(super) fn facts() -> Vec<FactBody> {
         }
         .into(),
         ContactFact::StatusChanged {
+            provider: String::new(),
             new_metrics: 0,
             keep_days: 0,
             effect,
@@ -420,6 +421,7 @@ fn safety_brake_and_log_fields_are_read_through_the_generated_code() {
     assert_eq!(read::<Contact>(&stored), contact);
 
     let fact = ContactFact::StatusChanged {
+        provider: String::new(),
         new_metrics: 0,
         keep_days: 0,
         effect,

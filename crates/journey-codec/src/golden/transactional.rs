@@ -42,6 +42,7 @@ pub(super) fn fact() -> FactBody {
 #[test]
 fn a_send_record_keeps_its_bytes_and_is_read_through_the_generated_code() {
     let status = ContactFact::StatusChanged {
+        provider: String::new(),
         effect: EffectKey::own(9),
         from: None,
         message: Arc::new(TrackedMessage {

@@ -68,7 +68,7 @@ pub fn decide(
         "nothing is decided for {}, which is parked",
         state.key
     );
-    let decision = decide_in(turn, command)?;
+    let decision = decide_in(turn, source, command)?;
     let size_bytes = decision.state.bounded_size_bytes();
     if size_bytes <= CUSTOMER_STATE_SIZE_BYTES_MAX || decision.events.is_empty() {
         send::require_upload(command, &decision)?;
@@ -113,7 +113,7 @@ pub fn decide(
         | Command::Discard { .. }
         | Command::Quarantine { .. }
         | Command::Park { .. }
-        | Command::Release => decide_in(Turn::open(source, context).over_size(), command),
+        | Command::Release => decide_in(Turn::open(source, context).over_size(), source, command),
     }
 }
 
@@ -195,7 +195,7 @@ fn decide_within(
     too_large: &Decision,
 ) -> Option<Decision> {
     let within = |turn: Turn<'_>, size_bytes_max: usize| {
-        let decision = decide_in(turn, command).ok();
+        let decision = decide_in(turn, source, command).ok();
         decision.filter(|it| it.state.bounded_size_bytes() <= size_bytes_max)
     };
     let repeated = Turn::open(source, context);

@@ -4,13 +4,15 @@
 
 use journey_types::{Sequence, Timestamp};
 
-use self::Phase::{Always, CatchUp, Closing, RunCommand};
+use self::Phase::{Always, CatchUp, Closing, Comparing, RunCommand};
 use super::command::Command;
 use super::decide::{deletion, duplicates, execute};
 use super::decision::Decision;
 use super::rejection::Rejection;
 use super::relay::message::RelayBody;
+use super::state::CustomerState;
 use super::turn::Turn;
+use crate::messaging::count_subscriber;
 use crate::messaging::parallel_run::expire_run_records;
 
 /// One phase of a turn, by the condition under which it runs.
@@ -22,10 +24,12 @@ enum Phase {
     RunCommand,
     /// Runs if the turn has facts. An empty turn must stay empty, or it would be retried forever.
     Closing(fn(&mut Turn<'_>)),
+    /// Like `Closing`, and also gets the customer as it was before the turn.
+    Comparing(fn(&mut Turn<'_>, &CustomerState)),
 }
 
 /// The phases of a turn, in order.
-const PHASES: [Phase; 27] = [
+const PHASES: [Phase; 28] = [
     // First, because it reads the stamp of the last turn, which the first fact overwrites.
     CatchUp(|turn, _| turn.sync_schedules()),
     // Before new conditions read these aggregates, and before a message evicts an older status.
@@ -77,6 +81,8 @@ const PHASES: [Phase; 27] = [
     Closing(|turn| turn.sync_watched()),
     // After the last event, merge or split, which change the purchase history.
     Closing(|turn| turn.sync_purchases()),
+    // After the last change of consent and of the address book.
+    Comparing(count_subscriber),
     // Last, because earlier phases send relay messages, and it may pseudonymize the customer.
     Closing(|turn| turn.close_identity()),
 ];
@@ -111,8 +117,13 @@ struct Input<'c> {
     catches_up: bool,
 }
 
-/// Runs the [`PHASES`], unless the customer's workspace is being deleted.
-pub(super) fn decide_in(mut turn: Turn<'_>, command: &Command) -> Result<Decision, Rejection> {
+/// Runs the [`PHASES`], unless the customer's workspace is being deleted. The turn was opened on
+/// `source`.
+pub(super) fn decide_in(
+    mut turn: Turn<'_>,
+    source: &CustomerState,
+    command: &Command,
+) -> Result<Decision, Rejection> {
     if let Some(answer) = deletion::intercept(&turn, command) {
         return Ok(turn.close(answer?));
     }
@@ -141,7 +152,8 @@ pub(super) fn decide_in(mut turn: Turn<'_>, command: &Command) -> Result<Decisio
             Always(run) => run(&mut turn, &input),
             RunCommand => reply = Some(execute(&mut turn, command)?),
             Closing(run) if turn.has_recorded() => run(&mut turn),
-            CatchUp(_) | Closing(_) => {}
+            Comparing(run) if turn.has_recorded() => run(&mut turn, source),
+            CatchUp(_) | Closing(_) | Comparing(_) => {}
         }
     }
     Ok(turn.close(reply.expect("one phase runs the command")))

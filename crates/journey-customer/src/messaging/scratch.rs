@@ -14,6 +14,8 @@ pub(crate) struct MessagingScratch {
     pub(super) early_wake: Option<BTreeMap<CapId, Timestamp>>,
     /// Whether the profile has changed since the address book was last compared with it.
     pub(super) addresses_may_differ: bool,
+    /// Whether a merge or a split has replaced the customer's holdings.
+    pub(crate) has_new_holdings: bool,
     /// Whether the turn has read the message history without its stored segments.
     pub(crate) needs_stored_messages: bool,
 }

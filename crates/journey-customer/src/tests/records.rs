@@ -62,7 +62,8 @@ pub(super) fn is_bookkeeping(fact: &FactBody) -> bool {
         | FactBody::Contact(
             ContactFact::StatusChanged { .. }
             | ContactFact::MessageTouched { .. }
-            | ContactFact::OrderRecorded { .. },
+            | ContactFact::OrderRecorded { .. }
+            | ContactFact::SubscriberCounted { .. },
         ) => true,
         _ => false,
     }

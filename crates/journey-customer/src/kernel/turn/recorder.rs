@@ -85,6 +85,8 @@ impl Recorder<'_> {
         {
             self.messaging.mark_profile_changed();
         }
+        self.messaging.has_new_holdings |=
+            matches!(body, FactBody::Identity(IdentityFact::HoldingsSet { .. }));
         if let Some(change) = traces.change() {
             self.changes.note(change);
             self.evaluation.invalidate(change);

@@ -4,6 +4,7 @@
 
 use std::sync::Arc;
 
+use journey_types::email::mailbox_provider;
 use journey_types::report::Metric;
 use journey_types::{ContentVersion, MessageStatus, Timestamp};
 
@@ -114,6 +115,12 @@ impl TrackedMessage {
         };
         times.insert(times.partition_point(|other| *other <= at), at);
         times.drain(..times.len().saturating_sub(MESSAGE_TOUCHES_MAX));
+    }
+
+    /// The mailbox provider, if the message went to the customer's email address.
+    pub(in crate::messaging) fn mailbox_provider(&self) -> Option<&'static str> {
+        let address = &self.details().address;
+        address.contains('@').then(|| mailbox_provider(address))
     }
 
     /// The subject that was sent, as plain text. Empty if it is not stored.

@@ -112,6 +112,9 @@ pub enum ContactFact {
         new_metrics: u32,
         /// The retention of the message history; 0 in a stored format that has none.
         keep_days: u32,
+        /// The mailbox provider of an email that a new metric counts by provider. Empty otherwise,
+        /// and before stored format 6.
+        provider: String,
     },
     /// A message of the history became a recent one again, because an event names it.
     MessageRecalled {
@@ -151,6 +154,15 @@ pub enum ContactFact {
         order: Arc<Order>,
         /// Whether the message loses the order.
         is_removed: bool,
+    },
+    /// The customer became a subscriber, or stopped being one. Since stored format 6.
+    SubscriberCounted {
+        /// The id of the workspace's totals.
+        totals: JourneyId,
+        /// Whether the customer is no subscriber any more.
+        is_lost: bool,
+        /// The label in reports; may be empty.
+        reason: String,
     },
     /// A push device was registered, removed or forgotten.
     DeviceSet {
@@ -259,6 +271,7 @@ impl ContactFact {
                 traces.payload(message)
             }
             Self::MessageRecalled { message, .. } => FactMeta::new().payload(message),
+            Self::SubscriberCounted { totals, .. } => FactMeta::of_totals(totals),
             Self::MessageTouched { .. } => FactMeta::new(),
             Self::OrderRecorded { totals, order } => FactMeta::of_totals(totals).payload(order),
             Self::OrderAttributed {
@@ -359,6 +372,7 @@ impl ContactFact {
             Self::RunRecorded { record, .. } => record::store(&mut contact.run_records, record),
             Self::RunRecordsExpired { journey } => record::remove(contact, journey),
             Self::OptOutWidened { .. }
+            | Self::SubscriberCounted { .. }
             | Self::AnswerKeptForSplit { .. }
             | Self::ReservationDenied { .. } => {}
         }

@@ -99,6 +99,7 @@ impl TrackedMessage {
                 Dimension::Channel,
                 self.channel.as_ref().map(Channel::as_str),
             )
+            && is(Dimension::Provider, self.mailbox_provider())
             && link.is_none_or(|it| self.clicked_links.contains(it))
             && (is_in_arm(None) || self.arms.iter().map(Some).any(is_in_arm))
     }

@@ -6,11 +6,12 @@ use std::sync::Arc;
 use journey_model::{StepKind, TrackingPolicy};
 use journey_types::report::Metric;
 use journey_types::{
-    Channel, ContentId, CustomerEvent, EffectKey, InstanceNumber, MessageStatus, StepId, Value,
+    Channel, ContentId, CustomerEvent, EffectKey, InstanceNumber, MessageStatus, StepId,
+    StoredFormat, Value,
 };
 
 use super::{EMAIL, MachineReason, SOURCE, is_email};
-use crate::kernel::{CLICKED, OPENED, Turn};
+use crate::kernel::{CLICKED, MACHINE_OPENED, OPENED, Turn};
 use crate::messaging::arbiter::is_granted;
 use crate::messaging::contact::TrackedMessage;
 use crate::messaging::effect::OutboxRow;
@@ -63,11 +64,14 @@ impl<'a> Turn<'a> {
         Some(Arc::new(event))
     }
 
-    /// Counts the event if it is a person's first open or first click of a message.
+    /// Counts the event if it is the first open, click or machine open of a message.
     pub(in crate::messaging) fn track_open_or_click(&mut self, event: &CustomerEvent) {
         let (metric, touch) = match event.name.as_str() {
             OPENED => (Metric::Opened, Touch::Open),
             CLICKED => (Metric::Clicked, Touch::Click),
+            MACHINE_OPENED if self.context.stored_format >= StoredFormat::ATTRIBUTION => {
+                return self.track_reaction(event, Metric::MachineOpened);
+            }
             _ => return,
         };
         self.record_tone_response(event, metric);

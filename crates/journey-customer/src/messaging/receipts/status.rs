@@ -304,6 +304,12 @@ impl Turn<'_> {
             *entry = Arc::new(LogEntry::without_text(entry.until, entry.revision));
         }
         let new_metrics = self.update_metrics(effect, &mut message);
+        let is_by_provider = Metric::OF_PROVIDERS
+            .iter()
+            .any(|it| new_metrics & it.bit() != 0);
+        let provider = known
+            .filter(|_| is_by_provider)
+            .and_then(|it| it.mailbox_provider());
         self.feed_message_aggregates(&message, new_metrics);
         message.details = None;
         let message = Arc::new(message);
@@ -314,6 +320,7 @@ impl Turn<'_> {
             is_complaint,
             new_metrics,
             keep_days: recall::keep_days(self),
+            provider: provider.unwrap_or_default().to_owned(),
         });
     }
 

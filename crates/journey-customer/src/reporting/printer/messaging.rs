@@ -87,6 +87,7 @@ pub(super) fn contact(fact: &ContactFact, out: &mut Phrases) {
             attributed.attribution.as_deref().filter(|_| !is_removed),
             out,
         ),
+        ContactFact::SubscriberCounted { .. } => out.push(Phrase::Text, &["list changed".into()]),
         ContactFact::RunRecordsExpired { .. } => out.push(Phrase::Text, &["run expired".into()]),
         ContactFact::SendAccepted { .. } => {
             out.push(Phrase::Text, &["transactional message accepted".into()]);

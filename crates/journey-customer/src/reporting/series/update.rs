@@ -49,6 +49,11 @@ enum Change<'f> {
     Message {
         message: &'f TrackedMessage,
         metrics: u32,
+        provider: &'f str,
+    },
+    Subscriber {
+        is_lost: bool,
+        reason: &'f str,
     },
     Ordered(&'f Order),
     Attributed {
@@ -71,10 +76,26 @@ impl<'f> SeriesUpdate<'f> {
             FactBody::Contact(ContactFact::StatusChanged {
                 message,
                 new_metrics: metrics @ 1..,
+                provider,
                 ..
             }) => {
                 let metrics = *metrics;
-                (&message.journey, Change::Message { message, metrics })
+                (
+                    &message.journey,
+                    Change::Message {
+                        message,
+                        metrics,
+                        provider,
+                    },
+                )
+            }
+            FactBody::Contact(ContactFact::SubscriberCounted {
+                totals,
+                is_lost,
+                reason,
+            }) => {
+                let is_lost = *is_lost;
+                (totals, Change::Subscriber { is_lost, reason })
             }
             FactBody::Contact(body) => return Self::of_order(body),
             FactBody::Experiment(ExperimentFact::ArmDrawn {
@@ -224,7 +245,19 @@ impl<'f> SeriesUpdate<'f> {
                 conversion,
                 arms,
             } => counter.add_conversion(goal, conversion, arms),
-            Change::Message { message, metrics } => counter.add_message(message, metrics),
+            Change::Message {
+                message,
+                metrics,
+                provider,
+            } => counter.add_message(message, metrics, provider),
+            Change::Subscriber { is_lost, reason } => {
+                let metric = if is_lost {
+                    Metric::SubscribersLost
+                } else {
+                    Metric::SubscribersGained
+                };
+                counter.add(metric, &[(Dimension::Reason, reason)], &[], 1);
+            }
             Change::Ordered(order) => {
                 counter.add(Metric::Orders, &[], &[], i64::from(!order.is_refund()));
                 let reason = (
@@ -312,7 +345,7 @@ impl Counter<'_> {
         );
     }
 
-    fn add_message(&mut self, message: &TrackedMessage, metrics: u32) {
+    fn add_message(&mut self, message: &TrackedMessage, metrics: u32, provider: &str) {
         let channel = message.channel.as_ref().map_or("", Channel::as_str);
         for metric in Metric::ALL.iter().filter(|it| metrics & it.bit() != 0) {
             let link = message.clicked_links.last();
@@ -324,6 +357,9 @@ impl Counter<'_> {
                 (Dimension::Link, link.map_or("", String::as_str)),
             ];
             self.add(*metric, &labels, &message.arms, 1);
+            if !provider.is_empty() && Metric::OF_PROVIDERS.contains(metric) {
+                self.add(*metric, &[(Dimension::Provider, provider)], &[], 1);
+            }
         }
     }
 
