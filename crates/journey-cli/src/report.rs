@@ -142,8 +142,7 @@ impl<'a> ReportRequest<'a> {
         let buckets = buckets.map_err(flag_error)?;
         if self.options.funnel {
             let report = simulated.report(&plan.journey, &Funnel::query(buckets))?;
-            let steps = plan.steps.iter().map(|step| step.id.as_str());
-            return funnel::print(&Funnel::of(&report, steps), &self);
+            return funnel::print(&plan.funnel(&report), &self);
         }
         let query = ReportQuery {
             buckets,

@@ -288,6 +288,10 @@ kinds! {
                 2 => key,
                 3 => index,
             },
+            635 => DroppedOff as "DroppedOff" {
+                1 => journey,
+                2 => step,
+            },
             171 => TimerSet as "ScheduleTimerSet" {
                 1 => journey,
                 2 => timer,

@@ -37,7 +37,7 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     };
     let (atlas, names) = futures::join!(app.client.get_atlas(request), Names::load(&app));
     let main = whole(&atlas?, &names, from.is_empty(), visit.may_change());
-    Ok(Page::new(Section::Atlas, "Reports", main))
+    Ok(Page::new(Section::Reports, "Reports", main))
 }
 
 fn whole(atlas: &Atlas, names: &Names, is_first_page: bool, may_change: bool) -> Html {

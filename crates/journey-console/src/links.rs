@@ -11,6 +11,8 @@ pub(crate) const HOME: &str = "/console/home";
 pub(crate) const GALLERY: &str = "/console/new";
 /// The list of journeys.
 pub(crate) const JOURNEYS: &str = "/console/journeys";
+/// The overview of all results.
+pub(crate) const REPORTS: &str = "/console/atlas";
 
 /// The signals of bad outcomes.
 pub(crate) const BAD_OUTCOMES: &str = "/console/bad-outcomes";

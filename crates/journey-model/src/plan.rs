@@ -7,6 +7,7 @@ pub(crate) mod canonical;
 mod cooperation;
 mod customer_view;
 pub(crate) mod diff;
+mod drop_off;
 mod embedded_test;
 mod event_reads;
 mod experiment;

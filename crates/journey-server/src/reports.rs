@@ -73,11 +73,14 @@ impl ReportService for ReportApi {
         let journeys = std::slice::from_ref(&id);
         let (report, partitions_missing) = read(node, &scope, journeys, &request, &query).await?;
         let catalog = node.catalog();
-        let steps = catalog.newest_plan(&id).into_iter();
-        let steps = steps.flat_map(|plan| &plan.steps).map(|it| it.id.as_str());
+        let plan = catalog.newest_plan(&id);
+        let funnel = plan.map_or_else(
+            || Funnel::of(&report, [], &|_| false),
+            |plan| plan.funnel(&report),
+        );
         Ok(Response::new(wire::Funnel {
             partitions_missing,
-            ..funnel_to_wire(&Funnel::of(&report, steps))
+            ..funnel_to_wire(&funnel)
         }))
     }
 

@@ -20,6 +20,9 @@ pub const HOLDOUT_EXPERIMENT: &str = "(holdout)";
 /// The label of the dimension `link` for all links that the content's own text does not contain.
 pub const OTHER_LINKS: &str = "(other)";
 
+/// The name by which the customers who have dropped off are listed.
+pub const DROPPED: &str = "dropped";
+
 /// The `reason` of a `step_completed` whose `timeout` led to the end.
 pub const TIMEOUT_REASON: &str = "timeout";
 

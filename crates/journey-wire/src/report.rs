@@ -106,6 +106,7 @@ pub fn funnel_to_wire(funnel: &Funnel) -> wire::Funnel {
         completed: step.completed,
         converted: step.converted,
         exited: step.exited,
+        dropped: Some(step.dropped),
         conversion: step.conversion(),
         drop_off: step.drop_off(),
         mean_time_ms: step.mean_time.map(TimeSpan::ms),
@@ -129,6 +130,7 @@ pub fn funnel_from_wire(sent: wire::Funnel) -> Funnel {
         completed: step.completed,
         converted: step.converted,
         exited: step.exited,
+        dropped: step.dropped.unwrap_or(step.exited),
         mean_time: step.mean_time_ms.map(TimeSpan::from_ms),
     });
     Funnel {

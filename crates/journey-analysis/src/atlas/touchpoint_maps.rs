@@ -14,7 +14,7 @@ use journey_node::node::Node;
 use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
 use journey_proto::v1::touchpoint::Verdict;
-use journey_types::report::{Dimension, Interval, Metric, Report};
+use journey_types::report::{Funnel, FunnelStep, Interval, Report};
 use journey_types::{JourneyId, StepId};
 use journey_wire::{report_query_from_wire, timestamp_to_wire};
 use tonic::Status;
@@ -25,15 +25,6 @@ use super::limits::{MAPS_LISTED_MAX, SIGNALS_FOR_VERDICT_MIN};
 use crate::limits::SHARED_AUDIENCE_PEOPLE_MIN;
 use crate::reports::gather;
 use crate::segments::condition_of;
-
-const METRICS: [Metric; 6] = [
-    Metric::Entered,
-    Metric::HeldOut,
-    Metric::Completed,
-    Metric::Exited,
-    Metric::StepEntered,
-    Metric::StepCompleted,
-];
 
 pub(super) fn summaries(catalog: &Catalog) -> Vec<wire::TouchpointMapSummary> {
     let maps = catalog.touchpoint_maps.values().take(MAPS_LISTED_MAX);
@@ -66,12 +57,13 @@ pub async fn measure(
     let mut totals = wire::GetReportRequest {
         range: request.range.clone(),
         interval: Interval::Total.to_string(),
-        metrics: METRICS.map(|it| it.to_string()).into(),
-        group_by: vec![Dimension::Step.to_string(), Dimension::Reason.to_string()],
         ..Default::default()
     };
     let query = report_query_from_wire(&totals, node.now());
     let query = query.map_err(|error| ServerError::invalid(error.field, error.problem))?;
+    let query = Funnel::query(query.buckets);
+    totals.metrics = query.metrics.iter().map(ToString::to_string).collect();
+    totals.group_by = query.group_by.iter().map(ToString::to_string).collect();
     let estate = Portfolio::without_holdouts(node, scope).await?;
     let mut reports = BTreeMap::new();
     let links: Vec<&TouchpointLink> = map.links().collect();
@@ -171,26 +163,32 @@ impl Measured {
     ) -> Option<wire::TouchpointResults> {
         let report = self.reports.get(&link.journey)?;
         let counts = self.estate.counts.get(link.journey.as_str())?;
-        let at_all_steps = |metric| -> u64 {
-            let steps = link.steps.iter();
-            steps.map(|step| total(report, metric, step, None)).sum()
+        let funnel = linked.plan().funnel(report);
+        let sum = |steps: &[&StepId], number: fn(&FunnelStep) -> i64| {
+            let all = funnel.steps.iter();
+            let selected = all.filter(|step| steps.iter().any(|id| id.as_str() == step.step));
+            u64::try_from(selected.map(number).sum::<i64>()).unwrap_or(0)
         };
-        let first = linked.first_steps().into_iter();
-        let arrivals = first.map(|step| total(report, Metric::StepEntered, step, None));
-        let timeouts = linked.timeouts().into_iter();
-        let timeouts = timeouts
-            .map(|(step, reason)| total(report, Metric::StepCompleted, step, Some(&reason)));
-        let entries = report.total(Metric::Entered) - report.total(Metric::HeldOut);
+        let steps = Vec::from_iter(&link.steps);
+        let reached = sum(&linked.first_steps(), |step| step.entered);
+        let (dropped, converted) = (
+            sum(&steps, |step| step.dropped),
+            sum(&steps, |step| step.converted),
+        );
+        // An arrival at a later linked step is a move within the touchpoint, and no departure from it.
+        let n_inner_moves = sum(&steps, |step| step.entered) - reached;
+        let departed = sum(&steps, FunnelStep::departed).saturating_sub(n_inner_moves);
         let ids = || link.steps.iter().map(StepId::as_str);
         let waiting = ids().filter_map(|id| Some(counts.steps.get(id)?.now));
         let struggles = ids().filter_map(|id| Some(counts.care.get(id)?.struggles));
         let (signals, valence) = emotion::at_steps(counts, &link.steps);
         let emotion = valence.map_or("unknown", |it| Mood::of_valence(it).word());
         Some(wire::TouchpointResults {
-            journey_entries: u64::try_from(entries).unwrap_or(0),
-            reached: arrivals.sum(),
-            dropped: at_all_steps(Metric::Exited) + timeouts.sum::<u64>(),
-            converted: at_all_steps(Metric::Completed),
+            journey_entries: u64::try_from(funnel.entered).unwrap_or(0),
+            reached,
+            dropped,
+            converted,
+            departed: departed.max(dropped + converted),
             waiting: waiting.sum(),
             signals,
             valence,
@@ -224,15 +222,4 @@ impl Measured {
         }
         text
     }
-}
-
-/// The total of a metric at one step, for one reason or for all.
-fn total(report: &Report, metric: Metric, step: &StepId, reason: Option<&str>) -> u64 {
-    let series = report.series.iter().filter(|(key, _)| {
-        key.metric == metric
-            && key.label(Dimension::Step) == step.as_str()
-            && reason.is_none_or(|reason| key.label(Dimension::Reason) == reason)
-    });
-    let sum: i64 = series.flat_map(|(_, values)| values).sum();
-    u64::try_from(sum).unwrap_or(0)
 }

@@ -87,7 +87,7 @@ fn row(stage: &str, touchpoint: &Touchpoint) -> Vec<String> {
         _ => format!("{n} ({})", share(n, whole)),
     };
     let reach = results.map(|it| part(it.reached, it.journey_entries));
-    let drop_off = results.map(|it| part(it.dropped, it.reached));
+    let drop_off = results.map(|it| part(it.dropped, it.departed));
     let measured = results.and_then(|it| {
         let signals = counted(it.signals, "signal");
         Some(format!("{} ({:+.2}, {signals})", it.emotion, it.valence?))

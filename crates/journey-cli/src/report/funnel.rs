@@ -46,6 +46,7 @@ fn document(funnel: &Funnel) -> Value {
             "completed": step.completed,
             "converted": step.converted,
             "exited": step.exited,
+            "dropped": step.dropped,
             "conversion": step.conversion(),
             "drop_off": step.drop_off(),
             "mean_time_ms": step.mean_time.map(TimeSpan::ms),

@@ -162,6 +162,8 @@ fn memory(key: CustomerKey) -> BoxedStrategy<JourneyRecord> {
     )
         .prop_map(
             |(newest, outcome, entries, queue, participations, scheduled_at)| JourneyRecord {
+                reached_goals: Default::default(),
+                dropped_at: Default::default(),
                 newest,
                 outcome,
                 entries,

@@ -64,6 +64,8 @@ message! {
         4 => queue,
         5 => participations,
         6 => scheduled_at,
+        7 => reached_goals,
+        8 => dropped_at,
     }
 }
 

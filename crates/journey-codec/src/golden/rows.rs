@@ -134,6 +134,8 @@ fn effect(
 
 fn memory() -> JourneyRecord {
     JourneyRecord {
+        reached_goals: Default::default(),
+        dropped_at: Default::default(),
         newest: Some((InstanceNumber::new(4), "parked")),
         outcome: "exited:left".to_owned(),
         entries: BTreeMap::from([("k".to_owned(), (at(50), at(80)))]),

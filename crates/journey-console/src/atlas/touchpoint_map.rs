@@ -5,6 +5,7 @@ use journey_client::wire::touchpoint::Verdict;
 use journey_client::wire::{
     GetTouchpointMapRequest, Persona, ReportRange, Touchpoint, TouchpointMap, TouchpointMapSummary,
 };
+use journey_types::report::Term;
 use maud::{Html, html};
 
 use super::curve;
@@ -83,11 +84,11 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
             ul {
                 @for note in &map.notes { li { (prose(note)) } }
                 li { "Reach and drop-off cover the " (period.to_lowercase()) " (UTC). Emotion and struggles cover all time." }
-                li { "Drop-off counts the people who exited the journey at the touchpoint, or whose wait timed out and ended it." }
+                li { "Drop-off: " (Term::DropOff.definition()) }
             }
         }
     };
-    Ok(Page::new(Section::Atlas, title, main).wide())
+    Ok(Page::new(Section::Reports, title, main).wide())
 }
 
 fn card(persona: &Persona) -> Html {
@@ -205,7 +206,7 @@ fn reach(touchpoint: &Touchpoint) -> Html {
 fn drop_off(touchpoint: &Touchpoint) -> Html {
     html! { @if let Some(it) = &touchpoint.results {
         b { (count(it.dropped)) }
-        @if it.dropped > 0 && it.reached > 0 { small.quiet { (share(it.dropped, it.reached)) " of the reach" } }
+        @if it.dropped > 0 { small.quiet { (share(it.dropped, it.departed)) " of " (count(it.departed)) " that left" } }
         @if it.converted > 0 { small.good { (count(it.converted)) " left with a goal" } }
     } }
 }

@@ -19,7 +19,7 @@ pub(crate) enum Section {
     Import,
     Forms,
     Queues,
-    Atlas,
+    Reports,
     Forecast,
     Discovery,
     Events,
@@ -50,7 +50,7 @@ impl Section {
             Self::Import => "docs/data/import.md",
             Self::Forms => "docs/channels/consent.md#sign-up-forms",
             Self::Queues => "docs/analytics/struggle-detection.md#support-tasks",
-            Self::Atlas => "docs/analytics/journey-maps.md",
+            Self::Reports => "docs/analytics/journey-maps.md",
             Self::Forecast => "docs/journeys/reports.md#forecast",
             Self::Discovery => "docs/analytics/process-mining.md",
             Self::Events => "docs/journeys/troubleshooting.md#watch-events",
@@ -86,7 +86,7 @@ const ENTRIES: [(Link, &[Link]); 8] = [
         (Section::Queues, "Support tasks", "queues", Icon::Task),
     ]),
     ((Section::Segments, "Segments", "segments", Icon::Filter), &[]),
-    ((Section::Atlas, "Reports", "atlas", Icon::Map), &[
+    ((Section::Reports, "Reports", "atlas", Icon::Map), &[
         (Section::Forecast, "Forecast", "forecast", Icon::Clock),
         (Section::Discovery, "Process mining", "discovery", Icon::Spark),
     ]),

@@ -10,13 +10,13 @@ mod pending;
 mod rules;
 mod schedules;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use journey_model::RunCursor;
 use journey_types::limits::{PROPERTIES_SIZE_BYTES_MAX, VALUE_DEPTH_MAX};
 use journey_types::{
-    CustomerEvent, CustomerId, DefinitionVersion, EnrollmentId, InstanceNumber, JourneyId,
+    CustomerEvent, CustomerId, DefinitionVersion, EnrollmentId, InstanceNumber, JourneyId, StepId,
     Timestamp, Value,
 };
 
@@ -56,6 +56,10 @@ pub struct JourneyRecord {
     /// The last run of the journey's `schedule` in which the customer entered. It prevents a second
     /// entry if the leader fails during the wave.
     pub scheduled_at: Option<Timestamp>,
+    /// The goals that have counted a conversion of the customer. Since stored format 6.
+    pub reached_goals: BTreeSet<String>,
+    /// The steps at which an instance has dropped off. Since stored format 6.
+    pub dropped_at: BTreeSet<StepId>,
 }
 
 impl JourneyRecord {
@@ -127,6 +131,12 @@ impl Measure for JourneyRecord {
             + entries.sum::<usize>()
             + queued.sum::<usize>()
             + participations.sum::<usize>()
+            + self.reached_goals.iter().map(String::len).sum::<usize>()
+            + self
+                .dropped_at
+                .iter()
+                .map(|step| step.as_str().len())
+                .sum::<usize>()
     }
 }
 

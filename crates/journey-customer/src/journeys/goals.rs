@@ -177,5 +177,10 @@ pub(super) fn apply_conversion(
             goal: goal.to_owned(),
             value_micros: conversion.value_micros,
         });
+        let record = state
+            .journeys
+            .memories
+            .get_or_default(instance.journey.clone());
+        record.reached_goals.insert(goal.to_owned());
     }
 }

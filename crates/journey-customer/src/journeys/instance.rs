@@ -11,6 +11,7 @@ mod transitions;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
+use journey_types::report::{TIMEOUT_REASON, branch_reason};
 use journey_types::{
     CustomerEvent, DefinitionVersion, EffectKey, InstanceNumber, JourneyId, StepId, TimeSpan,
     Timestamp, Value,
@@ -47,6 +48,20 @@ pub enum Departure {
     Failed(String),
     /// The arbiter skipped the message, and the instance went to `refused`.
     Refused(String),
+}
+
+impl Departure {
+    /// Names the path from a step to the end, to distinguish a drop-off from a normal completion.
+    pub(crate) fn end_reason(&self) -> String {
+        match self {
+            Self::TimedOut => TIMEOUT_REASON.to_owned(),
+            Self::Branch(branch_idx) => branch_reason(*branch_idx),
+            Self::AlreadyDue { branch_idx, .. } => {
+                branch_idx.map(branch_reason).unwrap_or_default()
+            }
+            Self::Done | Self::Skipped | Self::Failed(_) | Self::Refused(_) => String::new(),
+        }
+    }
 }
 
 /// How an instance ended.

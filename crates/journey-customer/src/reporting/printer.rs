@@ -171,6 +171,7 @@ fn entry(fact: &EntryFact, out: &mut Phrases) {
             ),
             None => out.push(Phrase::ScheduleIdle, &[journey.as_str().into()]),
         },
+        EntryFact::DroppedOff { .. } => out.push(Phrase::Text, &["dropped off".into()]),
         EntryFact::Dequeued { journey, key, .. } => {
             out.push(Phrase::EntryInto, &[journey.as_str().into()]);
             instance_key(key.as_deref(), out);

@@ -58,7 +58,8 @@ pub(super) fn is_bookkeeping(fact: &FactBody) -> bool {
             crate::messaging::AddressFact::SuppressionChanged { .. }
         ),
         FactBody::Identity(IdentityFact::Sent(it)) => matches!(it.body, RelayBody::ToAddress(_)),
-        FactBody::Identity(IdentityFact::ResendArmed { .. } | IdentityFact::Delivered { .. })
+        FactBody::Entry(crate::journeys::EntryFact::DroppedOff { .. })
+        | FactBody::Identity(IdentityFact::ResendArmed { .. } | IdentityFact::Delivered { .. })
         | FactBody::Contact(
             ContactFact::StatusChanged { .. }
             | ContactFact::MessageTouched { .. }

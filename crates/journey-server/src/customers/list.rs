@@ -85,7 +85,9 @@ impl Selection for Members<'_> {
     }
 
     fn needs_messages(&self) -> bool {
-        self.recipients.is_some()
+        self.recipients
+            .as_ref()
+            .is_some_and(Recipients::needs_messages)
     }
 
     fn is_empty_in(&self, partition: &PartitionHandle) -> bool {

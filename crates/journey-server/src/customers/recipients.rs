@@ -1,58 +1,162 @@
-//! Filters customers by the messages that a report has counted.
+//! Filters customers by a number of a report that has counted them.
 
 use std::collections::BTreeMap;
 
 use journey_analysis::reports::invalid;
 use journey_analysis::requests::selects;
+use journey_customer::journeys::JourneyRecord;
 use journey_customer::kernel::CustomerState;
+use journey_customer::messaging::Attribution;
 use journey_model::Catalog;
 use journey_node::error::ServerError;
 use journey_node::node::Node;
 use journey_proto::v1 as wire;
-use journey_types::report::{Dimension, Metric};
-use journey_types::{Timestamp, WorkspaceId};
+use journey_types::report::{DROPPED, Dimension, Metric};
+use journey_types::{Channel, JourneyId, StepId, WorkspaceId};
 use journey_wire::labels_from_wire;
 
 use super::message_log::check_journey;
 
+/// What a report has counted of a customer.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Counted {
+    Message(Metric),
+    Entry,
+    Conversion,
+    DropOff,
+    Order,
+    AttributedOrder,
+    Subscriber,
+    FormerSubscriber,
+}
+
+impl Counted {
+    /// Every kind with its name in the API.
+    fn all() -> impl Iterator<Item = (&'static str, Self)> {
+        let messages = Metric::OF_RECIPIENTS.map(|metric| (metric.as_str(), Self::Message(metric)));
+        messages.into_iter().chain([
+            (Metric::Entered.as_str(), Self::Entry),
+            (Metric::Goals.as_str(), Self::Conversion),
+            (DROPPED, Self::DropOff),
+            (Metric::Orders.as_str(), Self::Order),
+            (Metric::AttributedOrders.as_str(), Self::AttributedOrder),
+            (Metric::SubscribersGained.as_str(), Self::Subscriber),
+            (Metric::SubscribersLost.as_str(), Self::FormerSubscriber),
+        ])
+    }
+
+    const fn dimensions(self) -> &'static [Dimension] {
+        use Dimension::{Arm, Channel, Experiment, Goal, Link, Message, Provider, Reason, Step};
+        match self {
+            Self::Message(_) => &[Step, Message, Channel, Experiment, Arm, Link, Provider],
+            Self::Conversion => &[Goal],
+            Self::DropOff => &[Step],
+            Self::AttributedOrder => &[Step, Message, Channel, Reason],
+            Self::FormerSubscriber => &[Reason],
+            Self::Entry | Self::Order | Self::Subscriber => &[],
+        }
+    }
+}
+
 /// A validated [`wire::MessageFilter`].
 pub(super) struct Recipients<'r> {
+    node: &'r Node,
     journey: &'r str,
-    metric: Metric,
+    counted: Counted,
     filter: BTreeMap<Dimension, String>,
-    now: Timestamp,
 }
 
 impl<'r> Recipients<'r> {
     pub(super) fn of(
-        node: &Node,
+        node: &'r Node,
         workspace: &WorkspaceId,
         asked: &'r wire::MessageFilter,
     ) -> Result<Self, ServerError> {
-        check_journey(&node.catalog(), workspace, &asked.journey)?;
-        let mut metrics = Metric::OF_RECIPIENTS.into_iter();
-        let Some(metric) = metrics.find(|it| it.as_str() == asked.metric) else {
-            let names = Metric::OF_RECIPIENTS.map(Metric::as_str).join(", ");
+        if asked.journey != "*" {
+            check_journey(&node.catalog(), workspace, &asked.journey)?;
+        }
+        let Some((name, counted)) = Counted::all().find(|(name, _)| *name == asked.metric) else {
+            let names = Vec::from_iter(Counted::all().map(|(name, _)| name)).join(", ");
             let problem = format!("is not a metric of recipients; use one of {names}");
             return Err(ServerError::invalid("message.metric", problem));
         };
         let filter = labels_from_wire("message.filter", asked.filter.clone()).map_err(invalid)?;
-        if filter.contains_key(&Dimension::Goal) || filter.contains_key(&Dimension::Reason) {
-            let problem = "names `goal` or `reason`, which a message does not have; remove it";
+        if let Some(other) = filter.keys().find(|it| !counted.dimensions().contains(it)) {
+            let problem = format!("names `{other}`, by which `{name}` cannot be listed; remove it");
             return Err(ServerError::invalid("message.filter", problem));
         }
         Ok(Self {
+            node,
             journey: &asked.journey,
-            metric,
+            counted,
             filter,
-            now: node.now(),
         })
     }
 
+    /// Whether [`Self::contains`] reads the message history.
+    pub(super) const fn needs_messages(&self) -> bool {
+        matches!(self.counted, Counted::Message(_))
+    }
+
     pub(super) fn contains(&self, state: &CustomerState, catalog: &Catalog) -> bool {
-        let messages = state.all_messages(catalog, self.now);
-        messages.values().any(|it| {
-            selects(self.journey, &it.journey) && it.is_counted(self.metric, &self.filter)
-        })
+        let in_journey = |matches: &dyn Fn(&JourneyRecord) -> bool| {
+            let mut records = state.journeys.memories.iter();
+            records.any(|(journey, record)| self.selects(journey) && matches(record))
+        };
+        let subscription = || state.subscription(catalog, self.node.cluster_key());
+        let mut orders = state
+            .contact
+            .orders
+            .iter()
+            .filter(|order| !order.is_refund());
+        match self.counted {
+            Counted::Message(metric) => {
+                let messages = state.all_messages(catalog, self.node.now());
+                let mut messages = messages.values();
+                messages.any(|it| self.selects(&it.journey) && it.is_counted(metric, &self.filter))
+            }
+            Counted::Entry => in_journey(&|record| record.newest.is_some()),
+            Counted::Conversion => in_journey(&|record| {
+                (record.reached_goals.iter()).any(|goal| self.allows(Dimension::Goal, Some(goal)))
+            }),
+            Counted::DropOff => in_journey(&|record| {
+                (record.dropped_at.iter())
+                    .any(|step| self.allows(Dimension::Step, Some(step.as_str())))
+            }),
+            Counted::Order => orders.next().is_some(),
+            Counted::AttributedOrder => orders.any(|order| {
+                order
+                    .attribution
+                    .as_deref()
+                    .is_some_and(|to| self.has_earned(to))
+            }),
+            Counted::Subscriber => subscription().is_ok(),
+            Counted::FormerSubscriber => subscription().is_err_and(|reason| {
+                // Without a reason in the filter, these two would list every visitor.
+                let is_named = self.filter.contains_key(&Dimension::Reason);
+                self.allows(Dimension::Reason, Some(reason))
+                    && (is_named || !["no_consent", "no_address"].contains(&reason))
+            }),
+        }
+    }
+
+    fn selects(&self, journey: &JourneyId) -> bool {
+        self.journey == "*" || selects(self.journey, journey)
+    }
+
+    fn allows(&self, dimension: Dimension, label: Option<&str>) -> bool {
+        let wanted = self.filter.get(&dimension);
+        wanted.is_none_or(|wanted| Some(wanted.as_str()) == label)
+    }
+
+    fn has_earned(&self, message: &Attribution) -> bool {
+        self.selects(&message.journey)
+            && self.allows(Dimension::Step, message.step.as_ref().map(StepId::as_str))
+            && self.allows(Dimension::Message, Some(message.content.as_str()))
+            && self.allows(
+                Dimension::Channel,
+                message.channel.as_ref().map(Channel::as_str),
+            )
+            && self.allows(Dimension::Reason, Some(message.touch.as_str()))
     }
 }

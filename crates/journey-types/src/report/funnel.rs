@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{Buckets, Dimension, Metric, Report, ReportQuery};
+use super::{Buckets, Dimension, Metric, Report, ReportQuery, SeriesKey};
 use crate::{TimeSpan, Timestamp};
 
 /// The movements through a journey in a period. Each movement counts in the period in which it
@@ -34,25 +34,31 @@ pub struct FunnelStep {
     pub converted: i64,
     /// Instances that exited at the step.
     pub exited: i64,
+    /// The exits and the moves to the end that are drop-offs.
+    pub dropped: i64,
     /// The mean time that the completed instances spent at the step.
     pub mean_time: Option<TimeSpan>,
 }
 
 impl FunnelStep {
-    /// The share of departures that were exits; `None` without departures.
+    /// Instances that left the step in any way.
+    #[must_use]
+    pub const fn departed(&self) -> i64 {
+        self.completed + self.converted + self.exited
+    }
+
+    /// The share of departures that were drop-offs; `None` without departures.
     #[must_use]
     pub fn drop_off(&self) -> Option<f64> {
-        let n_departed = self.completed + self.converted + self.exited;
-        (n_departed > 0).then(|| self.exited as f64 / n_departed as f64)
+        (self.departed() > 0).then(|| self.dropped as f64 / self.departed() as f64)
     }
 
     /// The complement of [`Self::drop_off`], for the released fields and columns of this name. It is
     /// not a goal rate, so no page or table shows it.
     #[must_use]
     pub fn conversion(&self) -> Option<f64> {
-        let n_kept = self.completed + self.converted;
-        let n_departed = n_kept + self.exited;
-        (n_departed > 0).then(|| n_kept as f64 / n_departed as f64)
+        let n_kept = self.departed() - self.dropped;
+        (self.departed() > 0).then(|| n_kept as f64 / self.departed() as f64)
     }
 }
 
@@ -70,20 +76,26 @@ impl Funnel {
                 Metric::StepCompleted,
                 Metric::StepTimeMs,
             ]),
-            group_by: BTreeSet::from([Dimension::Step]),
+            group_by: BTreeSet::from([Dimension::Step, Dimension::Reason]),
             ..ReportQuery::new(buckets)
         }
     }
 
     /// Lists the given steps in order, followed by the other steps that the report names.
-    pub fn of<'s>(report: &Report, order: impl IntoIterator<Item = &'s str>) -> Self {
+    pub fn of<'s>(
+        report: &Report,
+        order: impl IntoIterator<Item = &'s str>,
+        is_drop_off: &dyn Fn(&SeriesKey) -> bool,
+    ) -> Self {
         let ordered: Vec<&str> = order.into_iter().collect();
         let named = report.series.keys().map(|key| key.label(Dimension::Step));
         let others: BTreeSet<&str> = named
             .filter(|step| !step.is_empty() && !ordered.iter().any(|it| it == step))
             .collect();
-        let steps = ordered.iter().map(|step| step_of(report, step));
-        let others = others.iter().map(|step| step_of(report, step));
+        let steps = ordered
+            .iter()
+            .map(|step| step_of(report, step, is_drop_off));
+        let others = others.iter().map(|step| step_of(report, step, is_drop_off));
         let entered = report.total(Metric::Entered) - report.total(Metric::HeldOut);
         Self {
             start: report.buckets.start(),
@@ -95,14 +107,15 @@ impl Funnel {
     }
 }
 
-fn step_of(report: &Report, step: &str) -> FunnelStep {
-    let total = |metric: Metric| {
+fn step_of(report: &Report, step: &str, is_drop_off: &dyn Fn(&SeriesKey) -> bool) -> FunnelStep {
+    let sum = |is_counted: &dyn Fn(&SeriesKey) -> bool| {
         let series = report.series.iter();
         let series =
-            series.filter(|(it, _)| it.metric == metric && it.label(Dimension::Step) == step);
+            series.filter(|(key, _)| key.label(Dimension::Step) == step && is_counted(key));
         let values = series.flat_map(|(_, values)| values);
         values.copied().fold(0, i64::saturating_add)
     };
+    let total = |metric: Metric| sum(&|key| key.metric == metric);
     let completed = total(Metric::StepCompleted);
     let mean_time_ms = total(Metric::StepTimeMs).checked_div(completed);
     FunnelStep {
@@ -111,6 +124,7 @@ fn step_of(report: &Report, step: &str) -> FunnelStep {
         completed,
         converted: total(Metric::Completed),
         exited: total(Metric::Exited),
+        dropped: sum(is_drop_off),
         mean_time: mean_time_ms.map(TimeSpan::from_ms),
     }
 }

@@ -131,7 +131,9 @@ fn a_funnel_lists_the_steps_of_the_plan_and_then_removed_steps() {
     ] {
         report.values_mut(of_step(metric, step)).unwrap()[0] = n;
     }
-    let funnel = Funnel::of(&report, ["wait", "unused"]);
+    let funnel = Funnel::of(&report, ["wait", "unused"], &|key| {
+        key.metric == Metric::Exited
+    });
     assert_eq!(funnel.entered, 8);
     let steps = funnel.steps.iter();
     let steps: Vec<_> = steps

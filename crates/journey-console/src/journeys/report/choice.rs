@@ -44,6 +44,10 @@ impl Choice {
         Self { journey, values }
     }
 
+    pub(super) fn journey(&self) -> &str {
+        &self.journey
+    }
+
     fn get(&self, name: &str) -> &str {
         self.values.get(name).map_or("", String::as_str)
     }

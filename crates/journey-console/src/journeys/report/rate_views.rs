@@ -4,10 +4,9 @@ use journey_types::report::{Dimension, Metric, OTHER_LINKS};
 use maud::{Html, html};
 
 use super::rates::{RATES, Rate, Rates};
+use super::recipients::customers_address;
 use super::tables::{number, title};
-use crate::address::with_query;
 use crate::format::{channel_label, count, counted};
-use crate::links::RECIPIENTS;
 use crate::ui::stat;
 
 impl Rates {
@@ -47,14 +46,14 @@ impl Rates {
         html! { @if n == 0 { (text) } @else { a href=(self.address(metric, "")) { (text) } } }
     }
 
-    /// The list of the customers. `customers::Choice` reads its parameters.
+    /// The list of the customers.
     fn address(&self, metric: Metric, link: &str) -> String {
-        let pairs = [("sent_by", &*self.journey), ("metric", metric.as_str())];
-        let mut address = with_query(with_query(RECIPIENTS, &pairs), &[("sent_link", link)]);
-        for (dimension, label) in &self.filter {
-            address = with_query(address, &[(&format!("sent_{dimension}"), label)]);
-        }
-        address
+        let labels = self
+            .filter
+            .iter()
+            .map(|(dimension, label)| (*dimension, label.as_str()));
+        let filter = Vec::from_iter([(Dimension::Link, link)].into_iter().chain(labels));
+        customers_address(&self.journey, metric.as_str(), &filter)
     }
 
     /// One row for each label of a dimension and channel. Empty without messages.

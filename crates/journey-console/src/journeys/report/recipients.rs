@@ -5,32 +5,56 @@ use journey_types::report::{Dimension, Metric};
 use maud::{Html, html};
 
 use super::rates::{Labels, Rates};
-use super::tables::title;
-use crate::address::path;
+use super::tables::metric_title;
+use crate::address::{path, with_query};
 use crate::app::App;
 use crate::customers::{self, Choice, table_if_available};
 use crate::fault::Fault;
 use crate::format::counted;
-use crate::links::RECIPIENTS;
+use crate::links::{RECIPIENTS, REPORTS};
 use crate::operations::Names;
-use crate::page::Page;
+use crate::page::{Page, Section};
 use crate::segment_builder::NEW_SEGMENT;
 use crate::ui::{field, heading};
 use crate::visit::Visit;
 
+/// Selects all journeys.
+pub(super) const ALL: &str = "*";
+
+/// The address of the customers behind a number. `customers::Choice` reads its parameters.
+pub(super) fn customers_address(
+    journey: &str,
+    metric: &str,
+    filter: &[(Dimension, &str)],
+) -> String {
+    let mut address = with_query(RECIPIENTS, &[("sent_by", journey), ("metric", metric)]);
+    for (dimension, label) in filter {
+        address = with_query(address, &[(&format!("sent_{dimension}"), label)]);
+    }
+    address
+}
+
 pub(crate) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     let mut choice = Choice::asked(&visit);
     let asked = choice.message.clone().unwrap_or_default();
-    let mut metrics = Metric::OF_RECIPIENTS.into_iter();
-    let Some(metric) = metrics.find(|it| it.as_str() == asked.metric) else {
-        let text = "The address names no metric of a message. Select a number in a report.";
+    if asked.metric.is_empty() {
+        let text = "The address names no metric. Select a number in a report.";
         return Err(Fault::unusable(text));
-    };
+    }
+    let metric = asked.metric.parse::<Metric>().ok();
+    let of_message = metric.filter(|metric| Metric::OF_RECIPIENTS.contains(metric));
     let labels = asked.filter.iter();
     let filter: Labels =
         (labels.filter_map(|it| Some((it.0.parse().ok()?, it.1.clone())))).collect();
     let journey = asked.journey.as_str();
-    let rates = Rates::read(&app, journey, filter.clone()).await?;
+    let subtitle = match of_message.filter(|_| journey != ALL) {
+        Some(metric) => {
+            let rates = Rates::read(&app, journey, filter.clone()).await?;
+            let total = counted(rates.total(metric), "message");
+            format!("{total} on all dates and in all workspaces.")
+        }
+        None => "On all dates.".to_owned(),
+    };
     let names = Names::load(&app).await;
     if choice.workspace.is_empty() {
         names.workspace(journey).clone_into(&mut choice.workspace);
@@ -44,24 +68,37 @@ pub(crate) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     // An author may save the segment without the right to read customers.
     let table =
         (table.await).unwrap_or_else(|it| html! { p.callout.warn { (Fault::from(it).text()) } });
-    let name = format!("{}: {}", title(metric.as_str()), names.journey(journey));
-    let total = counted(rates.total(metric), "message");
-    let subtitle = format!("{total} on all dates and in all workspaces.");
-    let (section, back) = super::home_of(journey);
-    let main = html! {
-        p.tools {
+    let label = metric.map_or_else(|| "Dropped off".to_owned(), metric_title);
+    let (name, section, links) = if journey == ALL {
+        (
+            label,
+            Section::Reports,
+            html! { a href=(REPORTS) { "Back to Reports" } },
+        )
+    } else {
+        let (section, back) = super::home_of(journey);
+        let links = html! {
             a href=(back) { "Back to " (names.journey(journey)) }
             a href=(path(&["console", "journeys", journey, "report"])) { "Report" }
-        }
+        };
+        (
+            format!("{label}: {}", names.journey(journey)),
+            section,
+            links,
+        )
+    };
+    let segment = of_message.filter(|_| journey != ALL && visit.may_change());
+    let main = html! {
+        p.tools { (links) }
         (heading(&name, &subtitle, &html! {}))
         @if !filter.is_empty() { p.tools.labels { @for (dimension, label) in &filter {
             span.tag { (dimension) ": " (label) }
         } } }
-        (forms(&choice, &name, condition(journey, metric, &filter).filter(|_| visit.may_change())))
+        (forms(&choice, &name, segment.and_then(|metric| condition(journey, metric, &filter))))
         (table)
         p.hint {
-            "The list can be shorter than the number. It covers one workspace, shows a customer with "
-            "several messages once, and omits erased customers. A published segment keeps its members."
+            "The list can be shorter than the number. It covers one workspace, shows each customer "
+            "once, and omits erased customers. A published segment keeps its members."
         }
     };
     Ok(Page::new(section, name, main).help("docs/journeys/reports.md#email-report"))

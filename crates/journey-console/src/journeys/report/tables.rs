@@ -1,11 +1,12 @@
 //! The tables of a report, and its numbers as text.
 
 use journey_client::report_table::{ReportRow, ReportTable, reach};
-use journey_types::report::{Dimension, Funnel, Metric};
+use journey_types::report::{DROPPED, Dimension, Funnel, Metric};
 use journey_types::{Amount, DurationStyle, PercentStyle, TimeSpan, duration_text, percent_text};
 use maud::{Html, html};
 
 use super::choice::Choice;
+use super::recipients::customers_address;
 use crate::format::count;
 
 /// Maximum number of rows of the data table: a year of days. The CSV file has all rows.
@@ -126,10 +127,6 @@ pub(super) fn funnel(funnel: &Funnel, choice: &Choice, name_of: impl Fn(&str) ->
     let most = funnel.steps.iter().map(|it| it.entered).fold(1, i64::max);
     html! {
         h2 { "Funnel" }
-        p.quiet {
-            "Reach is the share of entries that arrived at the step. "
-            "Drop-off is the share of departures that were exits."
-        }
         div.scroll tabindex="0" { table.report.funnel {
             thead { tr {
                 th scope="col" { "Step" }
@@ -150,7 +147,14 @@ pub(super) fn funnel(funnel: &Funnel, choice: &Choice, name_of: impl Fn(&str) ->
                 @for n in [step.completed, step.converted, step.exited] {
                     td.n { (number(Metric::Entered, n.into())) }
                 }
-                td.n { (percent(step.drop_off())) }
+                td.n {
+                    (percent(step.drop_off()))
+                    @if step.dropped > 0 { " " small {
+                        a href=(customers_address(choice.journey(), DROPPED, &[(Dimension::Step, &step.step)])) {
+                            "(" (number(Metric::Exited, step.dropped.into())) ")"
+                        }
+                    } }
+                }
                 td.n { @if let Some(it) = step.mean_time { (duration(it)) } }
             } } }
         } }

@@ -179,6 +179,8 @@ fn merge_journeys(own: &mut Journeys, other: Journeys) {
             (own.newest, own.outcome) = (other.newest, other.outcome);
         }
         own.scheduled_at = own.scheduled_at.max(other.scheduled_at);
+        own.reached_goals.extend(other.reached_goals);
+        own.dropped_at.extend(other.dropped_at);
         merge_maps(&mut own.entries, other.entries, |own, other| {
             *own = (own.0.max(other.0), own.1.max(other.1))
         });

@@ -1,6 +1,6 @@
 //! The facts about journey entries, and how they change the state.
 
-use journey_types::{DefinitionVersion, JourneyId, Timestamp};
+use journey_types::{DefinitionVersion, JourneyId, StepId, Timestamp};
 
 use super::{EntrySource, ScheduleTimer, WatchedGoal};
 use crate::kernel::{Count, CustomerState, FactMeta, JourneyPlace};
@@ -50,6 +50,13 @@ pub enum EntryFact {
         /// `None` removes the timer.
         timer: Option<ScheduleTimer>,
     },
+    /// An instance dropped off at a step, as the customer's first to do so. Since stored format 6.
+    DroppedOff {
+        /// The journey.
+        journey: JourneyId,
+        /// The step.
+        step: StepId,
+    },
 }
 
 impl EntryFact {
@@ -74,7 +81,9 @@ impl EntryFact {
                     .payload(detail)
             }
             Self::Queued { entry, .. } => FactMeta::new().shown().payload(entry),
-            Self::Dequeued { .. } | Self::TimerSet { .. } => FactMeta::new(),
+            Self::Dequeued { .. } | Self::TimerSet { .. } | Self::DroppedOff { .. } => {
+                FactMeta::new()
+            }
         }
     }
 
@@ -94,6 +103,10 @@ impl EntryFact {
                     queue.pop_front();
                 }
                 queue.push_back(entry.clone());
+            }
+            Self::DroppedOff { journey, step } => {
+                let record = state.journeys.memories.get_or_default(journey.clone());
+                record.dropped_at.insert(step.clone());
             }
             Self::TimerSet { journey, timer } => {
                 let timers = &mut state.journeys.timers;

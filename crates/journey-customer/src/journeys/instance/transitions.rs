@@ -1,10 +1,11 @@
 //! Moves an instance on from its step, parks it or ends it.
 
 use journey_model::{Plan, StepIdx, StepKind, Target};
-use journey_types::StepId;
+use journey_types::{StepId, StoredFormat};
 
 use super::fact::InstanceFact;
 use super::{Departure, Ending, Instance};
+use crate::journeys::entry::fact::EntryFact;
 use crate::kernel::limits::ANSWER_WAIT_MIN;
 use crate::kernel::{Position, Turn};
 
@@ -33,6 +34,10 @@ impl<'a> Turn<'a> {
             Target::End => None,
         };
         let is_end = to.is_none();
+        if is_end && (position.plan).is_drop_off_move(position.step.id.as_str(), &how.end_reason())
+        {
+            note_drop_off(self, &position.instance);
+        }
         self.record(InstanceFact::StepMoved {
             instance: position.instance_ref(),
             from: position.step.id.clone(),
@@ -97,6 +102,13 @@ impl<'a> Turn<'a> {
         }
         self.end_branches_of(instance.number);
         self.record_ending(instance.number, matches!(ending, Ending::Exited(_)));
+        if let Ending::Exited(reason) = &ending
+            && self
+                .plan_of(instance)
+                .is_some_and(|plan| plan.is_drop_off_exit(reason))
+        {
+            note_drop_off(self, instance);
+        }
         self.end_leaving(instance, Some(instance.step.clone()), ending);
     }
 
@@ -136,6 +148,20 @@ impl<'a> Turn<'a> {
                     && other.number != instance.number
                     && other.is_secondary
             })
+    }
+}
+
+/// Stores the step of a drop-off with the customer, so that a report can list its customers.
+fn note_drop_off(turn: &mut Turn<'_>, instance: &Instance) {
+    let record = turn.state.journeys.memories.get(&instance.journey);
+    if turn.context.stored_format >= StoredFormat::ATTRIBUTION
+        && !instance.held_out
+        && record.is_some_and(|record| !record.dropped_at.contains(&instance.step))
+    {
+        turn.record(EntryFact::DroppedOff {
+            journey: instance.journey.clone(),
+            step: instance.step.clone(),
+        });
     }
 }
 

@@ -2,9 +2,7 @@
 //!
 //! Merges, migrations and reverts move an instance with other facts, so they change no counter.
 
-use journey_types::report::{
-    Dimension, Metric, REFUND_REASON, SHARED_REASON, TIMEOUT_REASON, UtcDay, branch_reason,
-};
+use journey_types::report::{Dimension, Metric, REFUND_REASON, SHARED_REASON, UtcDay};
 use journey_types::{Channel, Currency, JourneyId, StepId, TimeSpan, Timestamp};
 
 use super::{LABEL_SIZE_BYTES_MAX, Labels, SeriesDay};
@@ -224,7 +222,7 @@ impl<'f> SeriesUpdate<'f> {
                 stayed,
             } => {
                 let step = step_label(Some(from));
-                let reason = to.map_or_else(|| end_reason(how), |_| String::new());
+                let reason = to.map_or_else(|| how.end_reason(), |_| String::new());
                 let labels = [step, (Dimension::Reason, reason.as_str())];
                 counter.add(Metric::StepCompleted, &labels, &[], 1);
                 counter.add(Metric::StepTimeMs, &[step], &[], stayed.ms());
@@ -385,20 +383,6 @@ impl Counter<'_> {
         labels[Dimension::Experiment as usize] = truncated(arm.experiment_label());
         labels[Dimension::Arm as usize] = truncated(&arm.arm);
         self.day.add(metric, &labels, self.hour, n);
-    }
-}
-
-/// Names the path from a step to the end, to distinguish a drop-off from a normal completion.
-fn end_reason(how: &Departure) -> String {
-    match how {
-        Departure::TimedOut => TIMEOUT_REASON.to_owned(),
-        Departure::Branch(branch_idx) => branch_reason(*branch_idx),
-        Departure::AlreadyDue { branch_idx, .. } => {
-            branch_idx.map(branch_reason).unwrap_or_default()
-        }
-        Departure::Done | Departure::Skipped | Departure::Failed(_) | Departure::Refused(_) => {
-            String::new()
-        }
     }
 }
 

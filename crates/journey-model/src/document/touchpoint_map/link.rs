@@ -2,10 +2,9 @@
 
 use std::ops::Range;
 
-use journey_types::report::{TIMEOUT_REASON, branch_reason};
 use journey_types::{JourneyId, StepId};
 
-use crate::plan::{Plan, StepIdx, StepKind, WaitBranch, WaitTrigger};
+use crate::plan::{Plan, StepIdx};
 
 /// The steps of one journey that implement a touchpoint.
 #[derive(Debug, Clone)]
@@ -53,38 +52,9 @@ impl<'p> LinkedSteps<'p> {
         first.map(|(_, idx)| &self.plan.step(idx).id).collect()
     }
 
-    /// The report labels, step and reason, of the moves to the end that are drop-offs: a `timeout`,
-    /// or the timer of a wait for something else. A parallel branch that ends is no drop-off,
-    /// because its instance continues.
+    /// The journey version.
     #[must_use]
-    pub fn timeouts(&self) -> Vec<(&'p StepId, String)> {
-        let steps = &self.plan.steps;
-        let branches = steps.iter().flat_map(|step| match &step.kind {
-            StepKind::Parallel(parallel) => parallel.branches.clone(),
-            _ => Vec::new(),
-        });
-        let branches: Vec<StepIdx> = branches.collect();
-        let mut labels = Vec::new();
-        for idx in &self.idxs {
-            if idx.is_reached_from(&branches, steps) {
-                continue;
-            }
-            let step = self.plan.step(*idx);
-            labels.push((&step.id, TIMEOUT_REASON.to_owned()));
-            if let StepKind::WaitUntil(wait) = &step.kind
-                && !wait.iter().all(is_timer)
-            {
-                let timers = (0..).zip(wait).filter(|(_, branch)| is_timer(branch));
-                labels.extend(timers.map(|(at, _)| (&step.id, branch_reason(at))));
-            }
-        }
-        labels
+    pub const fn plan(&self) -> &'p Plan {
+        self.plan
     }
-}
-
-const fn is_timer(branch: &WaitBranch) -> bool {
-    !matches!(
-        branch.trigger,
-        WaitTrigger::Event { .. } | WaitTrigger::When { .. }
-    )
 }

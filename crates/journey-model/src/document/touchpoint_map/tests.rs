@@ -96,7 +96,10 @@ fn reach_counts_no_customer_twice_and_only_a_timer_is_a_drop_off() {
         let plan = catalog.newest_plan(&link.journey).unwrap();
         let linked = link.resolve(plan).unwrap();
         let first = linked.first_steps().into_iter().map(ToString::to_string);
-        let timeouts = linked.timeouts().into_iter();
+        let steps = link.steps.iter();
+        let reasons = ["", "timeout", "branch_1", "branch_2", "branch_3"];
+        let moves = steps.flat_map(|step| reasons.map(|reason| (step, reason)));
+        let timeouts = moves.filter(|(step, reason)| plan.is_drop_off_move(step.as_str(), reason));
         let timeouts = timeouts.map(|(step, reason)| format!("{step}:{reason}"));
         [Vec::from_iter(first), Vec::from_iter(timeouts)].map(|it| it.join(" "))
     };

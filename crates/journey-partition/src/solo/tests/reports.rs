@@ -205,7 +205,7 @@ fn the_arms_of_an_experiment_add_up_to_the_journey() {
 fn the_funnel_shows_how_instances_left_each_step() {
     let shop = busy_shop();
     let query = Funnel::query(shop.query(Interval::Total, "").buckets);
-    let funnel = Funnel::of(&shop.report(&query), ["test", "mail", "rest"]);
+    let funnel = Funnel::of(&shop.report(&query), ["test", "mail", "rest"], &|_| false);
     let steps = funnel.steps.iter();
     let steps = steps.map(|it| [it.entered, it.completed, it.converted, it.exited]);
     assert_eq!(
