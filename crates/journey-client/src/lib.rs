@@ -52,11 +52,11 @@ pub use ingest::{IngestAck, IngestSession};
 pub use journey_proto::v1 as wire;
 pub use journey_transport::{Dialer, TlsError};
 pub use journey_wire::{
-    EventUnreadable, ExactFault, FindingSubject, add_comparison, add_effect, add_proofreading,
-    anonymous_caller_text, are_nodes_healthy, directive_from_wire, directive_to_wire,
-    event_from_archive, event_to_wire, exact_map, exact_value, message_status_name, n_entered,
-    read_map, read_value, slots_text, struct_from_map, timestamp_from_wire as wire_to_timestamp,
-    timestamp_to_wire, value_from_wire, value_to_wire,
+    EventUnreadable, ExactFault, FAILURE_CODES, FindingSubject, add_comparison, add_effect,
+    add_proofreading, anonymous_caller_text, are_nodes_healthy, directive_from_wire,
+    directive_to_wire, event_from_archive, event_to_wire, exact_map, exact_value, failing_step,
+    message_status_name, n_entered, read_map, read_value, slots_text, struct_from_map,
+    timestamp_from_wire as wire_to_timestamp, timestamp_to_wire, value_from_wire, value_to_wire,
 };
 pub use operation_words::{UNKNOWN_DIRECTIVE, directives_of};
 pub use paging::{Merge, Paged, Pages};

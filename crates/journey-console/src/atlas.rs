@@ -59,7 +59,7 @@ fn whole(atlas: &Atlas, names: &Names, is_first_page: bool, may_change: bool) ->
         @if is_first_page && !(atlas.journeys.is_empty() && atlas.launch.is_empty()) {
             div.recommendations {
                 (ranking("Pause or restart", Icon::Pause, "No journey is failing, paused or stuck.", &atlas.pause_or_restart))
-                (ranking("Accelerate", Icon::Bolt, "No customers are in a wait that can be shortened.", &atlas.accelerate))
+                (ranking("Accelerate", Icon::Bolt, "No journey that does better than its holdout has a wait to shorten.", &atlas.accelerate))
                 (ranking("Launch", Icon::Send, "No journey or segment is waiting for a launch.", &atlas.launch))
             }
         }
@@ -85,7 +85,7 @@ fn table(title: &str, journeys: &[&AtlasJourney], names: &Names) -> Html {
         h2 { (title) }
         div.scroll tabindex="0" { table.stacked.atlas {
             thead { tr {
-                th scope="col" { "Journey" } th.n scope="col" { "Entered" } th.n scope="col" { "Active" }
+                th scope="col" { "Journey" } th.n scope="col" { "Entered" } th.n scope="col" { "Customers" }
                 th scope="col" { "Goal" } th scope="col" { "Emotional curve" } th scope="col" { "Busiest step" }
                 th scope="col" { "Overlaps and dependencies" }
             } }
@@ -130,13 +130,7 @@ fn recommendation(line: &AtlasAdvice, names: &Names, may_change: bool) -> Html {
                 @if line.journey.is_empty() { "Segment " (links::segment(&line.segment)) }
                 @else { (names.journey_link(&line.journey)) }
             }
-            @if Action::named(&line.action) == Some(Action::Accelerate) {
-                p.quiet {
-                    (counted(line.concerns, "customer")) " waiting at “" (names.step(&line.journey, &line.step)) "”."
-                }
-            } @else {
-                p.sentence.quiet { (prose(&line.reason)) "." }
-            }
+            p.sentence.quiet { (prose(&line.reason)) "." }
         }
         @if let Some((label, address)) = button(line).filter(|_| may_change) {
             a.button href=(address) aria-label={ (label) ": " (subject) } { (label) }
@@ -167,7 +161,7 @@ fn row(journey: &AtlasJourney, names: &Names) -> Html {
             @if !journey.owner.is_empty() { div.quiet { (journey.owner) } }
         }
         td.n data-label="Entered" { (count(journey.entered)) }
-        td.n data-label="Active" { (count(journey.people)) }
+        td.n data-label="Customers" { (count(journey.people)) }
         td data-label=[has_goal.then_some("Goal")] { @if has_goal {
             (journey.goal) " " b.share { (share(journey.goal_reached, journey.entered)) }
             @if journey.entered > 0 {
@@ -177,7 +171,7 @@ fn row(journey: &AtlasJourney, names: &Names) -> Html {
         td data-label="Emotional curve" { (curve::of_journey(journey, names)) }
         td {
             @if journey.at_fullest_step > 0 {
-                (count(journey.at_fullest_step)) " at "
+                (counted(journey.at_fullest_step, "instance")) " at "
                 a href=(path(&["console", "journeys", &journey.id, "steps", &journey.fullest_step])) {
                     (names.step(&journey.id, &journey.fullest_step))
                 }

@@ -27,9 +27,6 @@ use tonic::Status;
 use crate::limits::SAFETY_BRAKE_INTERVAL;
 use crate::parts::JobParts;
 
-/// The caller in the list of operations and in the audit log.
-const CALLER: &str = "safety brake";
-
 /// Pauses journeys with too many bounces or complaints.
 #[derive(Clone)]
 pub(crate) struct SafetyBrakeJob {
@@ -155,7 +152,7 @@ async fn pause(
             return Ok(Vec::new());
         }
         let asker = Asker {
-            by: CALLER,
+            by: SafetyBrake::CALLER,
             reason: &reason,
             id: "",
         };
@@ -171,7 +168,7 @@ async fn pause(
         tracing::warn!(%journey, reason, "safety brake paused a journey");
         node.record(AuditNote {
             at_ms: node.now().unix_ms(),
-            caller: CALLER.to_owned(),
+            caller: SafetyBrake::CALLER.to_owned(),
             call: "PauseJourney".to_owned(),
             subject: format!("{journey}: {reason}"),
             call_id: 0,

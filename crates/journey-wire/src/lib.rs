@@ -15,6 +15,7 @@ mod audience;
 mod directive;
 mod event;
 mod exact;
+mod failing;
 mod finding;
 mod instant;
 mod message_status;
@@ -29,6 +30,7 @@ pub use audience::{add_audience, add_proofreading, audience_counts, deduplicate_
 pub use directive::{add_effect, directive_from_wire, directive_to_wire, n_entered};
 pub use event::{EventUnreadable, customer_of, event_from_archive, event_to_wire};
 pub use exact::{ExactFault, exact_map, exact_value, read_map, read_value};
+pub use failing::{FAILURE_CODES, failing_step};
 pub use finding::{FindingSubject, are_nodes_healthy, restore_source};
 pub use instant::{timestamp_from_wire, timestamp_to_wire};
 pub use message_status::{message_status_name, message_status_to_wire};

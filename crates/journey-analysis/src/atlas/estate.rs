@@ -15,6 +15,7 @@ use journey_proto::v1 as wire;
 use journey_proto::v1::arm_comparison::Verdict;
 use journey_proto::v1::atlas_service_client::AtlasServiceClient;
 use journey_types::{JourneyId, Verb};
+use journey_wire::FAILURE_CODES;
 use tonic::Status;
 
 use super::limits::HOLDOUTS_MAX;
@@ -22,8 +23,6 @@ use crate::absent_traits::sample;
 use crate::counts::{counts_to_wire, merge_counts, sum_here, total_counts};
 use crate::segments;
 
-/// Skip reason codes that indicate a failed step.
-pub(super) const FAILURES: [&str; 2] = ["step_failed", "message_lost"];
 /// The skip reason code of a parked instance.
 pub(super) const PARKED: &str = "parked";
 
@@ -38,16 +37,25 @@ pub(super) struct Portfolio {
     pub(super) sample: Vec<Arc<CustomerState>>,
     /// Journeys that perform worse than their holdout, each with an explanation.
     pub(super) harmful: BTreeMap<JourneyId, String>,
+    /// The other journeys that perform better than their holdout, each with an explanation.
+    pub(super) helpful: BTreeMap<JourneyId, String>,
 }
 
 impl Portfolio {
     pub(super) async fn of(node: &Node, scope: &RequestScope) -> Result<Self, Status> {
         let mut estate = Self::without_holdouts(node, scope).await?;
-        estate.harmful = estate.worse_than_holdout(node, scope).await?;
+        for (journey, comparison) in estate.holdout_verdicts(node, scope).await? {
+            let of_verdict = match comparison.verdict() {
+                Verdict::Worse => &mut estate.harmful,
+                Verdict::Better => &mut estate.helpful,
+                Verdict::Undecided | Verdict::Unspecified => continue,
+            };
+            of_verdict.insert(journey, comparison.text);
+        }
         Ok(estate)
     }
 
-    /// Leaves `harmful` empty, which saves a query of all nodes for each journey with a holdout.
+    /// Compares no journey with its holdout, which saves a query of all nodes for each.
     pub(super) async fn without_holdouts(
         node: &Node,
         scope: &RequestScope,
@@ -92,11 +100,12 @@ impl Portfolio {
         halts.map(|(number, _)| *number).collect()
     }
 
-    async fn worse_than_holdout(
+    /// Each journey's worst significant comparison with its holdout.
+    async fn holdout_verdicts(
         &self,
         node: &Node,
         scope: &RequestScope,
-    ) -> Result<BTreeMap<JourneyId, String>, Status> {
+    ) -> Result<Vec<(JourneyId, wire::ArmComparison)>, Status> {
         let journeys = self.journeys();
         let mut tried: Vec<_> = journeys.filter(|(it, _)| it.policy.holdout > 0).collect();
         tried.sort_by_key(|(_, counts)| Reverse(counts.people));
@@ -106,14 +115,19 @@ impl Portfolio {
             asked.push(results::answer(node, scope, &plan.journey));
         }
         let answers = try_join_all(asked).await?;
-        let harmful = tried.iter().zip(answers).filter_map(|((plan, _), answer)| {
+        let verdicts = tried.iter().zip(answers).filter_map(|((plan, _), answer)| {
             let mut experiments = answer.experiments.into_iter();
             let holdout = experiments.find(|it| it.step.is_empty() && !it.is_over)?;
-            let mut comparisons = holdout.comparisons.into_iter();
-            let worse = comparisons.find(|it| it.verdict() == Verdict::Worse)?;
-            Some((plan.journey.clone(), worse.text))
+            let with = |verdict| {
+                holdout
+                    .comparisons
+                    .iter()
+                    .find(|it| it.verdict() == verdict)
+            };
+            let decided = with(Verdict::Worse).or_else(|| with(Verdict::Better))?;
+            Some((plan.journey.clone(), decided.clone()))
         });
-        Ok(harmful.collect())
+        Ok(verdicts.collect())
     }
 }
 
@@ -128,7 +142,7 @@ pub(super) async fn counts(
     for id in catalog.journeys.keys() {
         let mut sum = counts_to_wire(&sum_here(&scatter.here, id, 0), node.now());
         // Drop the other skip reasons, which would dominate the response to another node.
-        let is_ranked = |code: &str| code == PARKED || FAILURES.contains(&code);
+        let is_ranked = |code: &str| code == PARKED || FAILURE_CODES.contains(&code);
         sum.obstacles
             .retain(|skip_reason| is_ranked(&skip_reason.code));
         sums.insert(id.to_string(), sum);

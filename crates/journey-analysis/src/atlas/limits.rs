@@ -3,12 +3,6 @@
 /// Maximum number of rows in a ranking, and of a journey's relations of one kind: as many as a user
 /// acts on. The rest are omitted.
 pub(super) const LINES_MAX: usize = 10;
-/// Percentage of all customers who reached a step for whom it must have failed before a pause is
-/// recommended. A few failures are normal.
-pub(super) const FAILED_PERCENT_MIN: u64 = 5;
-/// Number of failures in one day at which a pause is recommended, however long the step has worked
-/// before.
-pub(super) const FAILED_TODAY_MIN: u64 = 100;
 /// Maximum number of journeys whose holdout results are evaluated, because each evaluation queries
 /// every node. The journeys with the most customers are chosen.
 pub(super) const HOLDOUTS_MAX: usize = 32;

@@ -1,15 +1,16 @@
 //! Recommends journeys to pause or restart, accelerate, or launch.
 //!
-//! Each recommendation has a reason and a command. They are ranked by the number of affected
+//! Each recommendation has evidence and a command. They are ranked by the number of affected
 //! customers, not by a synthetic score.
 
 use std::cmp::Reverse;
 
-use journey_model::{Delay, DocumentKind, Plan, Step, StepKind, WaitTrigger};
-use journey_proto::v1::{AtlasAdvice, JourneyCounts, ObstacleCount, Segment};
+use journey_model::{Delay, DocumentKind, Plan, SafetyBrake, Step, StepKind, Target, WaitTrigger};
+use journey_proto::v1::{AtlasAdvice, JourneyCounts, Segment};
+use journey_wire::failing_step;
 
-use super::estate::{FAILURES, PARKED, Portfolio};
-use super::limits::{FAILED_PERCENT_MIN, FAILED_TODAY_MIN, LINES_MAX};
+use super::estate::{PARKED, Portfolio};
+use super::limits::LINES_MAX;
 use crate::limits::SHARED_AUDIENCE_PEOPLE_MIN;
 use crate::segments::condition_of;
 
@@ -27,23 +28,22 @@ pub(super) fn pause_or_restart(estate: &Portfolio) -> Vec<AtlasAdvice> {
     }))
 }
 
-/// For each journey that is neither paused nor harmful, the timed wait with the most customers.
+/// For each journey that performs better than its holdout, the fullest wait that a message follows.
 pub(super) fn accelerate(estate: &Portfolio) -> Vec<AtlasAdvice> {
-    let moving = estate.journeys().filter(|(plan, _)| {
-        !estate.catalog.is_paused(&plan.journey) && !estate.harmful.contains_key(&plan.journey)
-    });
+    let moving = estate.journeys();
+    let moving = moving.filter(|(plan, _)| !estate.catalog.is_paused(&plan.journey));
     ranked(moving.filter_map(|(plan, counts)| {
+        let comparison = estate.helpful.get(&plan.journey)?;
         let waits = plan.steps.iter().filter_map(|step| {
             let n_waiting = counts.steps.get(step.id.as_str())?.now;
-            (n_waiting > 0).then_some((step, wait_of(step)?, n_waiting))
+            (n_waiting > 0).then_some((step, wait_before_message(plan, step)?, n_waiting))
         });
         let (step, wait, n_waiting) = waits.max_by_key(|(_, _, n)| *n)?;
-        let mut reason = format!("{n_waiting} waiting at `{}`, which takes {wait}", step.id);
-        if let Some(goal) = plan.goals.first() {
-            let n_reached = counts.goals.get(&goal.id).unwrap_or(&0);
-            let (goal, n_entered) = (&goal.id, counts.entered);
-            reason += &format!("; {n_reached} of {n_entered} who entered reached `{goal}`");
-        }
+        let reason = format!(
+            "{n_waiting} waiting {wait} at `{}` for a message, and the journey does better than its \
+             holdout: {comparison}",
+            step.id
+        );
         let flags = format!(" --step {} --by 50%", step.id);
         Some(AtlasAdvice {
             step: step.id.to_string(),
@@ -52,12 +52,12 @@ pub(super) fn accelerate(estate: &Portfolio) -> Vec<AtlasAdvice> {
     }))
 }
 
-/// Journeys that are ready to launch, and segments that no journey serves.
+/// Journeys that are ready to launch for a segment, and segments that no journey serves.
 pub(super) fn launch(estate: &Portfolio) -> Vec<AtlasAdvice> {
     let unused = estate.journeys().filter(|(plan, counts)| {
         counts.entered == 0 && plan.api_entries().next().is_some() && estate.halt(plan).is_none()
     });
-    let mut lines: Vec<_> = unused.map(|(plan, _)| ready(estate, plan)).collect();
+    let mut lines: Vec<_> = unused.filter_map(|(plan, _)| ready(estate, plan)).collect();
     for segment in &estate.segments {
         if lines.iter().all(|line| line.segment != segment.id) {
             lines.extend(unserved(estate, segment));
@@ -73,19 +73,14 @@ fn harmful(estate: &Portfolio, plan: &Plan, counts: &JourneyCounts) -> Option<At
 }
 
 fn failing(plan: &Plan, counts: &JourneyCounts) -> Option<AtlasAdvice> {
-    let n_came = |met: &ObstacleCount| counts.steps.get(&met.name).map_or(0, |it| it.entered);
-    let failures = counts.obstacles.iter().filter(|met| {
-        let is_frequent = met.count * 100 >= n_came(met) * FAILED_PERCENT_MIN;
-        FAILURES.contains(&met.code.as_str())
-            && (met.today >= FAILED_TODAY_MIN || (met.today > 0 && is_frequent))
-    });
-    let met = failures.max_by_key(|met| met.today)?;
+    let n_arrivals = |step: &str| counts.steps.get(step).map_or(0, |it| it.entered);
+    let met = failing_step(&counts.obstacles, n_arrivals)?;
     let reason = format!(
         "`{}` failed for {} today, and for {} of {} in all: {}",
         met.name,
         met.today,
         met.count,
-        n_came(met),
+        n_arrivals(&met.name),
         met.text
     );
     Some(advice("pause", "", plan, met.today, reason))
@@ -102,7 +97,9 @@ fn halted(estate: &Portfolio, plan: &Plan, counts: &JourneyCounts) -> Option<Atl
         said.at
     );
     let n_people = n_held + n_refused;
-    let is_missed = n_people > 0 && !estate.harmful.contains_key(&plan.journey);
+    // The brake has evidence against the journey, and a broadcast is stopped for good.
+    let is_final = said.by == SafetyBrake::CALLER || (plan.is_broadcast() && !is_paused);
+    let is_missed = n_people > 0 && !is_final && !estate.harmful.contains_key(&plan.journey);
     is_missed.then(|| advice("resume", "", plan, n_people, reason))
 }
 
@@ -135,46 +132,49 @@ fn parked(plan: &Plan, counts: &JourneyCounts) -> Option<AtlasAdvice> {
     })
 }
 
-/// A step's duration as text. Waits for a date are excluded, because an appointment reminder must
-/// not move to another day.
-fn wait_of(step: &Step) -> Option<String> {
+/// The duration of a wait whose timer leads to a message. Waits for a date are excluded, because an
+/// appointment reminder must not move to another day.
+fn wait_before_message(plan: &Plan, step: &Step) -> Option<String> {
+    let mut timers = Vec::from_iter(step.timeout.map(|timeout| (timeout.after, timeout.next)));
     if let StepKind::Delay(Delay::For { span, .. }) = &step.kind {
-        return Some(span.to_string());
-    }
-    let StepKind::WaitUntil(branches) = &step.kind else {
-        return None;
-    };
-    let mut spans = Vec::from_iter(step.timeout.map(|timeout| timeout.after));
-    for branch in branches {
-        match &branch.trigger {
-            WaitTrigger::After { span, .. } => spans.push(*span),
-            WaitTrigger::At { .. } => return None,
-            WaitTrigger::Event { .. } | WaitTrigger::When { .. } => {}
+        timers.push((*span, step.next));
+    } else if let StepKind::WaitUntil(branches) = &step.kind {
+        for branch in branches {
+            match &branch.trigger {
+                WaitTrigger::After { span, .. } => timers.push((*span, branch.next)),
+                WaitTrigger::At { .. } => return None,
+                WaitTrigger::Event { .. } | WaitTrigger::When { .. } => {}
+            }
         }
+    } else {
+        return None;
     }
-    Some(format!("up to {}", spans.iter().min()?))
+    let (span, next) = timers.into_iter().min_by_key(|(span, _)| *span)?;
+    let sends =
+        matches!(next, Target::Step(idx) if matches!(plan.step(idx).kind, StepKind::Message(_)));
+    sends.then(|| span.to_string())
 }
 
-/// Recommends a launch for the largest segment that the trigger requires, or else for all
-/// customers.
-fn ready(estate: &Portfolio, plan: &Plan) -> AtlasAdvice {
+/// Recommends a launch for the largest segment that the trigger requires. Without such a segment,
+/// nothing shows whom the journey is meant for.
+fn ready(estate: &Portfolio, plan: &Plan) -> Option<AtlasAdvice> {
     let owners = &estate.catalog.owners;
     let workspace = owners.of(DocumentKind::Journey, plan.journey.as_str());
     let segments = estate.segments.iter().filter(|segment| {
         owners.serves(DocumentKind::Segment, &segment.id, workspace)
             && requires_segment(plan, &segment.id)
     });
-    let reason = "ready for a launch, and nobody has entered yet";
-    let Some(Segment { id, members, .. }) = segments.max_by_key(|it| it.members) else {
-        let reason = format!("{reason}; the dry run counts the matching customers");
-        return advice("launch", " --all", plan, 0, reason);
-    };
-    let reason = format!("{reason}; its trigger requires segment `{id}`, which has {members}");
+    let largest = segments.max_by_key(|segment| segment.members);
+    let Segment { id, members, .. } = largest.filter(|segment| segment.members > 0)?;
+    let reason = format!(
+        "ready for a launch, and nobody has entered yet; its trigger requires segment `{id}`, which \
+         has {members}"
+    );
     let flags = format!(" --segment {id}");
-    AtlasAdvice {
+    Some(AtlasAdvice {
         segment: id.clone(),
         ..advice("launch", &flags, plan, *members, reason)
-    }
+    })
 }
 
 /// Whether an `api` trigger's condition has `"segment" in customer.segments` as an `&&` operand.

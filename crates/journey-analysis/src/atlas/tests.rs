@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use journey_model::{Catalog, Directive, JourneyControl, Source, check};
+use journey_model::{Catalog, Directive, Instruction, JourneyControl, SafetyBrake, Source, check};
 use journey_proto::v1::{AtlasAdvice, JourneyCounts, ObstacleCount, Segment, StepCounts};
 use journey_types::{CatalogRevision, JourneyId, Verb};
 
@@ -15,7 +15,8 @@ const DOCUMENTS: &str = r#"
 journey: reading
 entry: [ { event: due } ]
 steps:
-  wait: { delay: 3d, next: tell }
+  wait: { delay: 3d, next: remind }
+  remind: { message: { content: note, channels: [email] }, next: tell }
   tell: { emit: { event: overdue } }
 ---
 journey: visit
@@ -24,7 +25,12 @@ steps: { wait: { delay: { until: timestamp(entry.properties.at) } } }
 ---
 journey: help
 entry: [ { api: enroll, where: '"poor" in customer.segments && !("rich" in customer.segments)' } ]
-steps: { wait: { delay: 1d } }
+steps:
+  wait: { wait_until: [{ event: asked, next: offer }, { after: 90d, next: end }] }
+  offer: { message: { content: note, channels: [email] } }
+---
+content: note
+variants: [{ channel: email, subject: Hello, body: Hello }]
 ---
 segment: poor
 when: has(customer.traits.debt)
@@ -36,7 +42,7 @@ when: has(customer.traits.wealth)
 /// `waiting` is the number of customers at `reading`, `visit` and `help`.
 fn estate(waiting: [u64; 3]) -> Portfolio {
     let report = check(&[Source::new("test", DOCUMENTS)], &Catalog::default());
-    assert_eq!(report.documents.len(), 5, "{:?}", report.diagnostics);
+    assert_eq!(report.documents.len(), 6, "{:?}", report.diagnostics);
     let documents = report.documents.into_iter().map(|it| it.published(1));
     let catalog = Catalog::build(CatalogRevision::default(), &documents.collect::<Vec<_>>());
     let counts = waiting.map(|now| {
@@ -61,11 +67,13 @@ fn journeys(lines: Vec<AtlasAdvice>) -> Vec<String> {
 }
 
 #[test]
-fn most_people_come_first_and_dates_are_not_accelerated() {
-    let ranked = |waiting| journeys(rankings::accelerate(&estate(waiting)));
-    assert_eq!(ranked([20, 90, 10]), ["reading", "help"]);
-    assert_eq!(ranked([20, 90, 30]), ["help", "reading"]);
-    assert_eq!(ranked([20, 90, 0]), ["reading"]);
+fn only_a_wait_for_a_message_of_a_proven_journey_is_accelerated() {
+    let mut estate = estate([20, 90, 30]);
+    assert_eq!(rankings::accelerate(&estate), []);
+    let all = estate.catalog.journeys.keys();
+    estate.helpful = all.map(|id| (id.clone(), "more read".to_owned())).collect();
+    // `visit` waits for a date, and the timer of `help` only ends the journey.
+    assert_eq!(journeys(rankings::accelerate(&estate)), ["reading"]);
 }
 
 #[test]
@@ -74,7 +82,21 @@ fn harmful_journey_is_paused_not_accelerated() {
     let reading = JourneyId::new("reading").unwrap();
     estate.harmful.insert(reading, "fewer read".to_owned());
     assert_eq!(journeys(rankings::pause_or_restart(&estate)), ["reading"]);
-    assert_eq!(journeys(rankings::accelerate(&estate)), ["help"]);
+    assert_eq!(rankings::accelerate(&estate), []);
+}
+
+#[test]
+fn a_pause_by_the_safety_brake_is_not_lifted() {
+    for (by, n_lines) in [("ann", 1), (SafetyBrake::CALLER, 0)] {
+        let mut estate = estate([20, 0, 0]);
+        let control = JourneyControl {
+            paused: Some(Instruction::new(Default::default(), by)),
+            ..Default::default()
+        };
+        let controls = Arc::make_mut(&mut Arc::make_mut(&mut estate.catalog).controls);
+        controls.insert(JourneyId::new("reading").unwrap(), control);
+        assert_eq!(rankings::pause_or_restart(&estate).len(), n_lines, "{by}");
+    }
 }
 
 #[test]
@@ -121,6 +143,11 @@ fn rare_failures_and_those_of_other_days_ask_for_no_pause() {
 #[test]
 fn a_launch_is_not_for_a_segment_that_the_entry_keeps_out() {
     let mut estate = estate([0; 3]);
+    assert_eq!(
+        rankings::launch(&estate),
+        [],
+        "nothing shows whom it is for"
+    );
     let segments = [("poor", 7), ("rich", 70)].map(|(id, members)| Segment {
         id: id.to_owned(),
         members,

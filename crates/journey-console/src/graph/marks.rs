@@ -19,7 +19,7 @@ pub(crate) struct Marks {
 pub(crate) struct Mark {
     /// The page that it links to.
     pub(crate) address: Option<String>,
-    /// The number of customers who are there now.
+    /// The number of instances that are there now.
     pub(crate) now: Option<u64>,
     /// The number of arrivals so far.
     pub(crate) entered: Option<u64>,

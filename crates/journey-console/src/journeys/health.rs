@@ -1,6 +1,7 @@
 //! How a journey is, in a word with its reason.
 
 use journey_client::wire::ObstacleCount;
+use journey_client::{FAILURE_CODES, failing_step};
 
 use crate::format::{count, counted};
 
@@ -9,7 +10,7 @@ use crate::format::{count, counted};
 pub(super) enum Condition {
     /// People stay where they are until somebody helps.
     Stuck,
-    /// Steps have failed today.
+    /// A step fails often, and has failed today.
     Failing,
     /// People came, and none got in.
     Closed,
@@ -50,8 +51,14 @@ impl Condition {
 }
 
 impl Health {
-    /// Of a journey that so many entered and where so many are parked.
-    pub(super) fn of(entered: u64, parked: u64, skip_reasons: &[ObstacleCount]) -> Self {
+    /// Of a journey that so many entered and where so many are parked. `n_arrivals` gives the
+    /// arrivals at a step.
+    pub(super) fn of(
+        entered: u64,
+        parked: u64,
+        skip_reasons: &[ObstacleCount],
+        n_arrivals: impl Fn(&str) -> u64,
+    ) -> Self {
         let worst = |is_meant: fn(&ObstacleCount) -> bool| {
             let meant = skip_reasons.iter().filter(|it| is_meant(it));
             meant.max_by_key(|it| (it.today, it.count))
@@ -64,7 +71,7 @@ impl Health {
             let cause = worst(|it| it.code == PARKED).map(at);
             let cause = cause.unwrap_or_else(|| "waiting for an operator".to_owned());
             (Condition::Stuck, format!("{} {cause}", count(parked)))
-        } else if let Some(met) = worst(|it| is_failure(it) && it.today > 0) {
+        } else if let Some(met) = failing_step(skip_reasons, n_arrivals) {
             let reason = format!("{} today {}", count(met.today), at(met));
             (Condition::Failing, reason)
         } else if entered > 0 {
@@ -84,7 +91,7 @@ pub(super) const PARKED: &str = "parked";
 
 /// Whether a step did not do what it is for.
 pub(super) fn is_failure(met: &ObstacleCount) -> bool {
-    matches!(&*met.code, "step_failed" | "message_lost" | PARKED)
+    met.code == PARKED || FAILURE_CODES.contains(&met.code.as_str())
 }
 
 /// Whether it stood in the way of entering.

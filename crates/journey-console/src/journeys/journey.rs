@@ -200,7 +200,7 @@ pub(super) fn at_other_steps(
                 "In earlier versions: "
                 @for (i, (id, step)) in others.enumerate() {
                     @if i > 0 { ", " }
-                    (people(step.now)) " at " (links::step(journey, id))
+                    (crate::format::counted(step.now, "instance")) " at " (links::step(journey, id))
                 }
             }
         }

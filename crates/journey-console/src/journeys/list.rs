@@ -146,7 +146,7 @@ pub(super) fn in_order(
     let likely = meant.map(|journey| {
         let met = met_in(&journey.id, skip_reasons);
         let parked = met.iter().filter(|it| it.code == PARKED).map(|it| it.count);
-        let health = Health::of(journey.entered, parked.sum(), met);
+        let health = Health::of(journey.entered, parked.sum(), met, |_| 0);
         Row {
             journey,
             health,
@@ -180,11 +180,12 @@ async fn counted(
     let (counts, trends) = join!(client.get_journey_counts(request), trends);
     let counts = counts?.counts.unwrap_or_default();
     let met = met_in(&row.journey.id, skip_reasons);
+    let n_arrivals = |step: &str| counts.steps.get(step).map_or(0, |step| step.entered);
     Ok(Row {
         people: counts.people,
         parked: counts.parked,
         goals: counts.goals.values().sum(),
-        health: Health::of(counts.entered, counts.parked, met),
+        health: Health::of(counts.entered, counts.parked, met, n_arrivals),
         trends,
         ..row
     })

@@ -78,7 +78,7 @@ pub(super) async fn customers(app: App, visit: Visit) -> Result<Page, Fault> {
     };
     let main = html! {
         p { a href=(address_of(&place.journey)) { "Back to journey" } }
-        (ui::heading(&title, &format!("{} at this step, across all workspaces.", people(now)), &actions))
+        (ui::heading(&title, &format!("{} at this step, across all workspaces.", counted(now, "instance")), &actions))
         @if !rates.is_empty() {
             (rates.cards(&html! {}))
             (rates.links_panel())

@@ -83,10 +83,10 @@ fn a_filter_finds_titles_ids_and_owners_in_any_case() {
 #[test]
 fn health_says_its_reason() {
     let met = [skip_reason("step", "tell", "message_lost", 2)];
-    let health = Health::of(10, 0, &met);
+    let health = Health::of(10, 0, &met, |_| 10);
     assert_eq!(health.condition, Condition::Failing);
     assert_eq!(health.reason, "2 today at tell: it was message_lost");
-    assert_eq!(Health::of(10, 0, &[]).condition, Condition::Well);
+    assert_eq!(Health::of(10, 0, &[], |_| 10).condition, Condition::Well);
 }
 
 #[test]

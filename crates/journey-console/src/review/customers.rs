@@ -112,7 +112,7 @@ impl Customers<'_> {
             0 => "Nobody is inside at the moment.".to_owned(),
             n => format!(
                 "Applies to the {} inside. You can revert this.",
-                counted(n, "customer")
+                counted(n, "instance")
             ),
         };
         let canary = match self.plan.canary_problem.as_str() {

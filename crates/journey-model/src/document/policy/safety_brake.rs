@@ -132,6 +132,9 @@ impl fmt::Display for SafetyBrake {
 }
 
 impl SafetyBrake {
+    /// The name under which the brake appears in the list of operations and in the audit log.
+    pub const CALLER: &str = "safety brake";
+
     /// The first rate above its threshold, regardless of [`Self::min_messages`].
     #[must_use]
     pub fn exceeded(&self, n_sent: u64, n_bounced: u64, n_complained: u64) -> Option<BrakeTrip> {
