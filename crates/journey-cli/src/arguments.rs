@@ -97,7 +97,7 @@ pub(crate) use self::operation::{
     PublishArguments,
 };
 pub(crate) use self::queue::QueueCommand;
-pub(crate) use self::report::{ReportArguments, ReportOptions};
+pub(crate) use self::report::{OverviewArguments, ReportArguments, ReportOptions};
 pub(crate) use self::restore::{ReleaseArguments, RestoreCommand};
 pub(crate) use self::retention::RetentionCommand;
 pub(crate) use self::schema::{SchemaCommand, SeenArguments};
@@ -258,6 +258,10 @@ pub enum Command {
   journeyctl customer explain ann
   journeyctl customer export ann > ann.json")]
     Customer(CustomerCommand),
+    /// Show what all journeys and broadcasts sent and earned, against the period before.
+    ///
+    /// Also shows where customers drop off, why the list shrinks, and the results by mailbox provider.
+    Overview(OverviewArguments),
     /// Show a journey's results over time: entries, messages, conversions, revenue and the funnel.
     #[command(after_help = "Examples:
   journeyctl report welcome --from 7d

@@ -53,6 +53,7 @@ mod node;
 mod nodes;
 mod operation;
 mod output;
+mod overview;
 mod partial;
 mod partition;
 mod predictions;

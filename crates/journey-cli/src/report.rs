@@ -13,11 +13,13 @@ use journey_client::wire;
 use journey_dry_run::SimulatedSeries;
 use journey_model::Plan;
 use journey_types::Timestamp;
-use journey_types::report::{Dimension, Funnel, Interval, InvalidReport, ReportQuery, ReportRange};
+use journey_types::report::{
+    Dimension, Funnel, Interval, InvalidReport, Metric, ReportQuery, ReportRange, Term,
+};
 
 use crate::arguments::{ReportArguments, ReportOptions};
 use crate::nodes::Nodes;
-use crate::output::{Output, remark};
+use crate::output::{Output, remark, table_text};
 use crate::partial;
 
 /// The validated options of a report.
@@ -37,6 +39,9 @@ pub(crate) async fn run(
     workspace: &str,
     output: Output,
 ) -> anyhow::Result<ExitCode> {
+    if arguments.definitions {
+        return print_definitions(output).map(|()| ExitCode::SUCCESS);
+    }
     let journey = arguments.journey.clone();
     let Some(journey) = journey.filter(|_| !arguments.global_holdout) else {
         return global_holdout::run(nodes, workspace, output).await;
@@ -153,6 +158,21 @@ impl<'a> ReportRequest<'a> {
         };
         series::print(&simulated.report(&plan.journey, &query)?, &self)
     }
+}
+
+fn print_definitions(output: Output) -> anyhow::Result<()> {
+    let metrics = Metric::ALL
+        .iter()
+        .map(|metric| (metric.as_str(), metric.definition()));
+    let terms = Term::ALL
+        .iter()
+        .map(|term| (term.as_str(), term.definition()));
+    let all = metrics.chain(terms);
+    let rows = all
+        .clone()
+        .map(|(name, text)| vec![name.to_owned(), text.to_owned()]);
+    let table = table_text(&["name", "definition"], rows.collect());
+    output.print(&BTreeMap::from_iter(all), table)
 }
 
 /// The flags of a range have the names of its API fields.

@@ -102,6 +102,7 @@ async fn carry_out(arguments: Arguments, given: Given) -> anyhow::Result<ExitCod
         Command::Op(command) => operation::run(command, nodes, output).await,
         Command::Workspace(command) => workspace::run(command, nodes, &output).await,
         Command::Backup(command) => backup::run(command, nodes, &output).await,
+        Command::Overview(arguments) => crate::overview::run(&arguments, nodes, output).await,
         Command::Report(command) => crate::report::run(&command, nodes, workspace, output).await,
         Command::Restore(command) => restore::run(command, nodes, output).await,
         Command::Retention(command) => retention::run(command, nodes, output).await,

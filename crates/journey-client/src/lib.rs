@@ -29,6 +29,7 @@ pub mod forecast;
 mod ingest;
 pub mod limits;
 mod operation_words;
+pub mod overview;
 mod paging;
 pub mod parallel_run;
 pub mod received_words;

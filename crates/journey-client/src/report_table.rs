@@ -176,14 +176,20 @@ fn columns_of(report: &Report, metrics: &[Metric]) -> Vec<ReportColumn> {
         columns.extend(currencies.into_iter().map(|currency| ReportColumn {
             metric,
             currency: currency.to_owned(),
-            name: if all.len() > 1 && !currency.is_empty() {
-                format!("{metric}_{}", currency.to_lowercase())
-            } else {
-                metric.to_string()
-            },
+            name: amount_name(metric.as_str(), currency, all.len()),
         }));
     }
     columns
+}
+
+/// The name of an amount in CSV and JSON, such as `revenue_eur` if there are several currencies.
+#[must_use]
+pub fn amount_name(name: &str, currency: &str, n_currencies: usize) -> String {
+    if n_currencies > 1 && !currency.is_empty() {
+        format!("{name}_{}", currency.to_lowercase())
+    } else {
+        name.to_owned()
+    }
 }
 
 /// The requested dimensions in order. The report may add `experiment`, which then comes first.

@@ -53,7 +53,7 @@ const GROUPS: &[(&str, &[&str])] = &[
     ),
     (
         "Analytics commands",
-        &["report", "atlas", "discover", "decision"],
+        &["overview", "report", "atlas", "discover", "decision"],
     ),
     (
         "Cluster commands",

@@ -1,15 +1,37 @@
-//! `journeyctl report`, and the same options of `journeyctl simulate --report`.
+//! `journeyctl overview` and `journeyctl report`, and the same options of `journeyctl simulate --report`.
 
 use clap::Args;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use journey_types::report::{Dimension, Interval, InvalidReport, Metric};
+
+/// `journeyctl overview …`
+#[derive(Debug, Args)]
+#[command(after_help = "Examples:
+  journeyctl overview
+  journeyctl overview --from 2026-01-01 --to 2026-01-31 --sort sent
+  journeyctl report --definitions")]
+pub struct OverviewArguments {
+    /// First day (2026-01-05), an RFC 3339 timestamp, or a number of days (7d) [default: 30d].
+    #[arg(long)]
+    pub from: Option<String>,
+    /// Last day (inclusive), or an RFC 3339 timestamp (exclusive) [default: today].
+    #[arg(long)]
+    pub to: Option<String>,
+    /// Time zone of days, such as Europe/Berlin or -05:00 [default: UTC].
+    #[arg(long, value_name = "ZONE", allow_hyphen_values = true)]
+    pub time_zone: Option<String>,
+    /// Sort the journeys by this metric, highest first.
+    #[arg(long, value_name = "METRIC", default_value = "attributed_revenue")]
+    #[arg(value_parser = one_of(&journey_client::overview::COLUMNS, Metric::as_str))]
+    pub sort: Metric,
+}
 
 /// `journeyctl report …`
 #[derive(Debug, Args)]
 pub struct ReportArguments {
     /// The journey, `*` for all, or `transactional:CONTENT` or `transactional:*` for transactional
     /// messages.
-    #[arg(required_unless_present = "global_holdout")]
+    #[arg(required_unless_present_any = ["global_holdout", "definitions"])]
     pub journey: Option<String>,
     /// Show the lift of all journeys together, measured against the global holdout (global control
     /// group) of the workspace.
@@ -17,6 +39,9 @@ pub struct ReportArguments {
         "journey", "from", "to", "time_zone", "interval", "by", "metrics", "filter", "funnel", "csv",
     ])]
     pub global_holdout: bool,
+    /// Show the definition of every metric and rate.
+    #[arg(long, conflicts_with_all = ["journey", "global_holdout"])]
+    pub definitions: bool,
     /// The range and the layout.
     #[command(flatten)]
     pub options: ReportOptions,
