@@ -8,14 +8,18 @@ mod send;
 use std::process::ExitCode;
 
 use journey_client::broadcast::{self, ReasonKind, Results, State};
+use journey_client::report_table::amount_name;
 use journey_client::{Client, wire};
 use journey_edit::broadcast::{Broadcast, PREFIX, name_of};
 use journey_edit::document;
+use journey_types::Amount;
+use journey_types::report::Metric;
 use serde_json::json;
 
 use crate::arguments::BroadcastCommand;
 use crate::nodes::Nodes;
 use crate::output::{Output, confirm, instant, table_text};
+use crate::overview::total_text;
 use crate::partial;
 
 pub(crate) async fn run(
@@ -197,35 +201,48 @@ async fn list(client: &Client, output: Output) -> anyhow::Result<()> {
     output.print_list(&json, &headings, statuses.iter().map(row), empty)
 }
 
+/// The results of a broadcast, with their names in the output.
+const RESULTS: [(&str, Metric); 16] = [
+    ("sent", Metric::Sent),
+    ("delivered", Metric::Delivered),
+    ("opened", Metric::Opened),
+    ("machine_opened", Metric::MachineOpened),
+    ("clicked", Metric::Clicked),
+    ("bounced", Metric::Bounced),
+    ("unsubscribed", Metric::Unsubscribed),
+    ("complained", Metric::Complained),
+    ("skipped", Metric::Suppressed),
+    ("failed", Metric::Failed),
+    ("conversions", Metric::Goals),
+    ("conversions_before_message", Metric::GoalsBeforeMessage),
+    ("revenue", Metric::Revenue),
+    ("revenue_before_message", Metric::RevenueBeforeMessage),
+    ("attributed_orders", Metric::AttributedOrders),
+    ("attributed_revenue", Metric::AttributedRevenue),
+];
+
 async fn show(client: &Client, id: &str, output: Output) -> anyhow::Result<()> {
     let status = Status::read(client, id).await?;
     let results = Results::read(client, id).await?;
     let reasons = broadcast::reasons(client, id).await?;
-    let n_before = results.conversions_before_message;
-    let revenue_before = results.revenue_before_message_millionths as f64 / 1e6;
-    let counts = [
-        ("sent", results.sent),
-        ("delivered", results.delivered),
-        ("opened", results.opened),
-        ("clicked", results.clicked),
-        ("bounced", results.bounced),
-        ("unsubscribed", results.unsubscribed),
-        ("complained", results.complained),
-        ("skipped", results.skipped),
-        ("failed", results.failed),
-        ("conversions", results.conversions),
-        ("conversions_before_message", n_before),
-    ];
-    let amounts = [
-        ("revenue", results.revenue()),
-        ("revenue_before_message", revenue_before),
-    ];
     let mut json = status.json();
-    for (name, count) in counts {
-        json["results"][name] = count.into();
-    }
-    for (name, amount) in amounts {
-        json["results"][name] = amount.into();
+    let mut rows = Vec::new();
+    for (name, metric) in RESULTS {
+        if !metric.is_amount() {
+            json["results"][name] = results.totals.count(metric).into();
+            rows.push(vec![
+                name.to_owned(),
+                results.totals.count(metric).to_string(),
+            ]);
+            continue;
+        }
+        let amounts = results.totals.get(metric);
+        json["results"][name] = 0.0.into();
+        for (currency, micros) in amounts {
+            let key = amount_name(name, currency, amounts.len());
+            json["results"][key] = Amount::from_micros(*micros).to_f64().into();
+        }
+        rows.push(vec![name.to_owned(), total_text(metric, amounts)]);
     }
     let audience = match status.settings.audience.expression() {
         all if all.is_empty() => "all customers".to_owned(),
@@ -233,8 +250,6 @@ async fn show(client: &Client, id: &str, output: Output) -> anyhow::Result<()> {
     };
     let (line, purpose, time) = (status.line(), &status.settings.purpose, status.time());
     let header = format!("{line}\naudience: {audience}\npurpose: {purpose}\ntime: {time}");
-    let mut rows = Vec::from(counts.map(|(name, n)| vec![name.to_owned(), n.to_string()]));
-    rows.extend(amounts.map(|(name, amount)| vec![name.to_owned(), format!("{amount:.2}")]));
     let mut lines = vec![header];
     lines.extend((status.warnings.iter()).map(|warning| format!("warning: {warning}")));
     lines.push(table_text(&["METRIC", "TOTAL"], rows));

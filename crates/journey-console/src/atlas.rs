@@ -1,7 +1,7 @@
 //! The atlas: what to pause or restart, to accelerate and to launch, and all journeys side by side.
 
 mod curve;
-mod touchpoint_map;
+pub(crate) mod touchpoint_map;
 
 use axum::Router;
 use journey_client::wire::{Atlas, AtlasAdvice, AtlasJourney, AtlasRelation, GetAtlasRequest};
@@ -20,6 +20,7 @@ use crate::ui::{self, Icon, icon};
 use crate::visit::Visit;
 
 const ADDRESS: &str = "/console/atlas";
+const TITLE: &str = "Recommendations";
 const NEW_JOURNEY: &str = "/console/new";
 
 pub(crate) fn routes() -> Router<App> {
@@ -37,7 +38,7 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     };
     let (atlas, names) = futures::join!(app.client.get_atlas(request), Names::load(&app));
     let main = whole(&atlas?, &names, from.is_empty(), visit.may_change());
-    Ok(Page::new(Section::Reports, "Reports", main))
+    Ok(Page::new(Section::Atlas, TITLE, main))
 }
 
 fn whole(atlas: &Atlas, names: &Names, is_first_page: bool, may_change: bool) -> Html {
@@ -52,10 +53,10 @@ fn whole(atlas: &Atlas, names: &Names, is_first_page: bool, may_change: bool) ->
     let journeys = atlas.journeys.iter();
     let (of_employees, of_customers): (Vec<_>, Vec<_>) =
         journeys.partition(|it| it.participants == "employees");
-    let subtitle = "All journeys side by side, with recommendations. Each button opens a dry run.";
+    let subtitle = "Operations for which there is evidence, and all journeys side by side. Each button opens a dry run.";
     let operations = html! { a.button href="/console/operations" { "Past operations" } };
     html! {
-        (ui::heading("Reports", subtitle, &operations))
+        (ui::heading(TITLE, subtitle, &operations))
         @if is_first_page && !(atlas.journeys.is_empty() && atlas.launch.is_empty()) {
             div.recommendations {
                 (ranking("Pause or restart", Icon::Pause, "No journey is failing, paused or stuck.", &atlas.pause_or_restart))

@@ -15,8 +15,8 @@ use maud::{Html, html};
 use crate::app::App;
 use crate::fault::Fault;
 use crate::journeys::list::{Row, first_page};
-use crate::journeys::report::{chart, number};
-use crate::links::{self, GALLERY, HOME, JOURNEYS};
+use crate::journeys::report::chart;
+use crate::links::{self, GALLERY, HOME, JOURNEYS, REPORTS};
 use crate::live::view;
 use crate::page::{Page, Section};
 use crate::trends::{DAYS, Trends};
@@ -66,10 +66,7 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     // The cluster's problems matter most when the journeys cannot be read.
     let rows = rows.map_err(Fault::from);
     problems.extend(rows.iter().flatten().filter_map(attention::of_journey));
-    let subtitle = format!(
-        "All journeys and broadcasts since midnight ({zone}). An order counts for each journey whose \
-         goal it reaches."
-    );
+    let subtitle = format!("All journeys and broadcasts since midnight ({zone}).");
     let actions = html! {
         a.button href="/console/broadcasts" { (icon(Icon::Broadcast)) "Send broadcast" }
         a.button.first href=(GALLERY) { (icon(Icon::Plus)) "Create journey" }
@@ -129,7 +126,7 @@ fn busiest(rows: &[Row]) -> Html {
         (Metric::Entered, "Entries"),
         (Metric::Sent, "Sent"),
         (Metric::Goals, "Conversions"),
-        (Metric::Revenue, "Revenue"),
+        (Metric::AttributedRevenue, "Attributed revenue"),
     ];
     let with_trends = rows
         .iter()
@@ -151,11 +148,11 @@ fn busiest(rows: &[Row]) -> Html {
                     th scope="row" { (links::titled_journey(&journey.id, &journey.title)) }
                     td { (trends.line(Metric::Entered, "Entries")) }
                     @for (metric, label) in COLUMNS {
-                        td.n data-label=(label) { (number(metric, trends.0.total(metric))) }
+                        td.n data-label=(label) { (trends.total(metric)) }
                     }
                 } } }
             } }
         }
-        p { a href=(JOURNEYS) { "All journeys" } }
+        p.tools { a href=(JOURNEYS) { "All journeys" } a href=(REPORTS) { "Reports" } }
     } }
 }

@@ -40,6 +40,7 @@ pub(crate) fn routes() -> Router<App> {
         )
         .route("/console/journeys/{id}/report", view(report::page))
         .route("/console/journeys/{id}/report.csv", get(report::csv))
+        .route(crate::links::REPORTS, view(report::overview::page))
         .route(RECIPIENTS, view(report::recipients::page))
         .route("/console/journeys/{id}/steps/{step}", view(step::customers))
         .route(

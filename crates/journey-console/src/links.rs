@@ -12,7 +12,7 @@ pub(crate) const GALLERY: &str = "/console/new";
 /// The list of journeys.
 pub(crate) const JOURNEYS: &str = "/console/journeys";
 /// The overview of all results.
-pub(crate) const REPORTS: &str = "/console/atlas";
+pub(crate) const REPORTS: &str = "/console/reports";
 
 /// The signals of bad outcomes.
 pub(crate) const BAD_OUTCOMES: &str = "/console/bad-outcomes";

@@ -1,23 +1,24 @@
 //! The last two weeks of a journey, or of all journeys, as numbers with sparklines.
 
+use journey_client::overview::{ByCurrency, Totals};
 use journey_client::{Client, wire};
-use journey_types::report::{Interval, Metric, Report};
+use journey_types::report::{Dimension, Interval, Metric, Report};
 use maud::{Html, html};
 
 use crate::app::App;
-use crate::journeys::report::number;
+use crate::journeys::report::total;
 use crate::ui::{sparkline, stat};
 
 /// Two weeks show a weekly rhythm twice.
 pub(crate) const DAYS: usize = 14;
-/// The metrics of the cards, with their labels.
+/// The metrics of the cards, with their labels. Only the report of all journeys has the last.
 const CARDS: [(Metric, &str); 6] = [
     (Metric::Entered, "Entries"),
     (Metric::Sent, "Messages sent"),
-    (Metric::Delivered, "Delivered"),
     (Metric::Clicked, "Clicks"),
     (Metric::Goals, "Conversions"),
-    (Metric::Revenue, "Revenue"),
+    (Metric::AttributedRevenue, "Attributed revenue"),
+    (Metric::TotalRevenue, "Total revenue"),
 ];
 
 /// Daily values, up to and including today.
@@ -29,7 +30,7 @@ impl Trends {
     /// is shown without them.
     pub(crate) async fn read(client: &Client, journey: &str, time_zone: &str) -> Option<Self> {
         let metrics = CARDS.map(|(metric, _)| metric).into_iter();
-        let metrics = metrics.chain([Metric::Opened, Metric::RevenueBeforeMessage]);
+        let metrics = metrics.chain([Metric::Delivered, Metric::Opened]);
         let request = wire::GetReportRequest {
             journey: journey.to_owned(),
             range: Some(wire::ReportRange {
@@ -45,28 +46,40 @@ impl Trends {
     }
 
     /// The value of a metric so many days ago.
-    fn on_day(&self, metric: Metric, days_ago: usize) -> i64 {
-        let series = self.0.series.iter().find(|(key, _)| key.metric == metric);
-        let value = series.and_then(|(_, values)| values.iter().rev().nth(days_ago));
-        value.copied().unwrap_or(0)
+    fn on_day(&self, metric: Metric, days_ago: usize) -> ByCurrency {
+        let series = self.0.series.iter().filter(|(key, _)| key.metric == metric);
+        let values = series.map(|(key, values)| {
+            let value = values.iter().rev().nth(days_ago).copied().unwrap_or(0);
+            (key.label(Dimension::Currency).to_owned(), value.into())
+        });
+        values.collect()
     }
 
-    /// A sparkline of a metric. A day with more refunds than revenue is drawn as 0.
+    /// The total of a metric as text.
+    pub(crate) fn total(&self, metric: Metric) -> String {
+        total(metric, Totals::of(&self.0).get(metric))
+    }
+
+    /// A sparkline of a metric. A day with more refunds than revenue is drawn as 0. Of several
+    /// currencies, it shows the one with the highest total.
     pub(crate) fn line(&self, metric: Metric, label: &str) -> Html {
-        let days = (0..DAYS).rev().map(|it| self.on_day(metric, it));
-        let values: Vec<u64> = days.map(|it| u64::try_from(it).unwrap_or(0)).collect();
-        let total = number(metric, self.0.total(metric));
+        let series = self.0.series.iter().filter(|(key, _)| key.metric == metric);
+        let sum = |days: &&Vec<i64>| days.iter().copied().map(i128::from).sum::<i128>();
+        let days = series.map(|(_, days)| days).max_by_key(sum);
+        let value = |day: usize| days.and_then(|days| u64::try_from(*days.get(day)?).ok());
+        let values = Vec::from_iter((0..DAYS).map(|day| value(day).unwrap_or(0)));
+        let total = self.total(metric);
         sparkline(&values, &format!("{label} per day, {total} in {DAYS} days"))
     }
 
     /// Cards with today's values.
     pub(crate) fn today(&self) -> Html {
-        let on_day = |metric, days_ago| number(metric, self.on_day(metric, days_ago).into());
+        let on_day = |metric, days_ago| total(metric, &self.on_day(metric, days_ago));
         html! { div.cards { @for (metric, label) in CARDS {
             (stat(label, &on_day(metric, 0), &html! {
                 (on_day(metric, 1)) " yesterday" (self.line(metric, label))
             }))
-        } } (before_message(self.on_day(Metric::RevenueBeforeMessage, 0).into())) }
+        } } }
     }
 }
 
@@ -75,16 +88,9 @@ pub(crate) async fn of_journey(app: &App, journey: &str) -> Html {
     let Some(trends) = Trends::read(&app.client, journey, "").await else {
         return html! {};
     };
-    let totals = CARDS.map(|(metric, label)| (metric, label, trends.0.total(metric)));
-    html! { div.cards { @for (metric, label, total) in totals { @if total != 0 {
-        (stat(label, &number(metric, total), &html! {
+    html! { div.cards { @for (metric, label) in CARDS { @if trends.0.total(metric) != 0 {
+        (stat(label, &trends.total(metric), &html! {
             "last " (DAYS) " days" (trends.line(metric, label))
         }))
-    } } } (before_message(trends.0.total(Metric::RevenueBeforeMessage))) }
-}
-
-/// The note about the part of the revenue that no message has caused.
-fn before_message(micros: i128) -> Html {
-    let amount = number(Metric::Revenue, micros);
-    html! { @if micros != 0 { p.hint { "Revenue includes " (amount) " from before the first message." } } }
+    } } } }
 }

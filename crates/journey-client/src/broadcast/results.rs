@@ -1,42 +1,22 @@
 //! The results of a broadcast: the totals of its report, and why messages were skipped, late or lost.
 
 use journey_proto::v1 as wire;
+use journey_types::report::Metric;
 
 use crate::client::Client;
 use crate::error::ClientError;
+use crate::overview::Totals;
 
 /// The longest period for which reports can be retained.
 pub const WHOLE_RANGE: &str = "3653d";
 
-/// The totals of a broadcast. Each message counts at most once per metric.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+/// The totals of a broadcast since it was published. Each message counts at most once per metric.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Results {
-    /// Messages that the provider accepted.
+    /// Messages that left.
     pub sent: u64,
-    /// Messages whose delivery the provider reported.
-    pub delivered: u64,
-    /// Messages that were opened.
-    pub opened: u64,
-    /// Messages in which a link was clicked.
-    pub clicked: u64,
-    /// Messages that bounced.
-    pub bounced: u64,
-    /// Messages through whose link the customer opted out.
-    pub unsubscribed: u64,
-    /// Messages that the recipient reported as spam.
-    pub complained: u64,
-    /// Messages that consent, a missing or suppressed address or a policy prevented.
-    pub skipped: u64,
-    /// Messages that could not be rendered or sent.
-    pub failed: u64,
-    /// Customers who reached the goal.
-    pub conversions: u64,
-    /// The sum of the goal values, in millionths of the currency unit.
-    pub revenue_millionths: i64,
-    /// The part of the conversions whose customers had not been sent the message.
-    pub conversions_before_message: u64,
-    /// The part of the revenue that came from those conversions.
-    pub revenue_before_message_millionths: i64,
+    /// All totals.
+    pub totals: Totals,
 }
 
 impl Results {
@@ -54,45 +34,19 @@ impl Results {
             interval: "total".to_owned(),
             ..Default::default()
         };
-        let report = client.get_report(request).await?;
-        let total = |metric: &str| -> i64 {
-            let series = report.series.iter().filter(|it| it.metric == metric);
-            series.flat_map(|it| &it.values).sum()
-        };
-        let count = |metric: &str| u64::try_from(total(metric)).unwrap_or(0);
-        Ok(Self {
-            sent: count("sent"),
-            delivered: count("delivered"),
-            opened: count("opened"),
-            clicked: count("clicked"),
-            bounced: count("bounced"),
-            unsubscribed: count("unsubscribed"),
-            skipped: count("suppressed"),
-            failed: count("failed"),
-            conversions: count("goals"),
-            revenue_millionths: total("revenue"),
-            complained: count("complained"),
-            conversions_before_message: count("goals_before_message"),
-            revenue_before_message_millionths: total("revenue_before_message"),
-        })
+        let totals = Totals::of(&client.report(request).await?);
+        let sent = totals.count(Metric::Sent);
+        Ok(Self { sent, totals })
     }
 
     /// Warns if a resend to the customers who did not open would include customers who did.
     #[must_use]
-    pub const fn resend_warning(&self) -> Option<&'static str> {
-        match self.opened {
-            0 => Some(
-                "the original has no recorded opens: open tracking was off, or nobody has opened \
-                 it yet, so every recipient without a recorded click gets it again",
-            ),
-            _ => None,
-        }
-    }
-
-    /// The revenue in currency units.
-    #[must_use]
-    pub fn revenue(&self) -> f64 {
-        self.revenue_millionths as f64 / 1e6
+    pub fn resend_warning(&self) -> Option<&'static str> {
+        // Every click counts as an open too.
+        (self.totals.count(Metric::Opened) <= self.totals.count(Metric::Clicked)).then_some(
+            "the original has no recorded opens: open tracking was off, or nobody has opened it \
+             yet, so every recipient without a recorded click gets it again",
+        )
     }
 }
 

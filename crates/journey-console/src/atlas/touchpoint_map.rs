@@ -34,6 +34,23 @@ fn address(id: &str) -> String {
     path(&["console", "atlas", "maps", id])
 }
 
+/// Links to the published maps, for the Reports page.
+pub(crate) async fn links(app: &App) -> Html {
+    let catalog = app
+        .published
+        .compiled(&app.client)
+        .await
+        .unwrap_or_default()
+        .catalog;
+    html! { @if !catalog.touchpoint_maps.is_empty() {
+        h2 { "Touchpoint maps" }
+        div.tiles { @for (id, map) in catalog.touchpoint_maps.iter() { a.tile href=(address(id.as_str())) {
+            h3 { (map.title.as_deref().unwrap_or(id.as_str())) }
+            p { (icon(Icon::Person)) " " (map.persona.name) }
+        } } }
+    } }
+}
+
 /// The section of the atlas that lists the maps.
 pub(super) fn tiles(maps: &[TouchpointMapSummary]) -> Html {
     html! { @if !maps.is_empty() {

@@ -144,7 +144,7 @@ fn row(
                 td.n data-label="Opened" { (rates.rate(Metric::Opened).text()) }
                 td.n data-label="Clicked" { (rates.rate(Metric::Clicked).text()) }
                 td.n data-label="Conversions" {
-                    @if settings.goal.is_some() { (count(results.conversions.saturating_sub(results.conversions_before_message))) }
+                    @if settings.goal.is_some() { (count(results.totals.count(Metric::Goals))) }
                 }
             }
             None => { td colspan="4" {} }

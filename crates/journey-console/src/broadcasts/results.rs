@@ -7,6 +7,7 @@ use journey_client::broadcast::{self, ReasonKind, Results, State};
 use journey_client::wire::{self, ControlJourneyRequest};
 use journey_edit::broadcast::{Broadcast, id_of};
 use journey_edit::document;
+use journey_types::report::{Metric, Term};
 use maud::{Html, html};
 
 use super::audience::recipients;
@@ -15,17 +16,28 @@ use super::{BROADCASTS, address_of, edit};
 use crate::address::path;
 use crate::app::App;
 use crate::fault::Fault;
-use crate::format::{count, counted, instant, share};
-use crate::journeys::report::{Conversions, Rates};
+use crate::format::{count, counted, instant};
+use crate::journeys::report::{Rates, definitions, outcome_cards};
 use crate::live::Done;
 use crate::message_editor::preview::sentence;
 use crate::page::{Page, Section};
-use crate::ui::heading;
+use crate::ui::{has_content, heading};
 use crate::visit::{Sent, Visit};
 use crate::{links, prose};
 
 /// Each refresh asks every partition five times.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(2);
+
+/// The metrics whose names do not explain them.
+const DEFINED: [Metric; 7] = [
+    Metric::Sent,
+    Metric::Opened,
+    Metric::MachineOpened,
+    Metric::Goals,
+    Metric::Revenue,
+    Metric::AttributedOrders,
+    Metric::AttributedRevenue,
+];
 
 pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     // Before the counts, which are complete only after the launch has finished.
@@ -70,6 +82,7 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
                 @for kind in ReasonKind::ALL { (reasons_panel(kind, &kind.select(&reasons))) }
             } }
         }
+        @if has_results { (definitions(&DEFINED, &[Term::MessageRate, Term::ConversionRate])) }
     };
     let page = Page::new(Section::Broadcasts, settings.display_name(), main);
     Ok(page.live_every(REFRESH_INTERVAL))
@@ -205,25 +218,16 @@ fn controls(id: &str, state: State, has_waiting: bool) -> Html {
 }
 
 fn cards(results: &Results, rates: &Rates, settings: &Broadcast) -> Html {
+    let totals = &results.totals;
+    let n_failed = totals.count(Metric::Failed);
     let unsent = html! {
-        (count(results.skipped)) " skipped"
-        @if results.failed > 0 { ", " (count(results.failed)) " failed" }
+        (count(totals.count(Metric::Suppressed))) " skipped"
+        @if n_failed > 0 { ", " (count(n_failed)) " failed" }
     };
-    let conversions = Conversions {
-        n: results.conversions,
-        n_before: results.conversions_before_message,
-        revenue: results.revenue_millionths.into(),
-        revenue_before: results.revenue_before_message_millionths.into(),
-    };
-    let n_after = conversions.n.saturating_sub(conversions.n_before);
+    let outcomes = outcome_cards(&settings.id, totals, settings.goal.is_some());
     html! {
         (rates.cards(&unsent))
-        @if let Some(goal) = &settings.goal { div.cards {
-            (conversions.cards(!goal.revenue.is_empty(), &html! {
-                @if results.sent > 0 { (share(n_after, results.sent)) " of sent, " }
-                "goal " (goal.event)
-            }))
-        } }
+        @if has_content(&outcomes) { div.cards { (outcomes) } }
     }
 }
 

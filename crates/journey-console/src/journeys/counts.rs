@@ -124,7 +124,7 @@ fn goals(counts: &JourneyCounts) -> Html {
                 thead { tr {
                     th scope="col" { "Goal" }
                     th.n scope="col" { "Conversions" }
-                    th.n scope="col" { "Value" }
+                    th.n scope="col" { "Goal value" }
                 } }
                 tbody { @for id in ids {
                     @let reached = counts.goals.get(id).copied().unwrap_or(0);

@@ -5,9 +5,7 @@ use journey_client::wire;
 use maud::{Html, html};
 
 use super::report::Rates;
-use super::{
-    address_of, comparison, counts, experiments, marks, parallel_run, people, purpose, standing,
-};
+use super::{address_of, comparison, counts, experiments, marks, parallel_run, purpose, standing};
 use crate::address::with_query;
 use crate::app::App;
 use crate::fault::Fault;

@@ -2,26 +2,31 @@
 
 mod chart;
 mod choice;
+mod customer_links;
+pub(crate) mod overview;
 mod rate_views;
 mod rates;
 pub(super) mod recipients;
 mod tables;
+
+use std::collections::BTreeMap;
 
 use axum::extract::State;
 use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use axum::response::{IntoResponse as _, Response};
 use futures::try_join;
 use jiff::tz::TimeZone;
+use journey_client::overview::Totals;
 use journey_client::report_table::{ReportLayout, ReportTable, bucket_name};
 use journey_client::wire;
-use journey_types::report::{Dimension, Interval, Metric, Report};
+use journey_types::report::{Dimension, Interval, Metric, Report, Term};
 use maud::{Html, html};
 
 use self::chart::Chart;
 use self::choice::Choice;
-pub(crate) use self::rate_views::Conversions;
+pub(crate) use self::rate_views::outcome_cards;
 pub(crate) use self::rates::Rates;
-pub(crate) use self::tables::number;
+pub(crate) use self::tables::{definitions, metric_title, number, total};
 use super::address_of;
 use crate::app::App;
 use crate::broadcasts;
@@ -51,7 +56,14 @@ const CHARTS: [(&str, &[Metric]); 7] = [
         ],
     ),
     ("Conversions", &[Metric::Goals, Metric::GoalsBeforeMessage]),
-    ("Revenue", &[Metric::Revenue, Metric::RevenueBeforeMessage]),
+    (
+        "Revenue",
+        &[
+            Metric::Revenue,
+            Metric::RevenueBeforeMessage,
+            Metric::AttributedRevenue,
+        ],
+    ),
     ("Step", &[Metric::StepEntered, Metric::StepCompleted]),
     (
         "Delivery problems",
@@ -78,7 +90,7 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
         "" => journey.id.as_str(),
         title => title,
     };
-    let choice = Choice::of(&visit);
+    let choice = Choice::of(&visit, &journey.id);
     // The form stays on the page, so that the reader can correct an invalid range.
     let results = results(&app, &journey.id, &choice)
         .await
@@ -129,7 +141,7 @@ async fn results(app: &App, journey: &str, choice: &Choice) -> Result<Html, Faul
         @if table.columns.is_empty() {
             p { "No results in this range." }
         } @else {
-            (cards(&report))
+            (cards(journey, &report))
             @if !rates.is_empty() {
                 h2 { "Messages" }
                 (rates.cards(&html! {}))
@@ -147,24 +159,17 @@ async fn results(app: &App, journey: &str, choice: &Choice) -> Result<Html, Faul
         }
         p { a href=(choice.csv_address(false)) download { "Download CSV" } }
         (tables::breakdown(ReportTable::of(&breakdown, &by_label), choice))
+        (definitions(&over_time.metrics, Term::ALL))
     })
 }
 
-fn cards(report: &Report) -> Html {
-    let n_of = |metric| u64::try_from(report.total(metric)).unwrap_or(0);
-    let conversions = Conversions {
-        n: n_of(Metric::Goals),
-        n_before: n_of(Metric::GoalsBeforeMessage),
-        revenue: report.total(Metric::Revenue),
-        revenue_before: report.total(Metric::RevenueBeforeMessage),
-    };
-    let shows_revenue = conversions.revenue != 0 || conversions.revenue_before != 0;
-    let note = html! { @if conversions.n_before > 0 { "of " (count(conversions.n)) " in total" } };
+fn cards(journey: &str, report: &Report) -> Html {
+    let totals = Totals::of(report);
     html! { div.cards {
-        @for metric in [Metric::Entered, Metric::Completed] { @if n_of(metric) > 0 {
-            (stat(&tables::title(metric.as_str()), &count(n_of(metric)), &html! {}))
+        @for metric in [Metric::Entered, Metric::Completed] { @if totals.count(metric) > 0 {
+            (stat(&metric_title(metric), &count(totals.count(metric)), &html! {}))
         } }
-        @if conversions.n > 0 { (conversions.cards(shows_revenue, &note)) }
+        (outcome_cards(journey, &totals, false))
     } }
 }
 
@@ -174,35 +179,44 @@ fn charts(report: &Report, layout: &ReportLayout) -> Html {
     } } }
 }
 
-/// A chart of some metrics of a report, or nothing if they have no values.
+/// A chart of some metrics of a report for each currency, or nothing if they have no values.
 pub(crate) fn chart(
-    title: &'static str,
+    title: &str,
     metrics: &[Metric],
     report: &Report,
     interval: Interval,
     zone: &TimeZone,
 ) -> Html {
     let starts = report.buckets.starts().iter();
-    let times = starts.map(|at| tables::short_time(&bucket_name(*at, interval, zone)));
-    let series = report.series.iter().filter_map(|(key, values)| {
-        let color = metrics.iter().position(|it| *it == key.metric)?;
-        Some((key.metric, color, values.as_slice()))
-    });
-    let chart = Chart {
-        title,
-        times: &Vec::from_iter(times),
-        series: series.collect(),
-    };
-    html! { @if !chart.series.is_empty() { (chart.draw()) } }
+    let times =
+        Vec::from_iter(starts.map(|at| tables::short_time(&bucket_name(*at, interval, zone))));
+    let mut sums = BTreeMap::<&str, BTreeMap<usize, Vec<i64>>>::new();
+    for (key, values) in &report.series {
+        if let Some(color) = metrics.iter().position(|metric| *metric == key.metric) {
+            let of_currency = sums.entry(key.label(Dimension::Currency)).or_default();
+            let sum = of_currency
+                .entry(color)
+                .or_insert_with(|| vec![0; values.len()]);
+            sum.iter_mut()
+                .zip(values)
+                .for_each(|(sum, value)| *sum = sum.saturating_add(*value));
+        }
+    }
+    html! { @for (currency, series) in &sums {
+        @let series = series.iter().map(|(color, values)| (metrics[*color], *color, values.as_slice()));
+        @let title = if currency.is_empty() { title.to_owned() } else { format!("{title} ({currency})") };
+        (Chart { title: &title, times: &times, series: series.collect() }.draw())
+    } }
 }
 
 /// The series as a CSV file, broken down if the address names a dimension.
 pub(super) async fn csv(State(app): State<App>, visit: Visit) -> Result<Response, Fault> {
-    let choice = Choice::of(&visit);
+    let choice = Choice::of(&visit, visit.part("id"));
     let layout = choice.download()?;
     let report = app.client.report(choice.request(&layout)).await?;
     let first_day = bucket_name(report.buckets.start(), Interval::Day, &layout.zone);
-    let name = disposition(&format!("{} {first_day}", visit.part("id")), "csv");
+    let subject = choice.journey().replace(recipients::ALL, "all journeys");
+    let name = disposition(&format!("{subject} {first_day}"), "csv");
     let headers = [
         (CONTENT_TYPE, "text/csv; charset=utf-8"),
         (CONTENT_DISPOSITION, name.as_str()),

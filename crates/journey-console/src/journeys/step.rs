@@ -11,7 +11,7 @@ use crate::address::{path, with_query};
 use crate::app::App;
 use crate::customers::{self, Choice, table_if_available};
 use crate::fault::Fault;
-use crate::format::instant;
+use crate::format::{counted, instant};
 use crate::limits::RETRY_LOOK_MAX;
 use crate::live::Done;
 use crate::operations::{Names, step_buttons};

@@ -20,6 +20,7 @@ pub(crate) enum Section {
     Forms,
     Queues,
     Reports,
+    Atlas,
     Forecast,
     Discovery,
     Events,
@@ -50,7 +51,8 @@ impl Section {
             Self::Import => "docs/data/import.md",
             Self::Forms => "docs/channels/consent.md#sign-up-forms",
             Self::Queues => "docs/analytics/struggle-detection.md#support-tasks",
-            Self::Reports => "docs/analytics/journey-maps.md",
+            Self::Reports => "docs/journeys/reports.md",
+            Self::Atlas => "docs/analytics/journey-maps.md",
             Self::Forecast => "docs/journeys/reports.md#forecast",
             Self::Discovery => "docs/analytics/process-mining.md",
             Self::Events => "docs/journeys/troubleshooting.md#watch-events",
@@ -86,7 +88,7 @@ const ENTRIES: [(Link, &[Link]); 8] = [
         (Section::Queues, "Support tasks", "queues", Icon::Task),
     ]),
     ((Section::Segments, "Segments", "segments", Icon::Filter), &[]),
-    ((Section::Reports, "Reports", "atlas", Icon::Map), &[
+    ((Section::Reports, "Reports", "reports", Icon::Map), &[
         (Section::Forecast, "Forecast", "forecast", Icon::Clock),
         (Section::Discovery, "Process mining", "discovery", Icon::Spark),
     ]),
@@ -95,9 +97,10 @@ const ENTRIES: [(Link, &[Link]); 8] = [
 
 /// The pages that are folded under one entry.
 #[rustfmt::skip]
-const OPERATOR_TOOLS: [Link; 10] = [
+const OPERATOR_TOOLS: [Link; 11] = [
     (Section::Events, "Events", "events", Icon::Bolt),
     (Section::Operations, "Operations", "operations", Icon::Play),
+    (Section::Atlas, "Recommendations", "atlas", Icon::Spark),
     (Section::Policies, "Policies", "policies", Icon::Shield),
     (Section::Delivery, "Delivery", "delivery", Icon::Send),
     (Section::DeadLetters, "Dead letters", "dead-letters", Icon::Warning),

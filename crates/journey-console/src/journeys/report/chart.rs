@@ -9,7 +9,7 @@ use journey_types::Amount;
 use journey_types::report::{Metric, UtcDay};
 use maud::{Html, html};
 
-use super::tables::{number, title};
+use super::tables::{metric_title, number};
 
 /// The height of the SVG's coordinate system. Each bucket is one unit wide.
 const HEIGHT: f64 = 100.0;
@@ -25,7 +25,7 @@ const TIME_LABELS_MAX: usize = 6;
 /// A bar chart of one series, or a line chart of several.
 #[derive(Debug)]
 pub(super) struct Chart<'a> {
-    pub(super) title: &'static str,
+    pub(super) title: &'a str,
     /// The name of each bucket.
     pub(super) times: &'a [String],
     /// The metric, the number of the color, and one value per bucket.
@@ -106,8 +106,8 @@ impl Chart<'_> {
             figcaption {
                 b { (self.title) }
                 @for (metric, color, _) in &self.series {
-                    @if self.series.len() > 1 || title(metric.as_str()) != self.title {
-                        span class={ "key color" (color) } { (title(metric.as_str())) }
+                    @if self.series.len() > 1 || metric_title(*metric) != self.title {
+                        span class={ "key color" (color) } { (metric_title(*metric)) }
                     }
                 }
             }
@@ -152,7 +152,7 @@ impl Chart<'_> {
         let mut text = self.times[idx].clone();
         for (metric, _, values) in &self.series {
             let value = number(*metric, values[idx].into());
-            write!(text, "\n{}: {value}", title(metric.as_str())).expect("a string has room");
+            write!(text, "\n{}: {value}", metric_title(*metric)).expect("a string has room");
         }
         text
     }
@@ -204,6 +204,6 @@ mod tests {
             drawn.contains("M0.1 75.0V0.0h.8V75.0zM1.1 75.0V100.0h.8"),
             "{drawn}"
         );
-        assert!(drawn.contains("2026-01-06\nRevenue: -500.00"), "{drawn}");
+        assert!(drawn.contains("2026-01-06\nGoal value: -500.00"), "{drawn}");
     }
 }

@@ -9,12 +9,14 @@ use journey_client::wire;
 use journey_types::report::{Dimension, Interval, InvalidReport, ReportRange};
 use maud::{Html, html};
 
+use super::customer_links::ALL;
 use crate::address::{path, with_query};
 use crate::fault::Fault;
+use crate::links::REPORTS;
 use crate::visit::Visit;
 
 /// The query parameters besides the filters, which have the names of their dimensions.
-const PARAMETERS: [&str; 5] = ["from", "to", "time_zone", "interval", "by"];
+const PARAMETERS: [&str; 6] = ["from", "to", "time_zone", "interval", "by", "sort"];
 /// The label, `from` and `interval` of each predefined range.
 const PRESETS: [(&str, &str, &str); 5] = [
     ("Today", "1d", "hour"),
@@ -32,7 +34,8 @@ pub(super) struct Choice {
 }
 
 impl Choice {
-    pub(super) fn of(visit: &Visit) -> Self {
+    /// `journey` is [`ALL`] on the page with the results of all journeys.
+    pub(super) fn of(visit: &Visit, journey: &str) -> Self {
         let filters = Dimension::ALL.iter().map(|it| it.as_str());
         let names = PARAMETERS.into_iter().chain(filters);
         let values = names.map(|name| (name, visit.asked(name).trim().to_owned()));
@@ -40,7 +43,7 @@ impl Choice {
         if visit.time_zone() != "UTC" {
             (values.entry("time_zone")).or_insert_with(|| visit.time_zone().to_owned());
         }
-        let journey = visit.part("id").to_owned();
+        let journey = journey.to_owned();
         Self { journey, values }
     }
 
@@ -48,7 +51,7 @@ impl Choice {
         &self.journey
     }
 
-    fn get(&self, name: &str) -> &str {
+    pub(super) fn get(&self, name: &str) -> &str {
         self.values.get(name).map_or("", String::as_str)
     }
 
@@ -139,7 +142,10 @@ impl Choice {
     fn address_of(&self, page: &str, changes: &[(&str, &str)]) -> String {
         let values = self.values.iter().map(|(name, it)| (*name, it.as_str()));
         let values: BTreeMap<&str, &str> = values.chain(changes.iter().copied()).collect();
-        let path = path(&["console", "journeys", &self.journey, page]);
+        let path = match page {
+            "report" if self.journey == ALL => REPORTS.to_owned(),
+            _ => path(&["console", "journeys", &self.journey, page]),
+        };
         with_query(path, &Vec::from_iter(values))
     }
 
@@ -171,11 +177,11 @@ impl Choice {
                     "Time zone"
                     input name="time_zone" value=(self.get("time_zone")) placeholder="UTC";
                 }
-                label { "Interval" select name="interval" {
+                @if self.journey != ALL { label { "Interval" select name="interval" {
                     option value="day" { "Daily" }
                     option value="hour" selected[self.get("interval") == "hour"] { "Hourly" }
-                } }
-                input type="hidden" name="by" value=(self.get("by"));
+                } } }
+                @for name in ["by", "sort"] { input type="hidden" name=(name) value=(self.get(name)); }
                 @for (dimension, label) in self.filter() {
                     input type="hidden" name=(dimension) value=(label);
                 }

@@ -1,12 +1,13 @@
 //! Message rates as cards and tables. Each number links to its customers.
 
+use journey_client::overview::Totals;
 use journey_types::report::{Dimension, Metric, OTHER_LINKS};
 use maud::{Html, html};
 
+use super::customer_links::customers_address;
 use super::rates::{RATES, Rate, Rates};
-use super::recipients::customers_address;
-use super::tables::{number, title};
-use crate::format::{channel_label, count, counted};
+use super::tables::{title, total};
+use crate::format::{channel_label, count, counted, share};
 use crate::ui::stat;
 
 impl Rates {
@@ -37,7 +38,12 @@ impl Rates {
             Rate::Measured { n, n_sent } => html! { div.card {
                 span.label { (label) }
                 strong { (rate.text()) }
-                div.note { (self.link(metric, n, &html! { b { (count(n)) } " of " (count(n_sent)) " sent" })) }
+                div.note { (self.link(metric, n, &html! { b { (count(n)) } " of " (count(n_sent)) " sent" }))
+                    @let n_machine = self.total(Metric::MachineOpened);
+                    @if metric == Metric::Opened && n_machine > 0 {
+                        br; (self.link(Metric::MachineOpened, n_machine, &html! { (counted(n_machine, "machine open")) }))
+                    }
+                }
             } },
         }
     }
@@ -132,35 +138,32 @@ impl Rates {
     }
 }
 
-/// The goals and the revenue of a report, with the part that preceded the first message.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct Conversions {
-    pub(crate) n: u64,
-    pub(crate) n_before: u64,
-    pub(crate) revenue: i128,
-    pub(crate) revenue_before: i128,
-}
-
-impl Conversions {
-    /// Cards that show the part before the first message apart, because no message has caused it.
-    /// The plain labels mean the totals, as on the other pages.
-    pub(crate) fn cards(self, shows_revenue: bool, note: &Html) -> Html {
-        let amount = |micros| number(Metric::Revenue, micros);
-        let n_after = self.n.saturating_sub(self.n_before);
-        html! { @if self.n_before == 0 {
-            (stat("Conversions", &count(self.n), note))
-            @if shows_revenue { (stat("Revenue", &amount(self.revenue), &html! {})) }
-        } @else {
-            (stat("Converted after a message", &count(n_after), note))
-            @if shows_revenue {
-                (stat("Revenue after a message", &amount(self.revenue - self.revenue_before), &html! {
-                    "of " (amount(self.revenue)) " in total"
-                }))
+/// Cards with the conversions and the revenue of a journey. A card without a result is omitted,
+/// unless `has_goal` asks for the conversions.
+pub(crate) fn outcome_cards(journey: &str, totals: &Totals, has_goal: bool) -> Html {
+    let amount = |metric| total(metric, totals.get(metric));
+    let link = |metric: Metric, text: &str| {
+        html! { a href=(customers_address(journey, metric.as_str(), &[])) { (text) } }
+    };
+    let [n_entries, n_conversions, n_before, n_orders] = [
+        Metric::Entered,
+        Metric::Goals,
+        Metric::GoalsBeforeMessage,
+        Metric::AttributedOrders,
+    ]
+    .map(|metric| totals.count(metric));
+    html! {
+        @if has_goal || n_conversions > 0 { (stat("Conversions", &count(n_conversions), &html! {
+            @if n_entries > 0 { (link(Metric::Goals, &format!("{} of entries", share(n_conversions, n_entries)))) }
+            @if n_before > 0 { br; (count(n_before)) " before the first message" }
+        })) }
+        @if !totals.get(Metric::AttributedRevenue).is_empty() {
+            (stat("Attributed revenue", &amount(Metric::AttributedRevenue), &link(Metric::AttributedOrders, &counted(n_orders, "order"))))
+        }
+        @if !totals.get(Metric::Revenue).is_empty() { (stat("Goal value", &amount(Metric::Revenue), &html! {
+            @if !totals.get(Metric::RevenueBeforeMessage).is_empty() {
+                (amount(Metric::RevenueBeforeMessage)) " before the first message"
             }
-            @let value = if shows_revenue { amount(self.revenue_before) } else { count(self.n_before) };
-            (stat("Before first message", &value, &html! {
-                (counted(self.n_before, "conversion")) " without an earlier message"
-            }))
-        } }
+        })) }
     }
 }

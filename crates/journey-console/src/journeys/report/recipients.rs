@@ -4,9 +4,10 @@ use journey_customer::messaging::engagement::METRIC_PREFIX;
 use journey_types::report::{Dimension, Metric};
 use maud::{Html, html};
 
+use super::customer_links::ALL;
 use super::rates::{Labels, Rates};
 use super::tables::metric_title;
-use crate::address::{path, with_query};
+use crate::address::path;
 use crate::app::App;
 use crate::customers::{self, Choice, table_if_available};
 use crate::fault::Fault;
@@ -17,22 +18,6 @@ use crate::page::{Page, Section};
 use crate::segment_builder::NEW_SEGMENT;
 use crate::ui::{field, heading};
 use crate::visit::Visit;
-
-/// Selects all journeys.
-pub(super) const ALL: &str = "*";
-
-/// The address of the customers behind a number. `customers::Choice` reads its parameters.
-pub(super) fn customers_address(
-    journey: &str,
-    metric: &str,
-    filter: &[(Dimension, &str)],
-) -> String {
-    let mut address = with_query(RECIPIENTS, &[("sent_by", journey), ("metric", metric)]);
-    for (dimension, label) in filter {
-        address = with_query(address, &[(&format!("sent_{dimension}"), label)]);
-    }
-    address
-}
 
 pub(crate) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     let mut choice = Choice::asked(&visit);

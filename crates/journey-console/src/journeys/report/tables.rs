@@ -1,25 +1,28 @@
 //! The tables of a report, and its numbers as text.
 
+use journey_client::overview::ByCurrency;
 use journey_client::report_table::{ReportRow, ReportTable, reach};
-use journey_types::report::{DROPPED, Dimension, Funnel, Metric};
+use journey_types::report::{DROPPED, Dimension, Funnel, Metric, Term};
 use journey_types::{Amount, DurationStyle, PercentStyle, TimeSpan, duration_text, percent_text};
 use maud::{Html, html};
 
 use super::choice::Choice;
-use super::recipients::customers_address;
+use super::customer_links::customers_address;
 use crate::format::count;
+use crate::prose::prose;
 
 /// Maximum number of rows of the data table: a year of days. The CSV file has all rows.
 const ROWS_MAX: usize = 400;
 /// The dimensions that the breakdown offers. `arm` includes `experiment`.
-const BREAKDOWNS: [(Dimension, &str); 7] = [
+const BREAKDOWNS: [(Dimension, &str); 8] = [
     (Dimension::Message, "Message"),
     (Dimension::Channel, "Channel"),
     (Dimension::Step, "Step"),
     (Dimension::Arm, "Variant"),
     (Dimension::Link, "Link"),
     (Dimension::Goal, "Goal"),
-    (Dimension::Reason, "Exit reason"),
+    (Dimension::Reason, "Reason"),
+    (Dimension::Provider, "Mailbox provider"),
 ];
 
 /// The heading of a metric or dimension: `held_out` is `Held out`.
@@ -50,6 +53,31 @@ pub(crate) fn number(metric: Metric, value: i128) -> String {
     let cent = Amount::CENT.micros().unsigned_abs();
     let cents = (value.unsigned_abs() + cent / 2) / cent;
     format!("{sign}{}.{:02}", grouped(cents / 100), cents % 100)
+}
+
+/// `1,400`, or `1,200.00 EUR + 30.00 USD` for an amount.
+pub(crate) fn total(metric: Metric, totals: &ByCurrency) -> String {
+    let parts = totals.iter().map(|(currency, value)| {
+        format!("{}\u{a0}{currency}", number(metric, *value))
+            .trim_end()
+            .to_owned()
+    });
+    let sum = parts.reduce(|sum, part| format!("{sum} + {part}"));
+    sum.unwrap_or_else(|| number(metric, 0))
+}
+
+/// The definitions of these metrics and terms, folded away until the reader asks for them.
+pub(crate) fn definitions(metrics: &[Metric], terms: &[Term]) -> Html {
+    let metrics = metrics
+        .iter()
+        .map(|metric| (metric_title(*metric), metric.definition()));
+    let terms = terms
+        .iter()
+        .map(|term| (title(term.as_str()), term.definition()));
+    html! { details #definitions {
+        summary { "Definitions" }
+        dl.facts { @for (name, text) in metrics.chain(terms) { dt { (name) } dd { (prose(text)) } } }
+    } }
 }
 
 /// The name of a bucket without seconds and offset: `2026-01-05` or `2026-01-05 09:00`.
@@ -161,7 +189,7 @@ pub(super) fn funnel(funnel: &Funnel, choice: &Choice, name_of: impl Fn(&str) ->
     }
 }
 
-fn percent(share: Option<f64>) -> String {
+pub(super) fn percent(share: Option<f64>) -> String {
     let text = share.map(|it| percent_text(it * 100.0, PercentStyle::Tenths));
     text.unwrap_or_default().replace('%', " %")
 }
