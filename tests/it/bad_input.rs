@@ -15,7 +15,7 @@ async fn every_bad_event_is_refused_with_a_code_and_its_neighbours_are_taken() -
     };
     let at = |seconds| Some(pbjson_types::Timestamp { seconds, nanos: 0 });
     let large = pbjson_types::Struct {
-        fields: [("a".to_owned(), text(&"x".repeat(40_000)))].into(),
+        fields: [("a".to_owned(), text(&"x".repeat(140_000)))].into(),
     };
     let nested = (0..40).fold(text("deep"), |inner, _| pbjson_types::Value {
         kind: Some(Kind::ListValue(pbjson_types::ListValue {

@@ -82,7 +82,7 @@ async fn customers_enter_by_the_api_and_each_is_answered_for_itself() -> anyhow:
         gold("ann", "w2", "7"),
         gold("", "w1", "7"),
         gold("cid", "", "7"),
-        one("cid", "w1", &[("text", Value::text("x".repeat(33_000)))]),
+        one("cid", "w1", &[("text", Value::text("x".repeat(132_000)))]),
     ];
     let answered = enroll(client, "help", batch).await?;
     let expected = [

@@ -118,7 +118,7 @@ fn a_line_of_any_length_is_skipped_in_bounded_memory() {
     for n_bytes in [size + 1, size * 2, size * 2 + 7] {
         let content = [event("a"), "x".repeat(n_bytes), event("b")].join("\n");
         let seen = test_file(content).read(&json_lines()).unwrap();
-        let reason = "2: line_too_long: longer than 1048576 bytes; each event must be on one line and its properties take at most 32 KiB";
+        let reason = "2: line_too_long: longer than 1048576 bytes; each event must be on one line and its properties take at most 128 KiB";
         assert_eq!(seen, ["1 a", reason, "3 b"]);
     }
     let at_the_end = event("a") + "\n" + &"x".repeat(size * 2);

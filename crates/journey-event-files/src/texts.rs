@@ -200,7 +200,7 @@ fn not_utf8() -> LineProblem {
 fn too_long() -> LineProblem {
     let message = format!(
         "longer than {LINE_SIZE_BYTES_MAX} bytes; each event must be on one line and its \
-         properties take at most 32 KiB"
+         properties take at most 128 KiB"
     );
     LineProblem::new("line_too_long", message)
 }

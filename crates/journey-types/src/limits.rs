@@ -14,9 +14,9 @@ pub const EVENT_NAME_SIZE_BYTES_MAX: usize = 128;
 pub const INSTRUCTOR_SIZE_BYTES_MAX: usize = 128;
 /// The highest priority of a journey. A larger value fails validation.
 pub const PRIORITY_MAX: u8 = 100;
-/// Maximum encoded size of one event's properties. Large content should be sent as a reference. A
-/// larger event is rejected with `properties_too_large`.
-pub const PROPERTIES_SIZE_BYTES_MAX: usize = 32 * 1024;
+/// Maximum encoded size of one event's properties: a wholesale order of 1,000 items. A larger event
+/// is rejected with `properties_too_large`.
+pub const PROPERTIES_SIZE_BYTES_MAX: usize = 128 * 1024;
 /// Maximum nesting depth of a value: deep enough for any real payload, and shallow enough that
 /// recursion cannot overflow the stack. A deeper event is rejected with `properties_too_deep`.
 pub const VALUE_DEPTH_MAX: usize = 32;

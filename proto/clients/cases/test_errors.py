@@ -15,7 +15,7 @@ def test_an_event_that_is_rejected_raises_with_the_nodes_reason(library):
 
 
 def test_a_bad_event_stops_no_other(library):
-    properties = [{}, {"x": {"$": "nan"}}, {"x": "x" * 40_000}, {"x": "x" * 5_000_000}, {}]
+    properties = [{}, {"x": {"$": "nan"}}, {"x": "x" * 140_000}, {"x": "x" * 5_000_000}, {}]
     results = library.do("ingest", events=[{"customer_id": "ann", "name": "seen", "properties": p} for p in properties])
     assert [result["status"] for result in results] == ["accepted", "rejected", "rejected", "rejected", "accepted"]
     kinds = [result["error"]["kind"] for result in results[1:4]]

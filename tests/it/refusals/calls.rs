@@ -284,7 +284,7 @@ const CALLS: &[(&str, &[&str])] = &[
 fn shorthands() -> [(&'static str, String); 3] {
     [
         ("LONG", "x".repeat(300)),
-        ("LARGE", "y".repeat(40_000)),
+        ("LARGE", "y".repeat(140_000)),
         ("DEEP", format!("{}1{}", "[".repeat(40), "]".repeat(40))),
     ]
 }

@@ -105,7 +105,7 @@ pub const RENDERED_SIZE_BYTES_MAX: usize = 384 * 1024;
 pub const BROWSER_COPY_KEPT_FOR: TimeSpan = TimeSpan::from_days(30);
 /// Maximum size of the input of a call or task, equal to the limit for an event's properties. With
 /// a larger input, the step fails with `input_too_large`.
-pub const INPUT_SIZE_BYTES_MAX: usize = 32 * 1024;
+pub const INPUT_SIZE_BYTES_MAX: usize = PROPERTIES_SIZE_BYTES_MAX;
 /// Maximum size of an instance key, equal to the limit for a customer or event ID. A longer key is
 /// invalid, and no instance starts.
 pub const KEY_SIZE_BYTES_MAX: usize = 256;
@@ -131,10 +131,11 @@ pub const INCIDENT_RETENTION: TimeSpan = TimeSpan::from_days(14);
 /// Maximum number of dead letters per customer, because they count toward the state size. Further
 /// failed effects stay in their queues and are retried infrequently.
 pub const DEAD_LETTERS_MAX: usize = 64;
-/// Maximum number of quarantined commands per customer. A command holds at most one event of
-/// 32 KiB, and a customer whose commands panic repeatedly is parked much sooner. Further commands
-/// are not stored with the customer.
+/// Maximum number of quarantined commands per customer. A customer whose commands panic repeatedly
+/// is parked much sooner. Further commands are not stored with the customer.
 pub const QUARANTINED_COMMANDS_MAX: usize = 8;
+/// Total size of a customer's quarantined commands from which no further one is stored.
+pub const QUARANTINE_SIZE_BYTES: usize = 128 * 1024;
 /// Maximum size of the worker name that is stored with each attempt. A longer name is truncated.
 pub const WORKER_NAME_SIZE_BYTES_MAX: usize = 64;
 /// Maximum state size up to which an operation creates savepoints, so that savepoints never push a
@@ -163,9 +164,9 @@ pub const MERGE_AWAITED_FOR: TimeSpan = TimeSpan::from_hours(1);
 /// outlasts an election. Afterwards, the profile processes them itself.
 pub const ADDRESS_JOIN_AWAITED_FOR: TimeSpan = TimeSpan::from_secs(60);
 
-/// Maximum total size of the events buffered for pending merges: hundreds of typical events, and an
-/// eighth of the state size limit. Further events are not buffered.
-pub const MISSED_EVENTS_SIZE_BYTES_MAX: usize = 128 * 1024;
+/// Maximum total size of the events buffered for pending merges: the largest event and a hundred
+/// typical ones. Further events are not buffered.
+pub const MISSED_EVENTS_SIZE_BYTES_MAX: usize = PROPERTIES_SIZE_BYTES_MAX + 32 * 1024;
 
 /// Maximum number of recent events that a customer keeps for merges and late triggers. A visit has
 /// only a few events that an exit, a goal or a wait listens to, and the list is rewritten with each
@@ -344,7 +345,7 @@ const _: () = assert!(
     "a pause fits into a turn"
 );
 const _: () = assert!(
-    QUARANTINED_COMMANDS_MAX * 4 * PROPERTIES_SIZE_BYTES_MAX <= CUSTOMER_STATE_SIZE_BYTES_MAX,
+    (QUARANTINE_SIZE_BYTES + PROPERTIES_SIZE_BYTES_MAX) * 4 <= CUSTOMER_STATE_SIZE_BYTES_MAX,
     "a customer has room for more than its quarantine"
 );
 const _: () = assert!(

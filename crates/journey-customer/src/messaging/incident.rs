@@ -13,7 +13,9 @@ use journey_types::{CustomerEvent, EffectKey, Sequence, Timestamp};
 
 use super::effect::OutboxRow;
 use crate::journeys::Enrollment;
-use crate::kernel::limits::{DEAD_LETTERS_MAX, INCIDENT_RETENTION, QUARANTINED_COMMANDS_MAX};
+use crate::kernel::limits::{
+    DEAD_LETTERS_MAX, INCIDENT_RETENTION, QUARANTINE_SIZE_BYTES, QUARANTINED_COMMANDS_MAX,
+};
 use crate::kernel::{EVENT_MEMORY_SIZE_BYTES, Empty, Measure, MeasureInMemory, RECORD_SIZE_BYTES};
 use crate::profile::IngestMode;
 
@@ -150,7 +152,9 @@ impl Incidents {
 
     /// Whether the customer can store another quarantined command.
     pub(crate) fn has_room_in_quarantine(&self) -> bool {
+        let sizes = self.quarantined.values().map(Measure::size_bytes);
         self.quarantined.len() < QUARANTINED_COMMANDS_MAX
+            && sizes.sum::<usize>() < QUARANTINE_SIZE_BYTES
     }
 }
 

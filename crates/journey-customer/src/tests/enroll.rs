@@ -225,7 +225,7 @@ fn a_quarantined_enroll_call_is_taken_in_again() {
 
 #[test]
 fn a_large_input_is_rejected() {
-    let text = "x".repeat(33_000);
+    let text = "x".repeat(132_000);
     let journal = help("{}", &format!("enroll help tier=gold case=7 text={text}"));
     assert!(journal.contains("rejected: input_too_large"), "{journal}");
 }

@@ -264,14 +264,14 @@ fn oversized_vars_or_input_fail_the_step_with_their_size() {
     01-05 09:00 #1 failed -> end
     01-05 09:00 #1 ended: completed
     "#);
-    let half = "y".repeat(17_000);
+    let half = "y".repeat(67_000);
     let script = format!("event start a={half} \n claim");
     let step = "call: { worker: risk, input: { a: entry.properties.a, b: entry.properties.a } }, on_error: failed";
     let journal = one_step(step, &script).replace(&half, "yyy");
     assert_snapshot!(journal, @r#"
     01-05 09:00 event start a="yyy"
     01-05 09:00 #1 entered one v1 at ask
-    01-05 09:00 #1 ask -> failed (failed: input_too_large: it takes 34016 bytes, at most 32768 are allowed)
+    01-05 09:00 #1 ask -> failed (failed: input_too_large: it takes 134016 bytes, at most 131072 are allowed)
     01-05 09:00 trait failed = true
     01-05 09:00 #1 failed -> end
     01-05 09:00 #1 ended: completed

@@ -120,7 +120,7 @@ pub(super) fn unix_ms_of(text: &str) -> Option<i64> {
 fn too_large() -> LineProblem {
     let message = format!(
         "the attributes of the event or its trace take more than {LINE_SIZE_BYTES_MAX} bytes of \
-         XML; an event's properties can take at most 32 KiB"
+         XML; an event's properties can take at most 128 KiB"
     );
     LineProblem::new("line_too_long", message)
 }

@@ -523,7 +523,7 @@ fn evaluation_cannot_run_away() {
         ),
         (
             "event.properties.numbers.map(x, event.properties.numbers)",
-            "error: the result is larger than 32768 bytes",
+            "error: the result is larger than 131072 bytes",
         ),
         (
             "(event.properties.numbers + [1]).size()",

@@ -35,7 +35,7 @@ fn each_bad_field_has_its_code() {
         kind: Some(Kind::StringValue(text.to_owned())),
     };
     let large = pbjson_types::Struct {
-        fields: [("a".to_owned(), text(&"y".repeat(40_000)))].into(),
+        fields: [("a".to_owned(), text(&"y".repeat(140_000)))].into(),
     };
     let cases = [
         (
@@ -110,7 +110,7 @@ fn each_bad_field_has_its_code() {
         ),
         (
             wire::CustomerEvent {
-                properties_json: format!("{{\"a\":\"{}\"}}", "y".repeat(40_000)),
+                properties_json: format!("{{\"a\":\"{}\"}}", "y".repeat(140_000)),
                 ..event()
             },
             "properties_too_large",

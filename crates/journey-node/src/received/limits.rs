@@ -29,7 +29,8 @@ pub(super) const FILE_SIZE_BYTES: usize = 128 * KIB;
 pub(super) const RECORD_OVERHEAD_BYTES: usize = 640;
 
 /// Maximum size of an event's properties as JSON: twice the limit of their encoded form.
-pub(super) const PROPERTIES_SIZE_BYTES_MAX: usize = 64 * KIB;
+pub(super) const PROPERTIES_SIZE_BYTES_MAX: usize =
+    2 * journey_types::limits::PROPERTIES_SIZE_BYTES_MAX;
 
 /// Maximum size of a payload. It is only read by people, and its start shows what was sent.
 pub(super) const PAYLOAD_SIZE_BYTES_MAX: usize = 8 * KIB;

@@ -159,7 +159,7 @@ pub const QUARANTINE_SIZE_BYTES_MAX: u64 = 16 * 1024 * 1024;
 /// exhausted, every queue can stop. Further queues stop without being listed.
 pub const STOPPED_QUEUES_MAX: usize = 256;
 /// Maximum number of quarantined commands kept in memory for inspection. A command holds at most
-/// one event of 32 KiB. The oldest is evicted first.
+/// one event. The oldest is evicted first.
 pub const QUARANTINED_COMMANDS_MAX: usize = 256;
 /// Maximum size of a panic message that is stored and returned. A longer message is truncated.
 pub const PANIC_TEXT_SIZE_BYTES_MAX: usize = 512;
