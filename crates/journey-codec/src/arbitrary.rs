@@ -19,7 +19,7 @@ use std::sync::Arc;
 use journey_customer::journeys::{
     ArmedTimer, Departure, Ending, EntryFact, InstanceFact, TimerKind, WaitState,
 };
-use journey_customer::kernel::{FactBody, InstanceRef};
+use journey_customer::kernel::{Conversion, FactBody, InstanceRef};
 use journey_customer::messaging::{
     EffectFact, FallbackScope, MessageGranted, Outcome, WorkEmitted, WorkKind,
 };
@@ -518,13 +518,11 @@ fn ending_fact() -> BoxedStrategy<FactBody> {
                     arms: Vec::new(),
                     instance,
                     goal,
-                    conversion: conversion.map(|(occurred_at, value_micros)| {
-                        journey_customer::kernel::Conversion {
-                            occurred_at,
-                            value_micros,
-                            is_before_message: value_micros % 2 == 0,
-                            ..Default::default()
-                        }
+                    conversion: conversion.map(|(occurred_at, value_micros)| Conversion {
+                        occurred_at,
+                        value_micros,
+                        is_before_message: value_micros % 2 == 0,
+                        ..Default::default()
                     }),
                 })
             }

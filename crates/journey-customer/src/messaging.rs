@@ -41,6 +41,7 @@ pub use self::contact::consent_status::{ConsentReader, ConsentSource, ConsentSta
 pub use self::contact::device_event::DeviceReader;
 pub use self::contact::fact::ContactFact;
 pub use self::contact::history::{MessageBlock, MessageHistory, Messages};
+pub use self::contact::order::{Attribution, Order, Touch};
 pub use self::contact::reservation::{
     EXTERNAL_SENDER_PREFIX, Reservation, ReservationId, ReservationStatus,
 };
@@ -61,7 +62,6 @@ pub use self::incident::{
     Closing, DeadLetter, IncidentRef, Incidents, Parking, QuarantinedCommand,
 };
 pub use self::message::proofread::{ExpectedSend, ProofreadCopy, Review, ReviewOutcome};
-pub use self::orders::{Attribution, Order, Touch};
 pub use self::receipts::feedback::{Cohorts, Feedback};
 pub use self::receipts::stored::{is_lift, is_suppression_cause};
 pub use self::transactional::SendRequest;
@@ -73,6 +73,7 @@ pub(crate) use self::arbiter::{broadcast_reach, claimed_address};
 #[cfg(test)]
 pub(crate) use self::contact::DEVICES_MAX;
 pub(crate) use self::contact::history::recall;
+pub(crate) use self::contact::order::append_orders;
 pub(crate) use self::contact::reservation::sender_name;
 pub(crate) use self::contact::{CONSENT_EVENTS, external, reservation};
 pub(crate) use self::effect::apply::extend_deadlines;

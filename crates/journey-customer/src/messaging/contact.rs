@@ -10,6 +10,7 @@ mod events;
 pub(crate) mod external;
 pub(crate) mod fact;
 pub(crate) mod history;
+pub(crate) mod order;
 pub(crate) mod reservation;
 pub(crate) mod spelling;
 mod statement;
@@ -27,6 +28,7 @@ use journey_types::{
 pub use self::consent::{ALL_JOURNEYS, ConsentAnswer, ConsentScope};
 pub use self::details::MessageDetails;
 use self::history::{MessageHistory, Messages};
+use self::order::Order;
 use self::reservation::Reservation;
 pub(crate) use self::statement::CONSENT_EVENTS;
 pub(super) use self::statement::category_preferences;
@@ -35,7 +37,6 @@ pub use self::tracking::{LogEntry, SendRecord, TrackedMessage};
 use super::address::Address;
 use super::effect::BatchedMessage;
 use super::inbox::Inbox;
-use super::orders::Order;
 use super::parallel_run::record::RunRecord;
 use crate::kernel::{Empty, Measure, MeasureInMemory, RECORD_SIZE_BYTES};
 

@@ -8,44 +8,17 @@ mod attribution;
 use std::sync::Arc;
 
 use journey_model::OrderRule;
-use journey_types::{Currency, CustomerEvent, CustomerId, StoredFormat, Timestamp, Value};
+use journey_types::{Currency, CustomerEvent, StoredFormat, Value};
 
 pub(crate) use self::attribution::attribute_after_merge;
 pub(super) use self::attribution::record_touch;
-pub use self::attribution::{Attribution, Touch};
 use super::contact::fact::ContactFact;
+use super::contact::order::Order;
 use crate::journeys::{currency_of, micros_of};
 use crate::kernel::limits::KEY_SIZE_BYTES_MAX;
-use crate::kernel::stored_constants::ORDERS_KEPT_MAX;
-use crate::kernel::{EvaluationSubject, Measure, Turn};
-
-/// The size of an order without its texts.
-const ORDER_SIZE_BYTES: usize = 24;
-
-/// An order or a refund.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Order {
-    /// The event's `order_id`; empty if it has none.
-    pub id: String,
-    /// When the event occurred, or its arrival if that is earlier.
-    pub occurred_at: Timestamp,
-    /// The value in millionths. It is negative for a refund.
-    pub value_micros: i64,
-    /// The currency, if the event or a policy names one.
-    pub currency: Option<Currency>,
-    /// The member that takes the order along in a split; `None` for the person's own orders.
-    pub member: Option<CustomerId>,
-    /// The message that has earned the order. A refund has that of its order.
-    pub attribution: Option<Arc<Attribution>>,
-}
+use crate::kernel::{EvaluationSubject, Turn};
 
 impl Order {
-    /// Whether it is a refund.
-    #[must_use]
-    pub const fn is_refund(&self) -> bool {
-        self.value_micros < 0
-    }
-
     /// The order that this refund belongs to: the one with its id, or without an id the last before it.
     fn refunded<'o>(&self, orders: &'o [Arc<Self>]) -> Option<&'o Arc<Self>> {
         let candidates = orders.iter().filter(|order| match self.id.as_str() {
@@ -54,13 +27,6 @@ impl Order {
             id => order.id == id,
         });
         candidates.max_by_key(|order| order.occurred_at)
-    }
-}
-
-impl Measure for Order {
-    fn size_bytes(&self) -> usize {
-        let member = self.member.as_ref().map_or(0, |id| id.as_str().len());
-        ORDER_SIZE_BYTES + self.id.len() + member + self.attribution.size_bytes()
     }
 }
 
@@ -142,10 +108,4 @@ fn order_id_of(event: &CustomerEvent) -> String {
     let id = id.or_else(of_number);
     id.filter(|id| id.len() <= KEY_SIZE_BYTES_MAX)
         .unwrap_or_default()
-}
-
-/// Adds orders after the known ones, and evicts those that arrived first. Part of `apply`.
-pub(crate) fn append(orders: &mut Vec<Arc<Order>>, added: impl IntoIterator<Item = Arc<Order>>) {
-    orders.extend(added);
-    orders.drain(..orders.len().saturating_sub(ORDERS_KEPT_MAX));
 }

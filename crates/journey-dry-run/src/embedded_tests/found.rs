@@ -104,23 +104,23 @@ impl Found {
             FactBody::Instance(InstanceFact::Ended {
                 instance, ending, ..
             }) if Some(instance.number) == self.newest => {
-                (self.state, self.outcome) = match ending {
-                    Ending::Completed => ("completed", "completed".to_owned()),
-                    Ending::Goal(goal) => ("completed", goal.clone()),
-                    Ending::Exited(reason) => ("exited", format!("exited:{reason}")),
-                };
+                let has_exited = matches!(ending, Ending::Exited(_));
+                self.state = if has_exited { "exited" } else { "completed" };
+                self.outcome = outcome_of(ending);
             }
             FactBody::Instance(InstanceFact::HoldoutEnded {
                 instance, ending, ..
-            }) if Some(instance.number) == self.newest => {
-                self.outcome = match ending {
-                    Ending::Completed => "completed".to_owned(),
-                    Ending::Goal(goal) => goal.clone(),
-                    Ending::Exited(reason) => format!("exited:{reason}"),
-                };
-            }
+            }) if Some(instance.number) == self.newest => self.outcome = outcome_of(ending),
             _ => {}
         }
+    }
+}
+
+fn outcome_of(ending: &Ending) -> String {
+    match ending {
+        Ending::Completed => "completed".to_owned(),
+        Ending::Goal(goal) => goal.clone(),
+        Ending::Exited(reason) => format!("exited:{reason}"),
     }
 }
 

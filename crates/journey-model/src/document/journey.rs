@@ -129,13 +129,11 @@ pub(crate) fn read_journey(reader: &mut Reader<'_, '_>, root: &Node) -> Option<P
         migration,
         tests,
     };
-    if let Some(node) = parts
-        .goals
-        .filter(|_| reader.problems.n_errors() == n_errors)
-    {
+    let is_valid = |reader: &Reader<'_, '_>| reader.problems.n_errors() == n_errors;
+    if let Some(node) = parts.goals.filter(|_| is_valid(reader)) {
         goal::check_windows(reader, node, &plan);
     }
-    (reader.problems.n_errors() == n_errors).then_some(plan)
+    is_valid(reader).then_some(plan)
 }
 
 fn take_parts<'n>(reader: &mut Reader<'_, '_>, root: &'n Node) -> Option<Parts<'n>> {

@@ -209,13 +209,8 @@ impl Holdings {
                 Arc::make_mut(message).redact();
             }
         });
-        let orders = &mut self.contact.orders;
-        orders.retain(|order| {
-            order
-                .member
-                .as_ref()
-                .is_none_or(|id| !named.contains_key(id))
-        });
+        let is_erased = |id: &CustomerId| named.contains_key(id);
+        (self.contact.orders).retain(|order| !order.member.as_ref().is_some_and(is_erased));
         self.pseudonymize_ids(named);
         let merges = &mut self.merges;
         merges.split_from.retain(|id| !named.contains_key(id));

@@ -195,20 +195,7 @@ impl Holdings {
                 .insert(journey.clone(), memory.unwrap_or_default());
         }
         self.journeys.move_queued(&leaving, &mut gone.journeys);
-        let is_leaving = |id: &CustomerId| leaving.contains(id);
-        let recent = self
-            .merges
-            .recent
-            .extract_if(.., |it| it.member.as_ref().is_some_and(is_leaving));
-        gone.merges.recent = recent.collect();
-        let orders = &mut self.contact.orders;
-        let orders = orders.extract_if(.., |order| order.member.as_ref().is_some_and(is_leaving));
-        gone.contact.orders = orders.collect();
-        let pending = self
-            .journeys
-            .pending
-            .extract_if(.., |it| is_leaving(&it.identifier));
-        gone.journeys.pending = pending.collect();
+        self.move_events(&leaving, &mut gone);
         gone.merges.splits.clone_from(&self.merges.splits);
         self.split_assignments(&mut gone, &leaving);
         gone.reassign(Some(member), None);
@@ -221,6 +208,24 @@ impl Holdings {
             (left.contact.consents, left.contact.suppressed);
         self.repair_instances();
         gone
+    }
+
+    /// Moves the recent events, the orders and the pending entries of the leaving members.
+    fn move_events(&mut self, leaving: &BTreeSet<CustomerId>, to: &mut Self) {
+        let is_leaving = |id: &CustomerId| leaving.contains(id);
+        let recent = self
+            .merges
+            .recent
+            .extract_if(.., |it| it.member.as_ref().is_some_and(is_leaving));
+        to.merges.recent = recent.collect();
+        let orders = &mut self.contact.orders;
+        let orders = orders.extract_if(.., |order| order.member.as_ref().is_some_and(is_leaving));
+        to.contact.orders = orders.collect();
+        let pending = self
+            .journeys
+            .pending
+            .extract_if(.., |it| is_leaving(&it.identifier));
+        to.journeys.pending = pending.collect();
     }
 
     /// Transfers orders, recent events and assignments between members; `None` is the person.

@@ -12,7 +12,7 @@ use crate::journeys::Journeys;
 use crate::kernel::limits::{IDENTIFIERS_MAX, QUEUED_ENTRIES_MAX};
 use crate::kernel::stored_constants::WINDOW_EVENTS_MAX;
 use crate::messaging::run_record;
-use crate::messaging::{Contact, DeviceEntry, inbox, orders, reservation};
+use crate::messaging::{Contact, DeviceEntry, append_orders, inbox, reservation};
 use crate::profile::{ALSO_KNOWN_AS, History, Profile};
 
 /// The longest time between the same local time in two time zones: from UTC+14 to UTC-12.
@@ -136,7 +136,7 @@ fn merge_contacts(own: &mut Contact, other: Contact) {
     inbox::merge_from(&mut own.inbox, other.inbox);
     reservation::merge_from(&mut own.reservations, other.reservations);
     run_record::merge_from(&mut own.run_records, other.run_records);
-    orders::append(&mut own.orders, other.orders);
+    append_orders(&mut own.orders, other.orders);
     merge_maps(&mut own.digests, other.digests, |own, other| {
         own.due_at = own.due_at.max(other.due_at);
         own.messages.extend(other.messages);

@@ -62,25 +62,16 @@ impl InstanceFact {
                 instance, reason, ..
             } => park(state, instance.number, reason),
             Self::Retried { instance } => retry(state, instance.number),
-            Self::PauseHold {
-                instance,
-                runs_step,
-                recheck_at,
-            } => hold_instance(state, *instance, *runs_step, *recheck_at),
-            Self::EventBuffered { instance, event } => keep(state, *instance, event),
-            Self::EventDropped { .. } => {}
-            Self::Resumed {
-                instance,
-                paused_total,
-                delayed_by,
-                timers,
-            } => resume(state, *instance, *paused_total, *delayed_by, timers),
+            Self::PauseHold { .. }
+            | Self::EventBuffered { .. }
+            | Self::EventDropped { .. }
+            | Self::BufferedEventTaken { .. }
+            | Self::Resumed { .. } => self.apply_pause(state),
             Self::WaitMoved {
                 instance,
                 operation,
                 by,
             } => move_wait(of(state, instance.number), *operation, *by),
-            Self::BufferedEventTaken { instance } => pop_buffered(state, *instance),
             Self::Ended {
                 instance,
                 ending,
@@ -92,6 +83,29 @@ impl InstanceFact {
                 ending,
                 still_enrolled,
             } => end(state, instance.number, ending, *still_enrolled),
+        }
+    }
+
+    fn apply_pause(&self, state: &mut CustomerState) {
+        if let Self::PauseHold {
+            instance,
+            runs_step,
+            recheck_at,
+        } = self
+        {
+            hold_instance(state, *instance, *runs_step, *recheck_at);
+        } else if let Self::EventBuffered { instance, event } = self {
+            keep(state, *instance, event);
+        } else if let Self::BufferedEventTaken { instance } = self {
+            pop_buffered(state, *instance);
+        } else if let Self::Resumed {
+            instance,
+            paused_total,
+            delayed_by,
+            timers,
+        } = self
+        {
+            resume(state, *instance, *paused_total, *delayed_by, timers);
         }
     }
 }

@@ -298,15 +298,16 @@ impl InstanceFact {
                 instance,
                 still_enrolled,
                 ..
-            } => {
-                let still_enrolled = *still_enrolled;
-                of_status(instance, Count::HoldoutEnded { still_enrolled })
-            }
+            } => of_holdout_end(instance, *still_enrolled),
             Self::PauseHold { .. }
             | Self::BufferedEventTaken { .. }
             | Self::GoalWindowStarted { .. } => FactMeta::new(),
         }
     }
+}
+
+fn of_holdout_end(instance: &InstanceRef, still_enrolled: bool) -> FactMeta<'_> {
+    of_status(instance, Count::HoldoutEnded { still_enrolled })
 }
 
 fn of_move<'f>(

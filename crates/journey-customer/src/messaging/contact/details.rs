@@ -9,9 +9,9 @@ use journey_types::report::Metric;
 use journey_types::{ContentVersion, MessageStatus, Timestamp};
 
 use super::TrackedMessage;
+use super::order::Touch;
 use crate::kernel::stored_constants::{MESSAGE_DETAIL_SIZE_BYTES_MAX, MESSAGE_TOUCHES_MAX};
 use crate::messaging::effect::OutboxRow;
-use crate::messaging::orders::Touch;
 
 /// The details of a message, from stored format 6 on.
 #[derive(Debug, Clone, PartialEq, Eq)]

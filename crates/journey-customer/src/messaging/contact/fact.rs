@@ -7,6 +7,7 @@ use journey_types::{
     CapId, Channel, EffectKey, InstanceNumber, JourneyId, MessageStatus, StepId, Timestamp,
 };
 
+use super::order::{Order, Touch, append_orders};
 use super::reservation::{self, Reservation};
 use super::{
     ConsentAnswer, ConsentScope, Contact, CountedMessage, DeviceEntry, MessageDetails, SendRecord,
@@ -17,7 +18,6 @@ use crate::kernel::{Change, Count, CustomerState, FactMeta};
 use crate::messaging::contact;
 use crate::messaging::effect::{BatchedMessage, OutboxRow};
 use crate::messaging::inbox::InboxMessage;
-use crate::messaging::orders::{self, Order, Touch};
 use crate::messaging::parallel_run::record::{self, RunRecord, RunRecordKind};
 
 /// A change to the customer's contact state.
@@ -320,23 +320,7 @@ impl ContactFact {
                 contact.suppressed.insert(channel.clone(), suppression);
             }
             Self::SuppressionLifted { channel } => drop(contact.suppressed.remove(channel)),
-            Self::MessageCounted {
-                effect,
-                until,
-                journey,
-                purpose,
-                channel,
-            } => {
-                contact.counted.retain(|_, counted| counted.until > stamp);
-                let counted = CountedMessage {
-                    at: stamp,
-                    until: *until,
-                    journey: journey.clone(),
-                    purpose: purpose.clone(),
-                    channel: channel.clone(),
-                };
-                contact.counted.insert(*effect, counted);
-            }
+            Self::MessageCounted { .. } => self.apply_to_caps(contact, stamp),
             Self::MessageBatched {
                 cap,
                 due_at,
@@ -378,13 +362,34 @@ impl ContactFact {
         }
     }
 
+    fn apply_to_caps(&self, contact: &mut Contact, stamp: Timestamp) {
+        if let Self::MessageCounted {
+            effect,
+            until,
+            journey,
+            purpose,
+            channel,
+        } = self
+        {
+            contact.counted.retain(|_, counted| counted.until > stamp);
+            let counted = CountedMessage {
+                at: stamp,
+                until: *until,
+                journey: journey.clone(),
+                purpose: purpose.clone(),
+                channel: channel.clone(),
+            };
+            contact.counted.insert(*effect, counted);
+        }
+    }
+
     fn apply_to_orders(&self, contact: &mut Contact) {
         if let Self::MessageTouched { effect, touch, at } = self
             && let Some(message) = contact.messages.get_mut(effect)
         {
             Arc::make_mut(message).add_touch(*touch, *at);
         } else if let Self::OrderRecorded { order, .. } = self {
-            orders::append(&mut contact.orders, [Arc::clone(order)]);
+            append_orders(&mut contact.orders, [Arc::clone(order)]);
         } else if let Self::OrderAttributed {
             position,
             order,

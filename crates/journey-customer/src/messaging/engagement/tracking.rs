@@ -14,9 +14,10 @@ use super::{EMAIL, MachineReason, SOURCE, is_email};
 use crate::kernel::{CLICKED, MACHINE_OPENED, OPENED, Turn};
 use crate::messaging::arbiter::is_granted;
 use crate::messaging::contact::TrackedMessage;
+use crate::messaging::contact::order::Touch;
 use crate::messaging::effect::OutboxRow;
 use crate::messaging::message;
-use crate::messaging::orders::{Touch, record_touch};
+use crate::messaging::orders::record_touch;
 
 impl<'a> Turn<'a> {
     /// Whether a message that is dispatched now may be tracked. A digest may be tracked only if each

@@ -8,62 +8,14 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use journey_model::{AttributionPolicy, Catalog};
-use journey_types::{
-    Channel, ContentId, CustomerEvent, JourneyId, MessageStatus, StepId, StoredFormat, Timestamp,
-};
+use journey_types::{CustomerEvent, MessageStatus, StoredFormat, Timestamp};
 
-use super::Order;
-use crate::journeys::ArmRef;
-use crate::kernel::{Measure, RECORD_SIZE_BYTES, Turn};
+use crate::kernel::Turn;
 use crate::messaging::contact::TrackedMessage;
 use crate::messaging::contact::fact::ContactFact;
 use crate::messaging::contact::history::recall;
+use crate::messaging::contact::order::{Attribution, Order, Touch};
 use crate::messaging::message::effect_named_by;
-
-/// A contact between a customer and a message, weakest first.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Touch {
-    /// The message was sent.
-    Sent,
-    /// The customer opened the message.
-    Open,
-    /// The customer clicked a link in the message.
-    Click,
-}
-
-impl Touch {
-    /// Every kind, in the order of their stored numbers.
-    pub const ALL: [Self; 3] = [Self::Sent, Self::Open, Self::Click];
-
-    /// The name in policies and reports.
-    #[must_use]
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Sent => "sent",
-            Self::Open => "open",
-            Self::Click => "click",
-        }
-    }
-}
-
-/// The message that has earned an order.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Attribution {
-    /// The rule that has selected the message.
-    pub touch: Touch,
-    /// The time of that touch.
-    pub touched_at: Timestamp,
-    /// The journey or broadcast.
-    pub journey: JourneyId,
-    /// The content.
-    pub content: ContentId,
-    /// The step, if it is known.
-    pub step: Option<StepId>,
-    /// The channel.
-    pub channel: Option<Channel>,
-    /// The experiment arms for which the message counts.
-    pub arms: Vec<ArmRef>,
-}
 
 impl Attribution {
     const fn rank(&self) -> (Touch, Timestamp) {
@@ -98,13 +50,6 @@ impl Attribution {
             channel: message.channel.clone(),
             arms: message.arms.clone(),
         })
-    }
-}
-
-impl Measure for Attribution {
-    fn size_bytes(&self) -> usize {
-        let names = self.journey.as_str().len() + self.content.as_str().len();
-        (1 + self.arms.len()) * RECORD_SIZE_BYTES + names
     }
 }
 

@@ -6,8 +6,8 @@ use super::{effect_number, number};
 use crate::messaging::inbox::InboxMessage;
 use crate::messaging::parallel_run::record::{RunRecord, RunRecordKind};
 use crate::messaging::{
-    AddressFact, Assignee, Attribution, BatchedMessage, ConsentScope, ContactFact, Digest,
-    EffectFact, MessageGranted, Order, Outcome, Reservation, WorkEmitted, sender_name,
+    AddressFact, Assignee, BatchedMessage, ConsentScope, ContactFact, Digest, EffectFact,
+    MessageGranted, Order, Outcome, Reservation, WorkEmitted, sender_name,
 };
 use crate::reporting::phrases::{Phrase, PhraseValue, Phrases};
 
@@ -36,15 +36,14 @@ pub(super) fn contact(fact: &ContactFact, out: &mut Phrases) {
         } => gathered(cap, *due_at, message, out),
         ContactFact::DigestDue { cap } => out.push(Phrase::DigestDue, &[cap.as_str().into()]),
         ContactFact::BatchedWithdrawn { instance } => {
-            let number = PhraseValue::Number(instance.get());
-            out.push(Phrase::BatchedWithdrawn, &[number]);
+            out.push(Phrase::BatchedWithdrawn, &[number(*instance)]);
         }
         ContactFact::ItemsWithdrawn {
             instance, reason, ..
-        } => {
-            let number = PhraseValue::Number(instance.get());
-            out.push(Phrase::ItemsWithdrawn, &[number, reason.as_str().into()]);
-        }
+        } => out.push(
+            Phrase::ItemsWithdrawn,
+            &[number(*instance), reason.as_str().into()],
+        ),
         ContactFact::StatusChanged {
             effect, message, ..
         } => out.push(
@@ -52,10 +51,9 @@ pub(super) fn contact(fact: &ContactFact, out: &mut Phrases) {
             &[effect_number(*effect), message.status.as_str().into()],
         ),
         ContactFact::DeviceSet { note, .. } => {
-            let note = note.as_deref().unwrap_or("device updated");
-            out.push(Phrase::Text, &[note.into()]);
+            text(note.as_deref().unwrap_or("device updated"), out)
         }
-        ContactFact::DeviceReached { .. } => out.push(Phrase::Text, &["device reached".into()]),
+        ContactFact::DeviceReached { .. } => text("device reached", out),
         ContactFact::InboxChanged { effect, message } => inbox(*effect, message.as_deref(), out),
         ContactFact::ReservationSet { reservation, .. } => reservation_set(reservation, out),
         ContactFact::ReservationDenied {
@@ -64,34 +62,21 @@ pub(super) fn contact(fact: &ContactFact, out: &mut Phrases) {
             channels,
             reason,
         } => {
-            let channels = channels.iter().map(Channel::as_str).collect::<Vec<_>>();
-            let channels = channels.join(", ");
+            let channels = Vec::from_iter(channels.iter().map(Channel::as_str)).join(", ");
             let parts: [&str; 4] = [sender_name(sender), &channels, purpose, reason];
             out.push(Phrase::ReservationDenied, &parts.map(PhraseValue::Text));
         }
         ContactFact::RunRecorded { record, .. } => run_record(record, out),
-        ContactFact::MessageRecalled { .. } => out.push(Phrase::Text, &["message recalled".into()]),
-        ContactFact::MessagesBackfilled { .. } => out.push(Phrase::Text, &["backfilled".into()]),
-        ContactFact::MessageTouched { touch, .. } => {
-            out.push(Phrase::Text, &[touch.as_str().into()])
-        }
-        ContactFact::OrderRecorded {
-            order: recorded, ..
-        } => order(recorded, None, out),
+        ContactFact::MessageRecalled { .. } => text("message recalled", out),
+        ContactFact::MessagesBackfilled { .. } => text("backfilled", out),
+        ContactFact::MessageTouched { touch, .. } => text(touch.as_str(), out),
+        ContactFact::OrderRecorded { order, .. } => describe_order(order, false, out),
         ContactFact::OrderAttributed {
-            order: attributed,
-            is_removed,
-            ..
-        } => order(
-            attributed,
-            attributed.attribution.as_deref().filter(|_| !is_removed),
-            out,
-        ),
-        ContactFact::SubscriberCounted { .. } => out.push(Phrase::Text, &["list changed".into()]),
-        ContactFact::RunRecordsExpired { .. } => out.push(Phrase::Text, &["run expired".into()]),
-        ContactFact::SendAccepted { .. } => {
-            out.push(Phrase::Text, &["transactional message accepted".into()]);
-        }
+            order, is_removed, ..
+        } => describe_order(order, !is_removed, out),
+        ContactFact::SubscriberCounted { .. } => text("list changed", out),
+        ContactFact::RunRecordsExpired { .. } => text("run expired", out),
+        ContactFact::SendAccepted { .. } => text("transactional message accepted", out),
         ContactFact::OptOutWidened { warning } => {
             out.push(Phrase::OptOutWidened, &[warning.as_str().into()]);
         }
@@ -102,12 +87,16 @@ pub(super) fn contact(fact: &ContactFact, out: &mut Phrases) {
     }
 }
 
-fn order(order: &Order, attribution: Option<&Attribution>, out: &mut Phrases) {
+fn text(text: &str, out: &mut Phrases) {
+    out.push(Phrase::Text, &[text.into()]);
+}
+
+fn describe_order(order: &Order, is_attributed: bool, out: &mut Phrases) {
     let kind = if order.is_refund() { "refund" } else { "order" };
     let mut amount = Amount::from_micros(order.value_micros.abs().into()).to_string();
     amount.extend(order.currency.map(|currency| format!(" {currency}")));
     out.push(Phrase::Order, &[kind.into(), amount.as_str().into()]);
-    if let Some(to) = attribution {
+    if let Some(to) = order.attribution.as_ref().filter(|_| is_attributed) {
         let names = [to.content.as_str(), to.journey.as_str(), to.touch.as_str()];
         out.push(Phrase::AttributedTo, &names.map(PhraseValue::Text));
     }

@@ -1,5 +1,7 @@
 //! `goals: [ { id: g, event: e, within: 14d, value: 3.5, exit: true } ]`: conversion goals.
 
+mod first_message;
+
 use journey_expression::{Position, optional};
 use journey_types::{StepId, TimeSpan, Value};
 

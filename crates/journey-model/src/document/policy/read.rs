@@ -3,7 +3,8 @@
 use journey_expression::{Position, optional};
 use journey_types::{Channel, ChannelKind, Rate};
 
-use super::attribution::{AttributionPolicy, read_currency};
+use super::attribution::AttributionPolicy;
+use super::attribution::read::read_currency;
 use super::global_holdout::read::read as read_global_holdout;
 use super::hours::{read_action, read_quiet_hours};
 use super::names::{check_purpose, named, read_key, read_patterns};
