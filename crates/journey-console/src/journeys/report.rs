@@ -215,7 +215,9 @@ pub(super) async fn csv(State(app): State<App>, visit: Visit) -> Result<Response
     let layout = choice.download()?;
     let report = app.client.report(choice.request(&layout)).await?;
     let first_day = bucket_name(report.buckets.start(), Interval::Day, &layout.zone);
-    let subject = choice.journey().replace(recipients::ALL, "all journeys");
+    let subject = choice
+        .journey()
+        .replace(customer_links::ALL, "all journeys");
     let name = disposition(&format!("{subject} {first_day}"), "csv");
     let headers = [
         (CONTENT_TYPE, "text/csv; charset=utf-8"),
