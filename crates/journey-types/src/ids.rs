@@ -275,7 +275,7 @@ impl EventName {
 }
 
 impl JourneyId {
-    const TOTALS_PREFIX: &str = "journeyd/totals/";
+    const TOTALS_PREFIX: &str = "journeyd/totals/of_";
 
     /// The start of the ids under which transactional messages are sent and counted. Documents
     /// cannot use it.

@@ -8,8 +8,7 @@ use journey_types::report::{Dimension, Interval, InvalidReport, Metric};
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   journeyctl overview
-  journeyctl overview --from 2026-01-01 --to 2026-01-31 --sort sent
-  journeyctl report --definitions")]
+  journeyctl overview --from 2026-01-01 --to 2026-01-31 --sort sent")]
 pub struct OverviewArguments {
     /// First day (2026-01-05), an RFC 3339 timestamp, or a number of days (7d) [default: 30d].
     #[arg(long)]

@@ -61,7 +61,7 @@ fn default_metrics_follow_the_dimensions() {
     let before_message = [Metric::GoalsBeforeMessage, Metric::RevenueBeforeMessage];
     assert_eq!(by_goal[2..], before_message);
     assert_eq!(default_metrics(&[Dimension::Link]), [Metric::LinkClicked]);
-    assert_eq!(default_metrics(&[Dimension::Channel]).len(), 12);
+    assert_eq!(default_metrics(&[Dimension::Channel]).len(), 15);
     assert!(default_metrics(&[Dimension::Step]).contains(&Metric::StepEntered));
     assert!(!default_metrics(&[]).contains(&Metric::StepEntered));
 }

@@ -163,7 +163,7 @@ fn people_at_steps_that_are_gone_are_not_forgotten() {
     };
     let told = journey::at_other_steps("j", &graph(), &counts).into_string();
     assert!(
-        told.contains("2 customers at <a href=\"/console/journeys/j/steps/gone\""),
+        told.contains("2 instances at <a href=\"/console/journeys/j/steps/gone\""),
         "{told}"
     );
     assert!(!told.contains("steps/b"), "{told}");

@@ -136,13 +136,14 @@ fn who_has_paid_since_is_not_put_back_and_no_goal_counts_twice() {
     world.edit("bill", &edited("map: { due: open }"), None);
     world.script("event paid id=a\n event opened\n revert 1\n visit\n event opened");
     assert_eq!(places(&world), [(2, "rest"), (1, "due")]);
+    // The first `opened` has closed the goal of both instances, as one conversion.
     assert_eq!(
         world
             .counts()
             .values()
             .flat_map(|it| it.goals.values())
             .sum::<u64>(),
-        2
+        1
     );
 }
 

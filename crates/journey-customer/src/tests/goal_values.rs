@@ -49,8 +49,8 @@ fn an_order_and_its_refund_count_exactly_also_after_the_instance_ended() {
     let rated_at = Timestamp::parse("2026-01-06T23:00:00Z").unwrap();
     assert_eq!(recorded[1].occurred_at, rated_at);
 
-    let counts = world.counts().into_values().next().unwrap();
     let plan = world.catalog.newest_plan(&"shop".parse().unwrap()).unwrap();
+    let counts = &world.counts()[&(plan.journey.clone(), plan.version)];
     let totals = plan.goal_values(&counts.goals, &counts.goal_value_micros);
     assert_eq!(Vec::from_iter(totals.into_values()), [19.99, 0.1, -4.1]);
     let arm = counts.arms.values().next().unwrap();

@@ -50,7 +50,7 @@ impl Records {
     }
 }
 
-/// Whether a fact only maintains address lookups, message statuses or the data of reports.
+/// Whether a fact only maintains address lookups, message statuses, recent events or the data of reports.
 pub(super) fn is_bookkeeping(fact: &FactBody) -> bool {
     match fact {
         FactBody::Address(fact) => !matches!(
@@ -59,7 +59,11 @@ pub(super) fn is_bookkeeping(fact: &FactBody) -> bool {
         ),
         FactBody::Identity(IdentityFact::Sent(it)) => matches!(it.body, RelayBody::ToAddress(_)),
         FactBody::Entry(crate::journeys::EntryFact::DroppedOff { .. })
-        | FactBody::Identity(IdentityFact::ResendArmed { .. } | IdentityFact::Delivered { .. })
+        | FactBody::Identity(
+            IdentityFact::ResendArmed { .. }
+            | IdentityFact::Delivered { .. }
+            | IdentityFact::RecentEventsChanged { .. },
+        )
         | FactBody::Contact(
             ContactFact::StatusChanged { .. }
             | ContactFact::MessageTouched { .. }

@@ -45,6 +45,7 @@ fn roots_are_distinguished() {
         of("event.properties.x"),
         Dependencies {
             event: true,
+            event_properties: ["x".to_owned()].into(),
             ..Dependencies::default()
         }
     );

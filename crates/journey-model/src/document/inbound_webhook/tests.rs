@@ -73,7 +73,7 @@ fn a_condition_that_is_false_or_fails_does_not_match() {
 
 #[test]
 fn only_the_event_is_limited_in_size() {
-    let large = "x".repeat(100_000);
+    let large = "x".repeat(200_000);
     let body =
         |field: &str| format!(r#"{{"id":"1","user":{{"id":7}},"total":1,"{field}":"{large}"}}"#);
     assert!(mapped(&body("unused")).starts_with("7 ordered 1 "));
