@@ -23,6 +23,7 @@ mod merges;
 mod message_history;
 mod messaging;
 mod old_events;
+mod orders;
 mod packed;
 mod parallel_runs;
 mod pauses;
@@ -278,6 +279,7 @@ fn golden_facts() -> Vec<FactBody> {
         .chain(reservations::facts())
         .chain(parallel_runs::facts())
         .chain(message_history::facts())
+        .chain(orders::facts())
         .chain([renderings::send_claimed()])
         .chain(contact::facts().into_iter().map(|(_, body)| body))
         .collect()

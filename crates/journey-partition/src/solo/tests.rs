@@ -12,7 +12,9 @@ mod permissions;
 mod publishes;
 mod reports;
 mod reservations;
+mod revenue;
 mod segments;
+mod subscribers;
 mod usage;
 
 use std::collections::BTreeMap;

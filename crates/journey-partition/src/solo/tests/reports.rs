@@ -5,10 +5,11 @@ use std::sync::Arc;
 use journey_customer::kernel::Fact;
 use journey_customer::profile::IngestMode;
 use journey_customer::reporting::{SeriesDay, SeriesUpdate};
+use journey_model::Catalog;
 use journey_types::report::{
     Dimension, Funnel, Interval, Metric, Report, ReportQuery, ReportRange,
 };
-use journey_types::{CustomerEvent, TimeSpan, Value};
+use journey_types::{CustomerEvent, JourneyId, StoredFormat, TimeSpan, Value, WorkspaceId};
 use parking_lot::Mutex;
 
 use super::{catalog, key, options, purchase, start};
@@ -35,22 +36,34 @@ content: deal
 variants: [ { channel: email, subject: Deal, body: Deal } ]
 ";
 
-struct Shop {
-    solo: SoloPartition,
+pub(super) struct Shop {
+    pub(super) solo: SoloPartition,
     n_events: usize,
 }
 
 impl Shop {
     fn new() -> Self {
+        Self::of(SHOP)
+    }
+
+    pub(super) fn of(documents: &str) -> Self {
         let options = SoloOptions {
-            catalog: catalog(SHOP),
+            catalog: Arc::new(Catalog {
+                stored_format: StoredFormat::NEWEST,
+                ..Catalog::clone(&catalog(documents))
+            }),
             ..options(AnsweredEffects::Messages)
         };
         let solo = SoloPartition::in_memory(options).unwrap();
         Self { solo, n_events: 0 }
     }
 
-    fn event(&mut self, customer: &str, name: &str, properties: &[(&str, &str)]) -> CustomerEvent {
+    pub(super) fn event(
+        &mut self,
+        customer: &str,
+        name: &str,
+        properties: &[(&str, &str)],
+    ) -> CustomerEvent {
         self.n_events += 1;
         let properties = properties.iter();
         let properties = properties.map(|(name, it)| ((*name).to_owned(), Value::text(*it)));
@@ -61,12 +74,12 @@ impl Shop {
         }
     }
 
-    fn ingest_twice(&mut self, event: CustomerEvent) {
+    pub(super) fn ingest_twice(&mut self, event: CustomerEvent) {
         self.solo.ingest(event.clone(), IngestMode::Live).unwrap();
         self.solo.ingest(event, IngestMode::Live).unwrap();
     }
 
-    fn send(&mut self, customer: &str, name: &str, properties: &[(&str, &str)]) {
+    pub(super) fn send(&mut self, customer: &str, name: &str, properties: &[(&str, &str)]) {
         let event = self.event(customer, name, properties);
         self.ingest_twice(event);
     }
@@ -78,27 +91,33 @@ impl Shop {
     }
 
     /// Sends an event that names the customer's first message.
-    fn react(&mut self, customer: &str, name: &str) {
-        let state = self.solo.customer(&key(customer)).unwrap().unwrap();
-        let (effect, generation) = (
-            state.contact.messages.keys().next().unwrap(),
-            state.generation,
-        );
-        let id = format!("e1~0000000000000001~1~default~{customer}~{generation}~{effect}~0");
-        self.send(
-            customer,
-            name,
-            &[("effect_id", &id), ("url", "https://shop.example")],
-        );
+    pub(super) fn react(&mut self, customer: &str, name: &str) {
+        let event = self.reaction(customer, name, 0);
+        self.ingest_twice(event);
     }
 
-    fn go_to_hour(&mut self, hour: i64) {
+    /// An event that names the customer's message at this position.
+    pub(super) fn reaction(
+        &mut self,
+        customer: &str,
+        name: &str,
+        position: usize,
+    ) -> CustomerEvent {
+        let state = self.solo.customer(&key(customer)).unwrap().unwrap();
+        let effect = state.contact.messages.keys().nth(position).unwrap();
+        let generation = state.generation;
+        let id = format!("e1~0000000000000001~1~default~{customer}~{generation}~{effect}~0");
+        let properties = [("effect_id", id.as_str()), ("url", "https://shop.example")];
+        self.event(customer, name, &properties)
+    }
+
+    pub(super) fn go_to_hour(&mut self, hour: i64) {
         let instant = start().plus(TimeSpan::from_hours(hour));
         self.solo.advance_to(instant).unwrap();
     }
 
     /// The query for the first four days.
-    fn query(&self, interval: Interval, zone: &str) -> ReportQuery {
+    pub(super) fn query(&self, interval: Interval, zone: &str) -> ReportQuery {
         let range = ReportRange {
             from: "1997-01-01".to_owned(),
             to: "1997-01-04".to_owned(),
@@ -109,6 +128,34 @@ impl Shop {
 
     fn report(&self, query: &ReportQuery) -> Report {
         self.solo.report(&"offer".parse().unwrap(), query).unwrap()
+    }
+
+    /// The totals of a journey that are not 0, one line each. `*` stands for the workspace's totals.
+    pub(super) fn totals(
+        &self,
+        journey: &str,
+        metrics: &[Metric],
+        by: &[Dimension],
+    ) -> Vec<String> {
+        let mut query = self.query(Interval::Total, "");
+        query.metrics.extend(metrics);
+        query.group_by.extend(by);
+        let id = match journey {
+            "*" => JourneyId::of_workspace_totals(&WorkspaceId::default_workspace(), None),
+            id => id.parse().unwrap(),
+        };
+        let series = self.solo.report(&id, &query).unwrap().series.into_iter();
+        let lines = series
+            .filter(|(_, values)| values[0] != 0)
+            .map(|(key, values)| {
+                let unit = if key.metric.is_amount() { 1_000_000 } else { 1 };
+                let words = [key.metric.to_string()]
+                    .into_iter()
+                    .chain(key.labels.into_values());
+                let words = words.chain([(values[0] / unit).to_string()]);
+                Vec::from_iter(words).join(" ")
+            });
+        lines.collect()
     }
 
     /// One line for each daily series.
@@ -169,6 +216,9 @@ fn each_metric_counts_once_on_its_day() {
         "goals  [0, 1, 0, 0]",
         "revenue  [0, 19990000, 0, 0]",
         "link_clicked deal/email [0, 1, 0, 0]",
+        "machine_opened deal/email [0, 1, 0, 0]",
+        "attributed_orders deal/email/click [0, 1, 0, 0]",
+        "attributed_revenue deal/email/click [0, 19990000, 0, 0]",
     ];
     assert_eq!(shop.lines(&[], &by_labels, ""), expected);
     shop.solo.checkpoint().unwrap();
