@@ -32,8 +32,16 @@ impl EntrySource {
         event: &CustomerEvent,
         entered_at: Timestamp,
     ) -> bool {
-        matches!(matching.match_key, MatchKey::Any) && self.follows(event, entered_at)
+        matches!(matching.match_key, MatchKey::Any)
+            && self.follows(event, entered_at)
+            && !self.event().is_some_and(|trigger| repeats(event, trigger))
     }
+}
+
+/// Whether the event is another one like the trigger, such as a repeat order. Such events apply as they
+/// arrive: each ends the instance of the one before, so none would count if it were moved past that.
+fn repeats(event: &CustomerEvent, trigger: &CustomerEvent) -> bool {
+    event.name == trigger.name
 }
 
 /// Shows the entry that a trigger has just caused the events that occurred later but arrived first.
@@ -80,6 +88,7 @@ fn later_events(turn: &Turn<'_>, plan: &Plan, trigger: &CustomerEvent) -> Vec<Ar
             events.push(Arc::new(event));
         }
     }
+    events.retain(|event| !repeats(event, trigger));
     events.sort_by_key(|event| event.occurred_at);
     events
 }
