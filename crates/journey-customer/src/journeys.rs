@@ -45,7 +45,7 @@ pub use self::segments::pending::PendingFact;
 // For the kernel and the areas above this one.
 pub(crate) use self::entry::dry_run::{DryRun, EntryStatus, is_underway, run_to_message};
 pub(crate) use self::entry::fact::forget_goals;
-pub(crate) use self::goals::{currency_of, micros_of, start_goal_windows};
+pub(crate) use self::goals::{currency_of, micros_of, order_id_of, start_goal_windows};
 pub(crate) use self::instance::fact::ending_text;
 pub(crate) use self::instance::retry;
 pub(crate) use self::operations::controls::{may_resume, must_end, waits_for_condition};

@@ -11,7 +11,7 @@ use journey_types::{
 };
 
 use super::instance::fact::InstanceFact;
-use crate::kernel::limits::ARRIVAL_ORDER_TOLERANCE;
+use crate::kernel::limits::{ARRIVAL_ORDER_TOLERANCE, KEY_SIZE_BYTES_MAX};
 use crate::kernel::stored_constants::FINISHED_MESSAGES_MAX;
 use crate::kernel::{
     ConditionPlace, Conversion, CustomerState, EvaluationSubject, InstanceRef, SkipReason, Turn,
@@ -77,7 +77,7 @@ impl OpenGoal<'_> {
         let of_event = self
             .goal
             .value_expression()
-            .and_then(|_| currency_of(event));
+            .and_then(|_| currency_of(event).or_else(|| currency_of_order(&turn.state, event)));
         Conversion {
             currency: of_event.or(turn.context.catalog.policies.currency),
             recent_idx: position.and_then(|idx| u32::try_from(idx).ok()),
@@ -116,9 +116,30 @@ pub(super) fn precedes_window(goal: &Goal, until: Timestamp, event: &CustomerEve
             || event.occurred_at.plus(ARRIVAL_ORDER_TOLERANCE) < started_at)
 }
 
+/// The `order_id` of an event; empty if it has none.
+pub(crate) fn order_id_of(event: &CustomerEvent) -> String {
+    let value = event.properties.get("order_id");
+    let of_number = || value?.as_integer().map(|number| number.to_string());
+    let id = value
+        .and_then(Value::as_text)
+        .map(|text| text.trim().to_owned());
+    let id = id.or_else(of_number);
+    id.filter(|id| id.len() <= KEY_SIZE_BYTES_MAX)
+        .unwrap_or_default()
+}
+
 /// The currency that an event names.
 pub(crate) fn currency_of(event: &CustomerEvent) -> Option<Currency> {
     Currency::parse(event.properties.get("currency")?.as_text()?)
+}
+
+/// The currency of the order that an event such as a refund names.
+fn currency_of_order(state: &CustomerState, event: &CustomerEvent) -> Option<Currency> {
+    let id = order_id_of(event);
+    let mut orders = state.contact.orders.iter();
+    orders
+        .find(|order| !id.is_empty() && order.id == id)?
+        .currency
 }
 
 /// Whether a journey with a message step had sent nothing between an entry and the event. If the

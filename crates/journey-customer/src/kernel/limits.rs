@@ -105,7 +105,7 @@ pub const RENDERED_SIZE_BYTES_MAX: usize = 384 * 1024;
 pub const BROWSER_COPY_KEPT_FOR: TimeSpan = TimeSpan::from_days(30);
 /// Maximum size of the input of a call or task, equal to the limit for an event's properties. With
 /// a larger input, the step fails with `input_too_large`.
-pub const INPUT_SIZE_BYTES_MAX: usize = PROPERTIES_SIZE_BYTES_MAX;
+pub const INPUT_SIZE_BYTES_MAX: usize = 128 * 1024;
 /// Maximum size of an instance key, equal to the limit for a customer or event ID. A longer key is
 /// invalid, and no instance starts.
 pub const KEY_SIZE_BYTES_MAX: usize = 256;

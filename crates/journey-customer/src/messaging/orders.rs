@@ -8,14 +8,13 @@ mod attribution;
 use std::sync::Arc;
 
 use journey_model::OrderRule;
-use journey_types::{Currency, CustomerEvent, StoredFormat, Value};
+use journey_types::{Currency, CustomerEvent, StoredFormat};
 
 pub(crate) use self::attribution::attribute_after_merge;
 pub(super) use self::attribution::record_touch;
 use super::contact::fact::ContactFact;
 use super::contact::order::Order;
-use crate::journeys::{currency_of, micros_of};
-use crate::kernel::limits::KEY_SIZE_BYTES_MAX;
+use crate::journeys::{currency_of, micros_of, order_id_of};
 use crate::kernel::{EvaluationSubject, Turn};
 
 impl Order {
@@ -52,6 +51,15 @@ pub(crate) fn record_order(turn: &mut Turn<'_>, event: &CustomerEvent) {
     if !order.is_refund() && !order.id.is_empty() && refunded.is_some() {
         // Two systems have reported the same order.
         return;
+    }
+    if let Some(whole) = refunded.filter(|whole| !order.id.is_empty() && whole.value_micros > 0) {
+        // A refund that is reported twice cannot take more than the order was worth.
+        let parts = orders.iter().filter(|other| other.id == whole.id);
+        let left_micros = parts.fold(0_i64, |sum, part| sum.saturating_add(part.value_micros));
+        if left_micros <= 0 {
+            return;
+        }
+        order.value_micros = value_micros.max(-left_micros);
     }
     let inherited = refunded
         .filter(|_| order.is_refund())
@@ -97,15 +105,4 @@ fn amount_of(
         let is_by_goals = matches!(rules, [OrderRule::Goal(_), ..]);
         is_by_goals.then(|| (valued.value_micros, currency_of(event)))
     })
-}
-
-fn order_id_of(event: &CustomerEvent) -> String {
-    let value = event.properties.get("order_id");
-    let of_number = || value?.as_integer().map(|number| number.to_string());
-    let id = value
-        .and_then(Value::as_text)
-        .map(|text| text.trim().to_owned());
-    let id = id.or_else(of_number);
-    id.filter(|id| id.len() <= KEY_SIZE_BYTES_MAX)
-        .unwrap_or_default()
 }

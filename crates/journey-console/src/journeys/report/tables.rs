@@ -58,7 +58,7 @@ pub(crate) fn number(metric: Metric, value: i128) -> String {
 /// `1,400`, or `1,200.00 EUR + 30.00 USD` for an amount.
 pub(crate) fn total(metric: Metric, totals: &ByCurrency) -> String {
     let parts = totals.iter().map(|(currency, value)| {
-        format!("{}\u{a0}{currency}", number(metric, *value))
+        format!("{} {currency}", number(metric, *value))
             .trim_end()
             .to_owned()
     });

@@ -179,6 +179,25 @@ fn a_refund_subtracts_from_its_order_and_currencies_stay_apart() {
 }
 
 #[test]
+fn refunds_take_at_most_their_order_and_have_its_currency() {
+    let mut shop = Shop::after_two_messages("currency: EUR");
+    shop.send(
+        "ann",
+        "bought",
+        &[("order_id", "1"), ("total", "40"), ("currency", "USD")],
+    );
+    shop.send("ann", "added", &[("sku", "a")]);
+    for _ in 0..3 {
+        shop.send("ann", "bought", &[("order_id", "1"), ("total", "-25")]);
+    }
+    assert_eq!(shop.all_orders(), ["orders 1"]);
+    assert_eq!(
+        shop.totals("cart", &[Metric::Revenue], &[]),
+        ["revenue USD -25"]
+    );
+}
+
+#[test]
 fn a_merge_attributes_a_guest_order_and_a_split_does_not_count_it_again() {
     let mut shop = Shop::after_two_messages("");
     shop.send("anonymous:1", "bought", &[("total", "9")]);
