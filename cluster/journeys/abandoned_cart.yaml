@@ -7,7 +7,8 @@ entry:
   - event: cart_added
     where: event.properties.value > 10
 key: event.properties.cart_id
-reentry: { concurrent: 1, on_conflict: ignore, min_gap: 1d }
+# Each item starts the wait again, and its event has the new value of the whole cart.
+reentry: { on_conflict: restart }
 goals:
   - { id: bought, event: purchase, match_key: true, within: 3d, value: event.properties.value, exit: true }
 exit:
@@ -18,10 +19,7 @@ steps:
   remind:
     message: { content: cart_reminder, channels: [email, push] }
     next: think
-  think:
-    wait_until:
-      - { event: cart_added, match_key: true, next: end }
-      - { after: 1d, next: offer }
+  think: { delay: 1d, next: offer }
   offer:
     only_if: history.count("purchase") > 0
     message: { content: cart_offer, channels: [email] }

@@ -9,6 +9,7 @@ policy: { purpose: marketing }
 goals:
   - id: bought
     event: purchase
+    match_key: false
     # The product is the whole order, or one of its items.
     where: >-
       ([event.properties] + event.properties.?items.orValue([]))

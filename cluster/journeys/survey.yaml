@@ -4,7 +4,7 @@ journey: survey
 title: After a delivery
 owner: care
 entry: [{ event: delivered }]
-key: event.properties.order
+# One survey a month, however many orders the customer places.
 reentry: { min_gap: 30d }
 policy: { purpose: marketing }
 steps:
@@ -12,14 +12,16 @@ steps:
   ask: { message: { content: how_was_it, channels: [email] }, next: wait }
   wait:
     wait_until:
-      - { event: survey_answered, match_key: true, next: read }
+      - { event: survey_answered, next: read }
       - { after: 14d, next: end }
   read:
     split:
       - { when: vars.wait.properties.score <= 6, next: call }
       - { when: vars.wait.properties.score >= 9, next: thank }
       - { else: end }
-  call: { task: { queue: care, input: { order: instance.key, score: vars.wait.properties.score } }, next: end }
+  call:
+    task: { queue: care, input: { order: "entry.properties.?order.orValue(null)", score: vars.wait.properties.score } }
+    next: end
   thank: { message: { content: tell_others, channels: [email] }, next: end }
 tests:
   - name: a bad score brings a person

@@ -7,8 +7,9 @@ owner: care
 entry:
   - event: purchase
 reentry: { concurrent: 1, on_conflict: restart }
+# The goal counts every repeat purchase, also without a message. The holdout shows how many the message causes.
 goals:
-  - { id: came_back, event: purchase, within: 30d }
+  - { id: came_back, event: purchase, within: 30d, value: event.properties.value }
 policy: { purpose: marketing, holdout: 10% }
 steps:
   quiet: { delay: 5d, next: tell }

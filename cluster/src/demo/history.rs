@@ -66,6 +66,7 @@ pub(super) async fn generate(
     let node = Box::pin(RunningNode::start_with(&config, &hooks)).await?;
     let client = Client::lazy(&node.address().to_string())?;
     retry(async || publish_samples(&client).await).await?;
+    marketing::define_orders(&client).await?;
     let mut shop = Shop::new(clock.now(), daily_visits);
     shop.plan_history(clock.now(), span);
     let mut staff = Staff::new(&client, span);

@@ -71,6 +71,19 @@ impl Newsletter {
     }
 }
 
+/// Publishes the policy that names the shop's orders. It is no sample, because `dev` publishes the
+/// samples beside a user's own events.
+pub(super) async fn define_orders(client: &Client) -> anyhow::Result<()> {
+    let files = vec![wire::SourceFile {
+        name: "revenue.yaml".to_owned(),
+        text: include_str!("revenue.yaml").to_owned(),
+    }];
+    client
+        .publish_journeys(wire::PublishJourneysRequest { files })
+        .await?;
+    Ok(())
+}
+
 /// Schedules a broadcast for 10:00 in each customer's time zone, and saves a draft.
 pub(super) async fn plan_ahead(client: &Client, now: Timestamp) -> anyhow::Result<()> {
     let time = now.plus(SCHEDULED_IN).to_string();

@@ -158,7 +158,13 @@ impl Shop {
             self.fail_payment(at, customer, "card_declined");
             at = self.after(at, PAGE_MS);
         }
-        self.plan(at, customer, "purchase", &cart.properties());
+        let mut purchase = cart.properties();
+        purchase["order_id"] = purchase["cart_id"].clone();
+        self.plan(at, customer, "purchase", &purchase);
+        if self.happens(6) {
+            let at = self.after(at, 3 * DAY..6 * DAY);
+            self.plan(at, customer, "refund", &purchase);
+        }
         if self.happens(15) {
             self.invoice(at, customer);
         }
