@@ -10,6 +10,7 @@ use std::time::{Duration, SystemTime};
 use anyhow::ensure;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use hdrhistogram::Histogram;
+use journey_client::overview::Overview;
 use journey_client::{Client, timestamp_to_wire, wire};
 use journey_types::report::{Metric, Report};
 use journey_types::{Amount, TimeSpan, Timestamp};
@@ -77,6 +78,13 @@ pub(crate) async fn run(prefix: &[OsString], customers: u64, n_calls: u64) -> an
         measure(&format!("{N_DAYS}-day {name}"), n_calls, call).await?;
     }
     verify(&client.report(request("day", &[])).await?, customers)?;
+    let overview = async |_: usize| {
+        let read = Overview::read(client, range.clone(), Metric::AttributedRevenue);
+        let n_orders = Box::pin(read).await?.current.count(Metric::Orders);
+        ensure!(n_orders == customers, "the overview has {n_orders} orders");
+        Ok(())
+    };
+    measure(&format!("{N_DAYS}-day overview"), n_calls, overview).await?;
 
     let search = async |call: usize| {
         let number = numbers[call];
@@ -106,8 +114,13 @@ pub(super) async fn load(client: &Client, n_customers: u64) -> anyhow::Result<wi
     let hours_ago = |n: u64| now.minus(TimeSpan::from_hours(n.cast_signed()));
     let events_of = |number: u64| {
         let total = Amount::from_micros(order_micros(number));
+        let occurred_at = Some(timestamp_to_wire(hours_ago(number % n_hours)));
+        let signed_up = wire::CustomerEvent {
+            occurred_at,
+            ..event(number, "signed_up", "signed_up")
+        };
         let ordered = wire::CustomerEvent {
-            occurred_at: Some(timestamp_to_wire(hours_ago(number % n_hours))),
+            occurred_at,
             properties_json: format!(r#"{{"total": "{total}"}}"#),
             ..event(number, "ordered", "ordered")
         };
@@ -119,7 +132,7 @@ pub(super) async fn load(client: &Client, n_customers: u64) -> anyhow::Result<wi
             properties_json: traits.to_string(),
             ..event(number, "known", "identify")
         };
-        [identify, event(number, "signed_up", "signed_up"), ordered]
+        [identify, signed_up, ordered]
     };
     stream::iter(0..n_customers)
         .chunks(CUSTOMERS_PER_CALL)

@@ -1,5 +1,5 @@
 journey: orders
-entry: [{ event: signed_up }]
+entry: [{ event: signed_up, max_age: 100d }]
 policy: { purpose: service }
 goals: [{ id: order, event: ordered, within: 30d, value: event.properties.total }]
 steps:
