@@ -23,6 +23,7 @@ mod kill;
 mod safe_defaults;
 mod surface;
 mod transcripts;
+mod virtual_shop;
 mod webhooks;
 mod workers;
 mod world;

@@ -15,3 +15,9 @@ pub fn cdnow() -> Option<PathBuf> {
 pub fn bpic2012() -> Option<PathBuf> {
     real_data("bpic2012/bpic2012.csv.gz")
 }
+
+/// The invoice lines of the Online Retail data set (gzip). Reports a skip if the file is absent.
+#[must_use]
+pub fn online_retail() -> Option<PathBuf> {
+    real_data("online_retail/invoices.csv.gz")
+}

@@ -52,7 +52,7 @@ pub use closed_port::ClosedPort;
 pub use cluster_process::{ClusterPlan, ClusterProcess, metric};
 pub use cluster_stop::{ClusterStop, End};
 pub use command::{Ctl, CtlOutput};
-pub use data::{bpic2012, cdnow};
+pub use data::{bpic2012, cdnow, online_retail};
 pub use fault_network::{Cut, FaultNetwork, LinkMetrics};
 pub use faults::{Fault, FaultPair, OpenFault, Way};
 pub use free_address::free_address;
