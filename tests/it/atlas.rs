@@ -24,8 +24,11 @@ entry: [ { event: read } ]
 steps: { wait: { delay: { until: timestamp(entry.properties.at) } } }
 ---
 journey: help
-entry: [ { api: enroll } ]
+entry: [ { api: enroll, where: '\"readers\" in customer.segments' } ]
 steps: { wait: { delay: 1d } }
+---
+segment: readers
+when: history.count('read') > 0
 ---
 segment: in_debt
 when: has(customer.traits.debt)
@@ -61,11 +64,14 @@ async fn every_line_says_why_and_its_command_can_be_typed() -> anyhow::Result<()
         "reading metering running 40 30 0 read (25%) wait (30)",
         "1. resume upsell: paused since",
         "2. retry visit: 10 parked until an operator acts, most often at `wait`",
-        "1. accelerate reading: 30 waiting at `wait`, which takes 3d; 10 of 40",
         "2. launch help:",
     ] {
         assert!(words.contains(told), "{told}\n{shown}");
     }
+    assert!(
+        !words.contains("accelerate reading"),
+        "it has no holdout\n{shown}"
+    );
     let lines = shown.lines();
     for command in lines.filter_map(|line| line.trim().strip_prefix("journeyctl ")) {
         let typed = ctl.run(&command.split(' ').collect::<Vec<_>>())?;

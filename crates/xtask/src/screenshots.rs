@@ -20,8 +20,9 @@ const BROWSERS: [&str; 4] = [
 /// Wide enough for the sidebar and an editor's panel.
 const CONSOLE_WIDTH: u32 = 1440;
 /// The file name, URL path and height in pixels of each console screenshot.
-const CONSOLE_PAGES: [(&str, &str, u32); 8] = [
+const CONSOLE_PAGES: [(&str, &str, u32); 9] = [
     ("home.png", "/console/home", 900),
+    ("reports.png", "/console/reports?from=7d", 900),
     ("broadcast.png", "/console/broadcasts/members_sale", 900),
     ("journeys.png", "/console/journeys", 720),
     ("journey.png", "/console/journeys/abandoned_cart", 1040),

@@ -87,8 +87,8 @@ async fn a_map_is_compared_with_the_journey() -> anyhow::Result<()> {
     let measured = [
         "Persona: Nora (segment raters, 12 members)",
         "Start Ad neutral unknown Start Form",
-        "Form signup 20 (100%) 5 (25%) positive very_negative (-0.60, 12 signals) worse",
-        "Review signup 8 (40%) 0 (0%) neutral unknown Reach",
+        "Form signup 20 (100%) 5 (33%) positive very_negative (-0.60, 12 signals) worse",
+        "Review signup 8 (40%) 0 neutral unknown Reach",
         "count everybody who entered it in any workspace, not only the segment `raters`",
     ];
     expect(&ctl, show, true, &measured)?;

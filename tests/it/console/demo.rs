@@ -1,5 +1,7 @@
 //! The demo with its generated history: every page has data, and a marketer can answer questions.
 
+mod numbers;
+
 use std::io::{BufRead as _, BufReader};
 use std::path::Path;
 use std::process::{Child, Stdio};
@@ -19,7 +21,7 @@ const LINE_MAX: Duration = Duration::from_secs(240);
 const SCHEDULED_BROADCAST: &str = "broadcast/weekend_picks";
 
 /// Pages below `/console`, each with a text that only data puts there.
-const PAGES: [(&str, &str); 24] = [
+const PAGES: [(&str, &str); 26] = [
     ("home", "generated"),
     ("journeys", "Bring back abandoned carts"),
     ("journeys/welcome", "is better than"),
@@ -31,6 +33,8 @@ const PAGES: [(&str, &str); 24] = [
     ("customers/default/maria", "struggle"),
     ("queues?queue=care", "Maria Lopez"),
     ("atlas", "shares about"),
+    ("reports", "Caused revenue, all time"),
+    ("reports", "Unsubscribed</th>"),
     ("atlas/maps/first_order", "who entered"),
     ("forecast?days=7", "After a delivery"),
     ("home", "payment_failed"),
@@ -119,6 +123,7 @@ async fn the_history_fills_every_page_and_survives_a_restart() -> anyhow::Result
     let client = Client::connect(&demo.api).await?;
     let entries = every_journey_has_results(&client).await?;
     let empty_pages = pages_without_data(&demo, &client).await?;
+    numbers::are_equal_everywhere(&demo, &client).await?;
     if let Some(browser) = Browser::start() {
         let sign_in = async || client.open_console(wire::OpenConsoleRequest {}).await;
         let tab = browser.tab(&sign_in().await?.url).await?;

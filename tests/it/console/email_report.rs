@@ -119,11 +119,11 @@ async fn each_number_leads_to_its_customers() -> anyhow::Result<()> {
     tab.click("offer").await?;
     tab.wait_for_text("Message rates").await?;
     let of_box = words(&tab, ".graph .rates").await?;
-    assert!(of_box.ends_with("Not tracked opened 75 % clicked"));
+    assert!(of_box.ends_with("75 % opened 75 % clicked"), "{of_box}");
     tab.click("Report").await?;
     let results = words(&tab, "#results").await?;
     for part in [
-        "Opened – Not tracked",
+        "Opened 75 % 3 of 4 sent",
         "Clicked 75 % 3 of 4 sent",
         "Complained 25 % 1 of 4 sent",
     ] {
@@ -132,7 +132,10 @@ async fn each_number_leads_to_its_customers() -> anyhow::Result<()> {
     let links = format!("{SALE} 2 50 % Other links 1 25 % https://shop.example/cart/… 1 25 %");
     assert_eq!(words(&tab, "#links tbody").await?, links);
     let totals = words(&tab, ".cards").await?;
-    for part in ["Revenue after a message 30.00", "Before first message 7.00"] {
+    for part in [
+        "Attributed revenue 30.00",
+        "Goal value 37.00 7.00 before the first message",
+    ] {
         assert!(totals.contains(part), "{part} is missing in {totals}");
     }
     assert!(!words(&tab, ".funnel").await?.contains("Conversion"));

@@ -68,9 +68,12 @@ async fn read_a_map_and_forecast_changes() -> anyhow::Result<()> {
     accept(&world.client, rating).await?;
     let tab = open(&browser, &world).await?;
 
-    tab.click("Reports").await?;
+    super::unfold_tools(&tab).await?;
+    tab.click("Recommendations").await?;
     expect(&tab, "table.atlas", &["1 of 2 steps"]).await?;
-    tab.click("The first week").await?;
+    tab.click("Reports").await?;
+    expect(&tab, "table.overview", &["Say hello 2"]).await?;
+    tab.click("The first week Nora <b>").await?;
     expect(&tab, ".persona", &["Nora <b>", "2 members"]).await?;
     let measured = "Very positive +0.60, 1 signal Too few signals Unknown";
     expect(&tab, ".touchpoints", &[measured, "100 % of 2 who entered"]).await?;
@@ -92,8 +95,10 @@ async fn read_a_map_and_forecast_changes() -> anyhow::Result<()> {
 }
 
 async fn reviews(tab: &Tab<'_>) -> anyhow::Result<()> {
-    tab.click("Reports").await?;
-    tab.click("Accelerate: Say hello").await?;
+    tab.click("Journeys").await?;
+    tab.click("Say hello").await?;
+    tab.click("Accelerate").await?;
+    tab.click("Review").await?;
     expect_change(
         tab,
         &["Change in messages 0", "Affected customers 2", "−2", "+2"],

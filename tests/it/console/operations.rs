@@ -101,7 +101,9 @@ async fn pause_and_resume(tab: &Tab<'_>, client: &Client) -> anyhow::Result<()> 
     let pause = operations(client).await?.remove(0);
     assert!(matches!(pause.directives[0].verb, Some(Verb::Pause(_))));
     assert_eq!(pause.reason, "Wrong link");
-    tab.click("Reports").await?;
+    super::unfold_tools(tab).await?;
+    tab.click("Recommendations").await?;
+    tab.check_accessibility().await?;
     tab.click("Resume: Say hello").await?;
     tab.click("Resume now").await?;
     tab.wait_for_text("The journey is running").await
@@ -110,9 +112,10 @@ async fn pause_and_resume(tab: &Tab<'_>, client: &Client) -> anyhow::Result<()> 
 async fn accelerate_and_revert(tab: &Tab<'_>, client: &Client) -> anyhow::Result<()> {
     let entered_at = wire_to_timestamp(&ann(client).await?.entered_at.unwrap());
     let after = |days| entered_at.plus(TimeSpan::from_days(days));
-    tab.click("Reports").await?;
-    tab.check_accessibility().await?;
-    tab.click("Accelerate: Say hello").await?;
+    open_journey(tab, "Say hello").await?;
+    tab.click("Accelerate").await?;
+    tab.select("Current step", "Rest").await?;
+    tab.click("Review").await?;
     tab.wait_for_text("3 customers would be affected").await?;
     tab.wait_for_text("At step “Rest”").await?;
     tab.check_accessibility().await?;
@@ -164,10 +167,8 @@ async fn reschedule_and_skip(tab: &Tab<'_>, client: &Client) -> anyhow::Result<(
 }
 
 async fn launch_and_revert(tab: &Tab<'_>, client: &Client) -> anyhow::Result<()> {
-    tab.click("Reports").await?;
-    tab.click("Launch: Offer help").await?;
-    tab.wait_for_text("3 customers would be affected").await?;
-    tab.click("Change options").await?;
+    open_journey(tab, "Offer help").await?;
+    tab.click("Launch").await?;
     tab.click("A segment").await?;
     tab.click("Review").await?;
     tab.wait_for_text("The launch has no audience").await?;

@@ -157,7 +157,7 @@ async fn find_who_waits_at_a_step() -> anyhow::Result<()> {
     accept(&world.client, event("ann", "1", "signed_up")).await?;
     let tab = open(&browser, &world).await?;
     follow(&tab, "Say hello", "Step details").await?;
-    follow(&tab, "Wait 2 days", "1 customer at this step").await?;
+    follow(&tab, "Wait 2 days", "1 instance at this step").await?;
     follow(&tab, "ann", "Active journeys").await
 }
 
