@@ -156,7 +156,7 @@ fn wait_before_message(plan: &Plan, step: &Step) -> Option<String> {
 }
 
 /// Recommends a launch for the largest segment that the trigger requires. Without such a segment,
-/// nothing shows whom the journey is meant for.
+/// the journey's audience is unknown.
 fn ready(estate: &Portfolio, plan: &Plan) -> Option<AtlasAdvice> {
     let owners = &estate.catalog.owners;
     let workspace = owners.of(DocumentKind::Journey, plan.journey.as_str());

@@ -143,11 +143,7 @@ fn rare_failures_and_those_of_other_days_ask_for_no_pause() {
 #[test]
 fn a_launch_is_not_for_a_segment_that_the_entry_keeps_out() {
     let mut estate = estate([0; 3]);
-    assert_eq!(
-        rankings::launch(&estate),
-        [],
-        "nothing shows whom it is for"
-    );
+    assert_eq!(rankings::launch(&estate), [], "the audience is unknown");
     let segments = [("poor", 7), ("rich", 70)].map(|(id, members)| Segment {
         id: id.to_owned(),
         members,
