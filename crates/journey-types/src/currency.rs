@@ -7,6 +7,9 @@ use std::fmt;
 pub struct Currency([u8; 3]);
 
 impl Currency {
+    /// The standard's code for "no currency". It keeps amounts whose currency cannot be read apart.
+    pub const UNKNOWN: Self = Self(*b"XXX");
+
     /// Reads three letters in either case. Shops also use codes that the standard does not list.
     #[must_use]
     pub fn parse(text: &str) -> Option<Self> {

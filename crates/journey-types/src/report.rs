@@ -29,6 +29,9 @@ pub const TIMEOUT_REASON: &str = "timeout";
 /// The `reason` of the part of `total_revenue` that refunds have subtracted.
 pub const REFUND_REASON: &str = "refund";
 
+/// The `reason` of the `orders` whose amount is missing, 0 or no number.
+pub const NO_AMOUNT_REASON: &str = "no_amount";
+
 /// The `reason` of a conversion or a value that another goal has counted for the same event.
 pub const SHARED_REASON: &str = "shared";
 

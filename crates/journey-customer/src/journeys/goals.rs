@@ -130,7 +130,12 @@ pub(crate) fn order_id_of(event: &CustomerEvent) -> String {
 
 /// The currency that an event names.
 pub(crate) fn currency_of(event: &CustomerEvent) -> Option<Currency> {
-    Currency::parse(event.properties.get("currency")?.as_text()?)
+    let value = event.properties.get("currency")?;
+    let text = value.as_text();
+    if matches!(value, Value::Null) || text.is_some_and(|text| text.trim().is_empty()) {
+        return None;
+    }
+    Some(text.and_then(Currency::parse).unwrap_or(Currency::UNKNOWN))
 }
 
 /// The currency of the order that an event such as a refund names.

@@ -72,6 +72,25 @@ pub(crate) fn record_order(turn: &mut Turn<'_>, event: &CustomerEvent) {
     attribution::attribute_newest(turn);
 }
 
+/// Whether an earlier event of the same name has reported this order. Such a repeat reaches no goal.
+pub(crate) fn is_repeated_order(turn: &Turn<'_>, event: &CustomerEvent) -> bool {
+    let id = order_id_of(event);
+    let mut orders = turn.state.contact.orders.iter();
+    if id.is_empty() || !orders.any(|order| order.id == id) {
+        return false;
+    }
+    let rules = turn.context.catalog.order_rules.get(&event.name);
+    let is_this_order = |other: &CustomerEvent| {
+        let amount = || amount_of(turn, rules?, other);
+        other.name == event.name
+            && order_id_of(other) == id
+            && amount().is_some_and(|(micros, _)| micros >= 0)
+    };
+    let recent = turn.state.identity.merges.recent.iter();
+    let mut earlier = recent.take_while(|recent| !recent.is_copy_of(event));
+    is_this_order(event) && earlier.any(|recent| is_this_order(&recent.event))
+}
+
 /// The value of an order in millionths, with the currency that its event names for it.
 fn amount_of(
     turn: &Turn<'_>,

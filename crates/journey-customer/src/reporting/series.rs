@@ -145,6 +145,8 @@ impl Series {
         let labels = Dimension::ALL
             .iter()
             .map(|it| (*it, self.label(journey, *it)));
+        // A count has its currency only for filters.
+        let labels = labels.filter(|(it, _)| *it != Dimension::Currency || self.metric.is_amount());
         let grouped = labels.filter(|(it, label)| !label.is_empty() && query.groups_by(*it));
         SeriesKey {
             metric: self.metric,

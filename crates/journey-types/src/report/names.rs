@@ -105,8 +105,8 @@ named! {
         Clicked = "clicked",
         /// Messages through which the customer opted out.
         Unsubscribed = "unsubscribed",
-        /// Conversions: events that reached a goal. An event counts once for a goal, however many
-        /// instances the customer has.
+        /// Events that reached a goal. An event counts once for a goal, however many instances the
+        /// customer has.
         Goals = "goals",
         /// The value of the conversions, whether or not a message preceded them. Journeys can share
         /// an order, so their values do not add up.
@@ -258,7 +258,7 @@ named! {
         Instance = "instance",
         /// Messages with the result, divided by the sent messages for which it can be measured.
         MessageRate = "message rate",
-        /// Conversions divided by entries.
+        /// The conversions of one goal, divided by the entries.
         ConversionRate = "conversion rate",
         /// Arrivals at a step, divided by the entries without the holdout.
         Reach = "reach",

@@ -19,6 +19,7 @@ use crate::journeys::instance::{Departure, Ending, Instance, key};
 use crate::journeys::step::wait_until;
 use crate::kernel::limits::ATTRIBUTION_WINDOW;
 use crate::kernel::{ConditionPlace, EvaluationSubject, InstanceRef, Position, SkipReason, Turn};
+use crate::messaging::orders::is_repeated_order;
 use crate::profile::RecentEvent;
 
 /// An event pattern with its place in the journey, where evaluation errors are reported.
@@ -211,7 +212,10 @@ impl<'a> Turn<'a> {
             let is_early = until.is_some_and(|until| precedes_window(goal, until, event));
             let is_open = !is_early && until.is_none_or(|until| at <= until);
             let may_apply = is_open || (is_early && goal.exit);
-            if !may_apply || !self.matches(PlacedMatch::of_goal(goal), instance, plan, event) {
+            if !may_apply
+                || is_repeated_order(self, event)
+                || !self.matches(PlacedMatch::of_goal(goal), instance, plan, event)
+            {
                 continue;
             }
             if is_open {
@@ -258,6 +262,7 @@ impl<'a> Turn<'a> {
         let reached_by = PlacedMatch::of_goal(goal);
         if at <= watched.until
             && !precedes_window(goal, watched.until, event)
+            && !is_repeated_order(self, event)
             && !watched.entry.excludes(&goal.reached_by, event, opened_at)
             && self.matches_as(reached_by, key, subject, event)
         {

@@ -2,7 +2,9 @@
 //!
 //! Merges, migrations and reverts move an instance with other facts, so they change no counter.
 
-use journey_types::report::{Dimension, Metric, REFUND_REASON, SHARED_REASON, UtcDay};
+use journey_types::report::{
+    Dimension, Metric, NO_AMOUNT_REASON, REFUND_REASON, SHARED_REASON, UtcDay,
+};
 use journey_types::{Channel, Currency, JourneyId, StepId, TimeSpan, Timestamp};
 
 use super::{LABEL_SIZE_BYTES_MAX, Labels, SeriesDay};
@@ -256,15 +258,7 @@ impl<'f> SeriesUpdate<'f> {
                 };
                 counter.add(metric, &[(Dimension::Reason, reason)], &[], 1);
             }
-            Change::Ordered(order) => {
-                counter.add(Metric::Orders, &[], &[], i64::from(!order.is_refund()));
-                let reason = (
-                    Dimension::Reason,
-                    if order.is_refund() { REFUND_REASON } else { "" },
-                );
-                let labels = [reason, currency_label(order.currency.as_ref())];
-                counter.add(Metric::TotalRevenue, &labels, &[], order.value_micros);
-            }
+            Change::Ordered(order) => counter.add_order(order),
             Change::Attributed {
                 order,
                 attribution,
@@ -286,18 +280,16 @@ impl Counter<'_> {
     }
 
     fn add_conversion(&mut self, goal: &str, conversion: Conversion, arms: &[ArmRef]) {
-        let reason = |is_shared| {
-            (
-                Dimension::Reason,
-                if is_shared { SHARED_REASON } else { "" },
-            )
+        let labels = |is_shared| {
+            let reason = if is_shared { SHARED_REASON } else { "" };
+            [
+                (Dimension::Goal, goal),
+                (Dimension::Reason, reason),
+                currency_label(conversion.currency.as_ref()),
+            ]
         };
-        let of_count = [(Dimension::Goal, goal), reason(conversion.is_shared)];
-        let of_value = [
-            (Dimension::Goal, goal),
-            reason(conversion.is_value_shared),
-            currency_label(conversion.currency.as_ref()),
-        ];
+        let of_count = labels(conversion.is_shared);
+        let of_value = labels(conversion.is_value_shared);
         let n_before = i64::from(conversion.is_before_message);
         let counts: [(Metric, &[_], i64); 4] = [
             (Metric::Goals, &of_count, 1),
@@ -319,6 +311,20 @@ impl Counter<'_> {
         }
     }
 
+    fn add_order(&mut self, order: &Order) {
+        let reason = match order.value_micros {
+            ..0 => REFUND_REASON,
+            0 => NO_AMOUNT_REASON,
+            1.. => "",
+        };
+        let labels = [
+            (Dimension::Reason, reason),
+            currency_label(order.currency.as_ref()),
+        ];
+        self.add(Metric::Orders, &labels, &[], i64::from(!order.is_refund()));
+        self.add(Metric::TotalRevenue, &labels, &[], order.value_micros);
+    }
+
     fn add_attributed(&mut self, order: &Order, attribution: &Attribution, sign: i64) {
         let channel = attribution.channel.as_ref().map_or("", Channel::as_str);
         let labels = [
@@ -329,12 +335,7 @@ impl Counter<'_> {
             (Dimension::Reason, attribution.touch.as_str()),
         ];
         let (arms, n_orders) = (&attribution.arms, i64::from(!order.is_refund()));
-        self.add(
-            Metric::AttributedOrders,
-            &labels[1..],
-            arms,
-            sign * n_orders,
-        );
+        self.add(Metric::AttributedOrders, &labels, arms, sign * n_orders);
         self.add(
             Metric::AttributedRevenue,
             &labels,

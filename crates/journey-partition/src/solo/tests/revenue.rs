@@ -2,7 +2,7 @@
 
 use journey_customer::kernel::{RelayBody, RelayMessage};
 use journey_types::TimeSpan;
-use journey_types::report::{Dimension, Metric};
+use journey_types::report::{Dimension, Interval, Metric};
 
 use super::key;
 use super::reports::Shop;
@@ -276,4 +276,56 @@ fn a_window_since_the_message_excludes_earlier_and_later_orders() {
             "hour {hour}"
         );
     }
+}
+
+#[test]
+fn a_repeated_order_reaches_no_goal_of_a_later_instance() {
+    let mut shop = Shop::after_two_messages("");
+    let order = [("order_id", "1"), ("total", "40")];
+    shop.send("ann", "bought", &order);
+    shop.go_to_hour(4);
+    shop.send("ann", "added", &[("sku", "a")]);
+    shop.send("ann", "bought", &order);
+    shop.go_to_hour(10);
+    let metrics = [Metric::Sent, Metric::Goals];
+    assert_eq!(shop.totals("cart", &metrics, &[]), ["sent 1"]);
+    shop.send("ann", "bought", &[("order_id", "2"), ("total", "40")]);
+    assert_eq!(shop.totals("cart", &metrics, &[]), ["sent 1", "goals 1"]);
+}
+
+#[test]
+fn orders_with_an_invalid_amount_or_currency_stay_apart() {
+    let policy = "currency: EUR\npurchases: { event: bought, value: total }";
+    let mut shop = Shop::after_two_messages(policy);
+    for (total, currency) in [("12,50", "EUR"), ("3", "$"), ("5", " "), ("7", "USD")] {
+        shop.send("ann", "bought", &[("total", total), ("currency", currency)]);
+    }
+    let metrics = [Metric::Orders, Metric::TotalRevenue];
+    let expected = [
+        "orders 3",
+        "orders no_amount 1",
+        "total_revenue EUR 5",
+        "total_revenue USD 7",
+        "total_revenue XXX 3",
+    ];
+    assert_eq!(shop.totals("*", &metrics, &[Dimension::Reason]), expected);
+
+    let mut query = shop.query(Interval::Total, "");
+    query.filter.insert(Dimension::Currency, "USD".to_owned());
+    let report = shop.solo.report(&"second".parse().unwrap(), &query);
+    assert_eq!(report.unwrap().total(Metric::AttributedOrders), 1);
+}
+
+#[test]
+fn an_erasure_keeps_the_totals_and_leaves_no_message_for_a_later_order() {
+    let mut shop = Shop::after_two_messages("");
+    shop.send("ann", "bought", &[("total", "9")]);
+    let ann = key("ann");
+    let erase = RelayMessage::request(&ann.customer, RelayBody::Erase);
+    shop.solo.submit(vec![(ann.clone(), erase.into())]).unwrap();
+    let state = shop.solo.customer(&ann).unwrap();
+    assert!(state.is_none_or(|state| state.contact.orders.is_empty()));
+    shop.go_to_hour(4);
+    shop.send("ann", "bought", &[("total", "5")]);
+    assert_eq!(shop.earned(), ["second sent 9"]);
 }
