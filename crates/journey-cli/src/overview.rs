@@ -10,7 +10,7 @@ use serde_json::{Map, Value, json};
 
 use crate::arguments::OverviewArguments;
 use crate::nodes::Nodes;
-use crate::output::{Output, table_text};
+use crate::output::{Output, remark, table_text};
 use crate::partial;
 
 pub(crate) async fn run(
@@ -27,6 +27,9 @@ pub(crate) async fn run(
     let overview = Overview::read(&client, range, arguments.sort).await?;
     let json = partial::json(&document(&overview), &client.partitions_missing())?;
     output.print(&json, text(&overview))?;
+    for (warning, _) in overview.order_warnings() {
+        remark(warning);
+    }
     Ok(partial::warn(&client.partitions_missing()))
 }
 

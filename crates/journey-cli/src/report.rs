@@ -47,6 +47,13 @@ pub(crate) async fn run(
         return global_holdout::run(nodes, workspace, output).await;
     };
     let mut request = ReportRequest::new(&arguments.options, output)?;
+    let mut metrics = arguments.options.metrics.iter();
+    if let Some(metric) = metrics.find(|metric| Metric::OF_WORKSPACE.contains(metric)) {
+        ensure!(
+            journey == "*",
+            "`{metric}` belongs to no single journey; report on '*' instead"
+        );
+    }
     let (range, layout) = (&request.range, &request.layout);
     // The node evaluates the range. This check only puts the names of the flags into the errors.
     let now = Timestamp::from_unix_ms(jiff::Timestamp::now().as_millisecond());

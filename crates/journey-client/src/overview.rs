@@ -7,8 +7,10 @@ use std::collections::BTreeMap;
 use futures::future::try_join_all;
 use futures::try_join;
 use journey_proto::v1 as wire;
-use journey_types::report::{Dimension, FunnelStep, Interval, Metric, Report};
-use journey_types::{JourneyId, Timestamp};
+use journey_types::report::{
+    Dimension, FunnelStep, Interval, Metric, NO_AMOUNT_REASON, Report, SeriesKey,
+};
+use journey_types::{Currency, JourneyId, Timestamp};
 
 use crate::client::Client;
 use crate::error::ClientError;
@@ -46,7 +48,11 @@ pub type ByCurrency = BTreeMap<String, i128>;
 
 /// The totals of one period.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Totals(BTreeMap<Metric, ByCurrency>);
+pub struct Totals {
+    by_metric: BTreeMap<Metric, ByCurrency>,
+    /// The conversions of each goal, if the report is grouped by goal.
+    pub by_goal: BTreeMap<String, u64>,
+}
 
 impl Totals {
     /// Sums a report over its buckets and its labels.
@@ -54,21 +60,27 @@ impl Totals {
     pub fn of(report: &Report) -> Self {
         let mut totals = Self::default();
         for (key, values) in &report.series {
-            totals.add(key.metric, key.label(Dimension::Currency), values);
+            totals.add(key, values);
         }
         totals
     }
 
-    fn add(&mut self, metric: Metric, currency: &str, values: &[i64]) {
-        let total = self.0.entry(metric).or_default().entry(currency.to_owned());
-        *total.or_default() += values.iter().copied().map(i128::from).sum::<i128>();
+    fn add(&mut self, key: &SeriesKey, values: &[i64]) {
+        let sum = values.iter().copied().map(i128::from).sum::<i128>();
+        let currency = key.label(Dimension::Currency).to_owned();
+        let by_currency = self.by_metric.entry(key.metric).or_default();
+        *by_currency.entry(currency).or_default() += sum;
+        if key.metric == Metric::Goals {
+            let goal = key.label(Dimension::Goal).to_owned();
+            *self.by_goal.entry(goal).or_default() += u64::try_from(sum).unwrap_or(0);
+        }
     }
 
     /// The total of a metric in each of its currencies.
     #[must_use]
     pub fn get(&self, metric: Metric) -> &ByCurrency {
         const NONE: &ByCurrency = &ByCurrency::new();
-        self.0.get(&metric).unwrap_or(NONE)
+        self.by_metric.get(&metric).unwrap_or(NONE)
     }
 
     /// The total of a metric that is no amount.
@@ -170,7 +182,7 @@ impl Overview {
         range: wire::ReportRange,
         sort: Metric,
     ) -> Result<Self, ClientError> {
-        let mut by_day = request(&range, &Metric::OF_WORKSPACE, Dimension::Reason);
+        let mut by_day = request(&range, &Metric::OF_WORKSPACE, &[Dimension::Reason]);
         by_day.interval = Interval::Day.to_string();
         let daily = client.report(by_day).await?;
         let (start, end) = (daily.buckets.start(), daily.buckets.end());
@@ -181,10 +193,12 @@ impl Overview {
             time_zone: String::new(),
         };
         let metrics = [&COLUMNS[..], &Metric::OF_WORKSPACE, &[Metric::HeldOut]].concat();
+        let by_goal = [Dimension::Journey, Dimension::Goal];
+        let by_provider = [Dimension::Provider];
         let (current, previous, providers) = try_join!(
-            client.report(request(&range, &metrics, Dimension::Journey)),
-            client.report(request(&earlier, &metrics, Dimension::Journey)),
-            client.report(request(&range, &Metric::OF_PROVIDERS, Dimension::Provider)),
+            client.report(request(&range, &metrics, &by_goal)),
+            client.report(request(&earlier, &metrics, &by_goal)),
+            client.report(request(&range, &Metric::OF_PROVIDERS, &by_provider)),
         )?;
         let mut providers = Vec::from_iter(totals_by(&providers, Dimension::Provider));
         providers.sort_by_key(|(_, totals)| Reverse(totals.count(Metric::Sent)));
@@ -201,6 +215,27 @@ impl Overview {
         overview.examine_journeys(client, &range).await?;
         overview.sort(sort);
         Ok(overview)
+    }
+
+    /// The faults in the events of the period's orders, each with the label that selects its orders.
+    #[must_use]
+    pub fn order_warnings(&self) -> Vec<(String, (Dimension, &'static str))> {
+        let mut warnings = Vec::new();
+        let by_reason = self.daily.totals_by(Metric::Orders, Dimension::Reason);
+        if let Some(n_orders) = by_reason.get(NO_AMOUNT_REASON) {
+            let text = format!(
+                "Orders without an amount: {n_orders}. Send the amount as a number, such as 12.50."
+            );
+            warnings.push((text, (Dimension::Reason, NO_AMOUNT_REASON)));
+        }
+        let unknown = Currency::UNKNOWN.as_str();
+        if self.current.get(Metric::TotalRevenue).contains_key(unknown) {
+            let text = format!(
+                "Revenue in {unknown} has an invalid `currency`. Send a code, such as USD."
+            );
+            warnings.push((text, (Dimension::Currency, unknown)));
+        }
+        warnings
     }
 
     /// Amounts of different currencies are added up only for the order.
@@ -262,13 +297,17 @@ async fn examine(
     })))
 }
 
-fn request(range: &wire::ReportRange, metrics: &[Metric], by: Dimension) -> wire::GetReportRequest {
+fn request(
+    range: &wire::ReportRange,
+    metrics: &[Metric],
+    by: &[Dimension],
+) -> wire::GetReportRequest {
     wire::GetReportRequest {
         journey: "*".to_owned(),
         range: Some(range.clone()),
         interval: Interval::Total.to_string(),
         metrics: metrics.iter().map(ToString::to_string).collect(),
-        group_by: vec![by.to_string()],
+        group_by: by.iter().map(ToString::to_string).collect(),
         ..Default::default()
     }
 }
@@ -277,7 +316,7 @@ fn totals_by(report: &Report, dimension: Dimension) -> BTreeMap<String, Totals> 
     let mut by_label = BTreeMap::<String, Totals>::new();
     for (key, values) in &report.series {
         let totals = by_label.entry(key.label(dimension).to_owned()).or_default();
-        totals.add(key.metric, key.label(Dimension::Currency), values);
+        totals.add(key, values);
     }
     by_label
 }
@@ -294,4 +333,41 @@ fn rows(current: &Report, previous: &Report) -> Vec<JourneyRow> {
     let rows = rows.into_iter();
     rows.map(|(journey, row)| JourneyRow { journey, ..row })
         .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{CausedRevenue, wire};
+
+    #[test]
+    fn caused_revenue_is_the_lift_per_customer_times_the_customers_in_the_journey() {
+        let arm = |arm: &str, people| wire::ArmResults {
+            arm: arm.to_owned(),
+            people,
+            ..Default::default()
+        };
+        let comparison = |goal: &str, difference: f64| wire::ArmComparison {
+            arm: "journey".to_owned(),
+            goal: goal.to_owned(),
+            difference,
+            low: difference - 0.5,
+            high: difference + 0.5,
+            ..Default::default()
+        };
+        let holdout = wire::ExperimentResults {
+            arms: vec![arm("holdout", 100), arm("journey", 900)],
+            comparisons: vec![comparison("order", 7.0), comparison("", 2.0)],
+            ..Default::default()
+        };
+        let ended = wire::ExperimentResults {
+            is_over: true,
+            ..holdout.clone()
+        };
+        let expected = CausedRevenue {
+            value: 1_800.0,
+            interval: Some((1_350.0, 2_250.0)),
+        };
+        assert_eq!(CausedRevenue::of(&[holdout]), Some(expected));
+        assert_eq!(CausedRevenue::of(&[ended]), None);
+    }
 }

@@ -225,7 +225,7 @@ pub fn default_metrics(dimensions: &[Dimension]) -> Vec<Metric> {
 }
 
 fn has_dimension(metric: Metric, dimension: Dimension) -> bool {
-    use Metric::{AttributedOrders, AttributedRevenue, SubscribersGained, SubscribersLost};
+    use Metric::{AttributedOrders, AttributedRevenue};
     let is_attributed = matches!(metric, AttributedOrders | AttributedRevenue);
     let is_message = (Metric::Queued..=Metric::Unsubscribed).contains(&metric)
         || Metric::OF_RECIPIENTS.contains(&metric)
@@ -245,13 +245,14 @@ fn has_dimension(metric: Metric, dimension: Dimension) -> bool {
                 | Metric::RevenueBeforeMessage
         ),
         Dimension::Link => metric == Metric::LinkClicked,
-        Dimension::Reason => {
-            is_attributed || matches!(metric, Metric::Exited | SubscribersGained | SubscribersLost)
-        }
+        Dimension::Reason => is_attributed || !is_of_journey || metric == Metric::Exited,
         Dimension::Experiment | Dimension::Arm => {
             is_of_journey && !is_step && metric != Metric::HeldOut
         }
-        Dimension::Currency => metric.is_amount(),
+        Dimension::Currency => {
+            metric.is_amount()
+                || matches!(metric, Metric::Goals | Metric::Orders | AttributedOrders)
+        }
         Dimension::Provider => Metric::OF_PROVIDERS.contains(&metric),
         Dimension::Journey => is_of_journey,
     }

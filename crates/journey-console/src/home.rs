@@ -75,7 +75,7 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
         (heading("Today", &subtitle, &actions))
         @if app.is_demo { p.callout { "This is a demo. All customers and their activity are generated." } }
         (checklist)
-        @if let Some(trends) = &trends { (trends.today()) }
+        @if let Some(trends) = &trends { (trends.today(zone)) }
         div.split.home {
             div { @match &rows {
                 Ok(rows) if rows.is_empty() => (first_steps()),
@@ -148,7 +148,7 @@ fn busiest(rows: &[Row]) -> Html {
                     th scope="row" { (links::titled_journey(&journey.id, &journey.title)) }
                     td { (trends.line(Metric::Entered, "Entries")) }
                     @for (metric, label) in COLUMNS {
-                        td.n data-label=(label) { (trends.total(metric)) }
+                        td.n data-label=(label) { (trends.linked_total(&journey.id, metric)) }
                     }
                 } } }
             } }

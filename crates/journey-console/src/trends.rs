@@ -5,8 +5,10 @@ use journey_client::{Client, wire};
 use journey_types::report::{Dimension, Interval, Metric, Report};
 use maud::{Html, html};
 
+use crate::address::with_query;
 use crate::app::App;
-use crate::journeys::report::total;
+use crate::journeys::report::{linked_total, total};
+use crate::links::REPORTS;
 use crate::ui::{sparkline, stat};
 
 /// Two weeks show a weekly rhythm twice.
@@ -60,6 +62,11 @@ impl Trends {
         total(metric, Totals::of(&self.0).get(metric))
     }
 
+    /// The total of a metric, as a link to its customers.
+    pub(crate) fn linked_total(&self, journey: &str, metric: Metric) -> Html {
+        linked_total(journey, metric, &Totals::of(&self.0))
+    }
+
     /// A sparkline of a metric. A day with more refunds than revenue is drawn as 0. Of several
     /// currencies, it shows the one with the highest total.
     pub(crate) fn line(&self, metric: Metric, label: &str) -> Html {
@@ -72,11 +79,12 @@ impl Trends {
         sparkline(&values, &format!("{label} per day, {total} in {DAYS} days"))
     }
 
-    /// Cards with today's values.
-    pub(crate) fn today(&self) -> Html {
+    /// Cards with today's values, which link to today's report.
+    pub(crate) fn today(&self, time_zone: &str) -> Html {
+        let report = with_query(REPORTS, &[("from", "1d"), ("time_zone", time_zone)]);
         let on_day = |metric, days_ago| total(metric, &self.on_day(metric, days_ago));
         html! { div.cards { @for (metric, label) in CARDS {
-            (stat(label, &on_day(metric, 0), &html! {
+            (stat(label, &html! { a href=(&report) { (on_day(metric, 0)) } }, &html! {
                 (on_day(metric, 1)) " yesterday" (self.line(metric, label))
             }))
         } } }
@@ -89,7 +97,7 @@ pub(crate) async fn of_journey(app: &App, journey: &str) -> Html {
         return html! {};
     };
     html! { div.cards { @for (metric, label) in CARDS { @if trends.0.total(metric) != 0 {
-        (stat(label, &trends.total(metric), &html! {
+        (stat(label, &trends.linked_total(journey, metric), &html! {
             "last " (DAYS) " days" (trends.line(metric, label))
         }))
     } } } }

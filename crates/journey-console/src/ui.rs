@@ -2,7 +2,7 @@
 
 mod icon;
 
-use maud::{Html, html};
+use maud::{Html, ToHtml, html};
 
 pub(crate) use self::icon::{Icon, icon};
 
@@ -60,7 +60,7 @@ pub(crate) fn has_content(part: &Html) -> bool {
 }
 
 /// A number with its label, for use inside `div.cards`.
-pub(crate) fn stat(label: &str, value: &str, note: &Html) -> Html {
+pub(crate) fn stat(label: &str, value: &(impl ToHtml + ?Sized), note: &Html) -> Html {
     html! { div.card { span.label { (label) } b { (value) } div.note { (note) } } }
 }
 

@@ -1,7 +1,7 @@
 //! The results of a broadcast: the totals of its report, and why messages were skipped, late or lost.
 
 use journey_proto::v1 as wire;
-use journey_types::report::Metric;
+use journey_types::report::{Dimension, Metric};
 
 use crate::client::Client;
 use crate::error::ClientError;
@@ -32,6 +32,7 @@ impl Results {
                 ..Default::default()
             }),
             interval: "total".to_owned(),
+            group_by: vec![Dimension::Goal.to_string()],
             ..Default::default()
         };
         let totals = Totals::of(&client.report(request).await?);

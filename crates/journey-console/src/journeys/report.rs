@@ -24,6 +24,7 @@ use maud::{Html, html};
 
 use self::chart::Chart;
 use self::choice::Choice;
+pub(crate) use self::customer_links::linked_total;
 pub(crate) use self::rate_views::outcome_cards;
 pub(crate) use self::rates::Rates;
 pub(crate) use self::tables::{definitions, metric_title, number, total};
@@ -32,7 +33,6 @@ use crate::app::App;
 use crate::broadcasts;
 use crate::download::disposition;
 use crate::fault::Fault;
-use crate::format::count;
 use crate::operations::Names;
 use crate::page::{Page, Section};
 use crate::ui::stat;
@@ -116,7 +116,13 @@ fn home_of(journey: &str) -> (Section, String) {
 
 async fn results(app: &App, journey: &str, choice: &Choice) -> Result<Html, Fault> {
     let (over_time, by_label) = (choice.over_time()?, choice.breakdown()?);
-    let (report, breakdown, funnel) = try_join!(
+    let by_goal = choice.layout(Interval::Total, Some(Dimension::Goal))?;
+    let totals = wire::GetReportRequest {
+        metrics: Vec::new(),
+        ..choice.request(&by_goal)
+    };
+    let (totals, report, breakdown, funnel) = try_join!(
+        app.client.report(totals),
         app.client.report(choice.request(&over_time)),
         app.client.report(choice.request(&by_label)),
         app.client.funnel(choice.funnel_request()),
@@ -141,7 +147,7 @@ async fn results(app: &App, journey: &str, choice: &Choice) -> Result<Html, Faul
         @if table.columns.is_empty() {
             p { "No results in this range." }
         } @else {
-            (cards(journey, &report))
+            (cards(journey, &totals))
             @if !rates.is_empty() {
                 h2 { "Messages" }
                 (rates.cards(&html! {}))
@@ -167,7 +173,7 @@ fn cards(journey: &str, report: &Report) -> Html {
     let totals = Totals::of(report);
     html! { div.cards {
         @for metric in [Metric::Entered, Metric::Completed] { @if totals.count(metric) > 0 {
-            (stat(&metric_title(metric), &count(totals.count(metric)), &html! {}))
+            (stat(&metric_title(metric), &linked_total(journey, metric, &totals), &html! {}))
         } }
         (outcome_cards(journey, &totals, false))
     } }

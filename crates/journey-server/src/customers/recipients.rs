@@ -6,13 +6,13 @@ use journey_analysis::reports::invalid;
 use journey_analysis::requests::selects;
 use journey_customer::journeys::JourneyRecord;
 use journey_customer::kernel::CustomerState;
-use journey_customer::messaging::Attribution;
+use journey_customer::messaging::{Attribution, Order};
 use journey_model::Catalog;
 use journey_node::error::ServerError;
 use journey_node::node::Node;
 use journey_proto::v1 as wire;
-use journey_types::report::{DROPPED, Dimension, Metric};
-use journey_types::{Channel, JourneyId, StepId, WorkspaceId};
+use journey_types::report::{DROPPED, Dimension, Metric, NO_AMOUNT_REASON};
+use journey_types::{Channel, Currency, JourneyId, StepId, WorkspaceId};
 use journey_wire::labels_from_wire;
 
 use super::message_log::check_journey;
@@ -22,6 +22,7 @@ use super::message_log::check_journey;
 enum Counted {
     Message(Metric),
     Entry,
+    Completion,
     Conversion,
     DropOff,
     Order,
@@ -36,6 +37,7 @@ impl Counted {
         let messages = Metric::OF_RECIPIENTS.map(|metric| (metric.as_str(), Self::Message(metric)));
         messages.into_iter().chain([
             (Metric::Entered.as_str(), Self::Entry),
+            (Metric::Completed.as_str(), Self::Completion),
             (Metric::Goals.as_str(), Self::Conversion),
             (DROPPED, Self::DropOff),
             (Metric::Orders.as_str(), Self::Order),
@@ -53,7 +55,8 @@ impl Counted {
             Self::DropOff => &[Step],
             Self::AttributedOrder => &[Step, Message, Channel, Reason],
             Self::FormerSubscriber => &[Reason],
-            Self::Entry | Self::Order | Self::Subscriber => &[],
+            Self::Order => &[Reason, Dimension::Currency],
+            Self::Entry | Self::Completion | Self::Subscriber => &[],
         }
     }
 }
@@ -116,6 +119,9 @@ impl<'r> Recipients<'r> {
                 messages.any(|it| self.selects(&it.journey) && it.is_counted(metric, &self.filter))
             }
             Counted::Entry => in_journey(&|record| record.newest.is_some()),
+            Counted::Completion => {
+                in_journey(&|record| matches!(record.newest, Some((_, "completed"))))
+            }
             Counted::Conversion => in_journey(&|record| {
                 (record.reached_goals.iter()).any(|goal| self.allows(Dimension::Goal, Some(goal)))
             }),
@@ -123,7 +129,7 @@ impl<'r> Recipients<'r> {
                 (record.dropped_at.iter())
                     .any(|step| self.allows(Dimension::Step, Some(step.as_str())))
             }),
-            Counted::Order => orders.next().is_some(),
+            Counted::Order => orders.any(|order| self.has_labels(order)),
             Counted::AttributedOrder => orders.any(|order| {
                 order
                     .attribution
@@ -147,6 +153,12 @@ impl<'r> Recipients<'r> {
     fn allows(&self, dimension: Dimension, label: Option<&str>) -> bool {
         let wanted = self.filter.get(&dimension);
         wanted.is_none_or(|wanted| Some(wanted.as_str()) == label)
+    }
+
+    fn has_labels(&self, order: &Order) -> bool {
+        let reason = (order.value_micros == 0).then_some(NO_AMOUNT_REASON);
+        let currency = order.currency.as_ref().map(Currency::as_str);
+        self.allows(Dimension::Reason, reason) && self.allows(Dimension::Currency, currency)
     }
 
     fn has_earned(&self, message: &Attribution) -> bool {

@@ -88,7 +88,11 @@ impl Choice {
         self.get("by").parse().unwrap_or(Dimension::Message)
     }
 
-    fn layout(&self, interval: Interval, by: Option<Dimension>) -> Result<ReportLayout, Fault> {
+    pub(super) fn layout(
+        &self,
+        interval: Interval,
+        by: Option<Dimension>,
+    ) -> Result<ReportLayout, Fault> {
         let range = ReportRange {
             time_zone: self.get("time_zone").to_owned(),
             ..ReportRange::default()

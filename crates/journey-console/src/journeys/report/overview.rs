@@ -8,17 +8,18 @@ use maud::{Html, html};
 
 use super::chart;
 use super::choice::Choice;
-use super::customer_links::{ALL, customers_address};
+use super::customer_links::{ALL, conversion_rates, customers_address, linked_total};
 use super::rates::Rate;
 use super::tables::{definitions, metric_title, number, percent, title, total};
 use crate::address::{path, with_query};
 use crate::app::App;
 use crate::atlas::touchpoint_map;
 use crate::fault::Fault;
-use crate::format::{count, share};
+use crate::format::count;
 use crate::links::GALLERY;
 use crate::operations::Names;
 use crate::page::{Page, Section};
+use crate::prose::prose;
 use crate::ui::{empty, heading};
 use crate::visit::Visit;
 
@@ -83,6 +84,9 @@ impl View<'_> {
             @if overview.current.get(Metric::TotalRevenue).is_empty() {
                 p.hint { "No orders in this range. To track revenue, give a goal a revenue value, or name your order event in a policy." }
             }
+            @for (text, label) in overview.order_warnings() { p.callout.warn {
+                (prose(&text)) " " a href=(customers_address(ALL, Metric::Orders.as_str(), &[label])) { "Show customers" }
+            } }
             (self.journeys())
             div.columns {
                 (chart("Total revenue", &[Metric::TotalRevenue], daily, Interval::Day, &zone))
@@ -100,7 +104,7 @@ impl View<'_> {
         } = self.overview;
         html! { div.card {
             span.label { (metric_title(metric)) }
-            b { (linked(ALL, metric, current)) }
+            b { (linked_total(ALL, metric, current)) }
             div.note { (change(current, previous, metric)) " " (total(metric, previous.get(metric))) " before" }
         } }
     }
@@ -141,14 +145,12 @@ impl View<'_> {
     fn journey(&self, row: &JourneyRow, has_holdouts: bool) -> Html {
         let report = path(&["console", "journeys", &row.journey, "report"]);
         let range = ["from", "to", "time_zone"].map(|name| (name, self.choice.get(name)));
-        let [n_entries, n_conversions] =
-            [Metric::Entered, Metric::Goals].map(|it| row.current.count(it));
         html! { tr {
             th scope="row" { a href=(with_query(report, &range)) { (self.names.journey(&row.journey)) } }
             @for metric in COLUMNS { td.n data-label=(metric_title(metric)) {
-                (linked(&row.journey, metric, &row.current))
-                @if metric == Metric::Goals && n_conversions > 0 && n_entries > 0 {
-                    small.quiet { (share(n_conversions, n_entries)) " of entries" }
+                (linked_total(&row.journey, metric, &row.current))
+                @if metric == Metric::Goals {
+                    small.quiet { (conversion_rates(&row.journey, &row.current)) }
                 } @else if matches!(metric, Metric::Sent | Metric::AttributedRevenue) {
                     small { (change(&row.current, &row.previous, metric)) }
                 }
@@ -224,21 +226,6 @@ impl View<'_> {
             }
         } } }
     }
-}
-
-/// A total that links to its customers.
-fn linked(journey: &str, metric: Metric, totals: &Totals) -> Html {
-    let listed = if metric == Metric::TotalRevenue {
-        Metric::Orders
-    } else if metric == Metric::AttributedRevenue {
-        Metric::AttributedOrders
-    } else {
-        metric
-    };
-    let text = total(metric, totals.get(metric));
-    html! { @if totals.count(listed) == 0 { (text) } @else {
-        a href=(customers_address(journey, listed.as_str(), &[])) { (text) }
-    } }
 }
 
 /// The change since the period before, colored by whether it is welcome.

@@ -4,7 +4,7 @@ use journey_client::overview::Totals;
 use journey_types::report::{Dimension, Metric, OTHER_LINKS};
 use maud::{Html, html};
 
-use super::customer_links::customers_address;
+use super::customer_links::{conversion_rates, customers_address, linked_total};
 use super::rates::{RATES, Rate, Rates};
 use super::tables::{title, total};
 use crate::format::{channel_label, count, counted, share};
@@ -145,16 +145,15 @@ pub(crate) fn outcome_cards(journey: &str, totals: &Totals, has_goal: bool) -> H
     let link = |metric: Metric, text: &str| {
         html! { a href=(customers_address(journey, metric.as_str(), &[])) { (text) } }
     };
-    let [n_entries, n_conversions, n_before, n_orders] = [
-        Metric::Entered,
+    let [n_conversions, n_before, n_orders] = [
         Metric::Goals,
         Metric::GoalsBeforeMessage,
         Metric::AttributedOrders,
     ]
     .map(|metric| totals.count(metric));
     html! {
-        @if has_goal || n_conversions > 0 { (stat("Conversions", &count(n_conversions), &html! {
-            @if n_entries > 0 { (link(Metric::Goals, &format!("{} of entries", share(n_conversions, n_entries)))) }
+        @if has_goal || n_conversions > 0 { (stat("Conversions", &linked_total(journey, Metric::Goals, totals), &html! {
+            (conversion_rates(journey, totals))
             @if n_before > 0 { br; (count(n_before)) " before the first message" }
         })) }
         @if !totals.get(Metric::AttributedRevenue).is_empty() {
