@@ -6,7 +6,8 @@ use std::fmt::Write as _;
 
 use jiff::{SignedDuration, Timestamp};
 use journey_client::wire::event_result::Status;
-use journey_client::{Client, timestamp_to_wire, wire};
+use journey_client::{Client, WorkerMessage, timestamp_to_wire, wire};
+use journey_types::report::Metric;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 use serde_json::json;
@@ -242,4 +243,103 @@ async fn series_equal_the_ledger_after_a_failover_and_a_restore() -> anyhow::Res
     expect_ledger(&ctl, &orders[..200]).await?;
     send_all(&Client::connect(node.address()).await?, &events).await?;
     expect_ledger(&ctl, &orders).await
+}
+
+const OFFER: &str = "\
+journey: offer
+entry: [ { event: visited } ]
+policy: { purpose: service }
+steps: { send: { message: { content: deal, channels: [push] }, next: rest }, rest: { delay: 9d } }
+---
+content: deal
+variants: [ { channel: push, body: Deal } ]
+---
+policy: shop
+purchases: { event: paid, value: total, refund: refunded }
+";
+
+/// Sends an order or a refund twice, and checks the attributed and the total revenue.
+async fn pay(client: &Client, name: &str, id: u32, total: u32, sum: i128) -> anyhow::Result<()> {
+    let payment = wire::CustomerEvent {
+        properties_json: json!({ "order_id": id, "total": total }).to_string(),
+        ..event("ann", &format!("{name} {id}"), name)
+    };
+    send_all(client, &[payment.clone(), payment]).await?;
+    let report = wait_until("a report", || async {
+        let request = wire::GetReportRequest {
+            journey: "*".to_owned(),
+            ..Default::default()
+        };
+        client.report(request).await.ok()
+    });
+    let report = report.await?;
+    for metric in [Metric::AttributedRevenue, Metric::TotalRevenue] {
+        assert_eq!(report.total(metric), sum * 1_000_000, "{metric} {id}");
+    }
+    Ok(())
+}
+
+async fn deliver_offer(client: &Client) -> anyhow::Result<()> {
+    let mut session = client.work(wire::Subscribe::default()).await?;
+    send_all(client, &[event("ann", "visit", "visited")]).await?;
+    let effect = loop {
+        if let WorkerMessage::Effect(effect) = session.next().await? {
+            break effect;
+        }
+    };
+    let outcome = wire::Outcome {
+        effect_id: effect.effect_id.clone(),
+        attempt: effect.attempt,
+        result: wire::outcome::Result::Delivered.into(),
+        ..Default::default()
+    };
+    session.settle(vec![outcome]).await?;
+    wait_until("the message to count as sent", || async {
+        let request = wire::GetReportRequest {
+            journey: "offer".to_owned(),
+            ..Default::default()
+        };
+        (client.report(request).await.ok()?.total(Metric::Sent) == 1).then_some(())
+    })
+    .await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_message_earns_through_a_pause_an_edit_a_failover_and_a_restore() -> anyhow::Result<()> {
+    let directory = tempfile::tempdir()?;
+    let (programs, key) = with_key(directory.path())?;
+    let place = directory.path().join("backups").display().to_string();
+    let programs = programs.with_environment("JOURNEY__BACKUP__TO", &place);
+    // With one partition, the busiest node leads the customer.
+    let mut cluster = ClusterProcess::start(&programs, 3, 1).await?;
+    let victim = cluster.busiest()?;
+    let survivor = (victim + 1) % 3;
+    let client = client_of(&cluster, survivor).await?;
+    let ctl = Ctl::new(&programs, cluster.nodes()[survivor].address());
+    publish(&client, OFFER).await?;
+    deliver_offer(&client).await?;
+
+    ctl.json(&["journey", "pause", "offer"])?;
+    pay(&client, "paid", 1, 1, 1).await?;
+    publish(&client, &OFFER.replace("9d", "8d")).await?;
+    pay(&client, "paid", 2, 10, 11).await?;
+    let of_one_journey = ctl.run(&["report", "offer", "--metrics", "orders"])?;
+    assert!(of_one_journey.stderr.contains("report on '*' instead"));
+
+    cluster.node(victim).kill()?;
+    pay(&client, "paid", 3, 100, 111).await?;
+    wait_until("the metadata group to have a leader", || async {
+        client.list_audit(Default::default()).await.ok()
+    })
+    .await?;
+    ctl.json(&["backup", "create"])?;
+    drop(cluster);
+
+    let data = directory.path().join("restored");
+    let restored = restore(&place, &key, &data)?;
+    assert_eq!(restored.code, 0, "{restored:?}");
+    let node = NodeProcess::start(&programs, &data, &[])?;
+    let client = Client::connect(node.address()).await?;
+    pay(&client, "refunded", 2, 10, 101).await?;
+    pay(&client, "paid", 4, 1_000, 1_101).await
 }

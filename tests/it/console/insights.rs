@@ -26,6 +26,11 @@ detectors: {}
 segment: newcomers
 when: history.count('signed_up') > 0
 ---
+journey: tour
+title: Offer a tour
+entry: [ { api: enroll, where: \"'newcomers' in customer.segments\" } ]
+steps: { rest: { delay: 1d } }
+---
 touchpoint_map: first_week
 title: The first week
 persona: { name: Nora <b>, segment: newcomers }
@@ -71,6 +76,8 @@ async fn read_a_map_and_forecast_changes() -> anyhow::Result<()> {
     super::unfold_tools(&tab).await?;
     tab.click("Recommendations").await?;
     expect(&tab, "table.atlas", &["1 of 2 steps"]).await?;
+    tab.click("Launch: Offer a tour").await?;
+    tab.wait_for_text("2 customers would be affected").await?;
     tab.click("Reports").await?;
     expect(&tab, "table.overview", &["Say hello 2"]).await?;
     tab.click("The first week Nora <b>").await?;
