@@ -8,74 +8,13 @@
 //!   request ─► guard (host, origin, session) ─► view ─► API ─► Page ─► HTML or live updates
 //! ```
 //!
-//! Entry point: [`Console`]. Each section of the console is a directory, and each view is a
-//! function that returns a `Page`.
+//! Entry point: [`Console`]. Each view is a function that returns a `Page`.
 
-mod access;
-mod address;
-mod advice;
-mod app;
-mod archive;
-mod assets;
-mod atlas;
-mod audit;
-mod backups;
-mod broadcasts;
-mod canvas;
-mod cluster;
-mod condition;
-mod console;
-mod customers;
-mod delivery;
-mod discovery;
-mod download;
-mod drafts;
-mod duration;
-mod email;
-mod events;
-mod fault;
-mod forecast;
-mod format;
-mod forms;
-mod gallery;
-mod graph;
-mod guard;
-mod home;
-mod import;
-mod incidents;
-mod journeys;
-mod keys;
-mod limits;
-mod links;
-mod live;
-mod lockout;
-mod manual;
-mod message_editor;
-mod messages;
-mod notices;
+mod editors;
+mod marketing;
 mod operations;
-mod page;
-mod pages;
-mod panel;
-mod paste;
-mod policies;
-mod privacy_page;
-mod prose;
-mod published;
-mod queues;
-mod review;
-mod reviewed_addresses;
-mod risks;
-mod segment_builder;
-mod segments;
-mod settings;
-mod sign_in;
-mod sources;
-mod trends;
-mod ui;
-mod visit;
-mod write;
-mod write_keys;
+mod shell;
+mod widgets;
 
-pub use access::{Accounts, OpenIdOptions, SignInOptions};
-pub use console::{Console, ConsoleOptions};
+pub use shell::access::{Accounts, OpenIdOptions, SignInOptions};
+pub use shell::console::{Console, ConsoleOptions};

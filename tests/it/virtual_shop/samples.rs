@@ -11,7 +11,7 @@ use journey_types::{TimeSpan, Timestamp};
 use super::VirtualShop;
 
 const SAMPLES: &str = "../cluster/journeys";
-const TEMPLATES: &str = "../crates/journey-console/src/gallery/templates";
+const TEMPLATES: &str = "../crates/journey-console/src/editors/gallery/templates";
 const POLICY: &str = "
 policy: shop
 purposes: { marketing: { default: granted } }

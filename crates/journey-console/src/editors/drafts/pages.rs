@@ -1,0 +1,160 @@
+//! The routes that all editors share: open a published document, undo, redo and discard.
+
+use axum::Router;
+use axum::extract::State;
+use axum::response::Redirect;
+use axum::routing::get;
+use journey_client::wire;
+use maud::html;
+
+use super::editor::{DRAFTS, Editor, address, name_of};
+use super::toolbar::{EDIT, revision_field};
+use super::{
+    OpenDraft, delete, explained, last_change, list, open, open_unchanged, published, revision_of,
+};
+use crate::marketing::broadcasts::{self, wizard::Step};
+use crate::shell::app::App;
+use crate::shell::fault::Fault;
+use crate::shell::live::{Done, change, view};
+use crate::shell::page::{Page, Section};
+use crate::shell::visit::{Sent, Visit};
+
+pub(crate) fn routes() -> Router<App> {
+    let first_editor = async |State(app): State<App>, visit: Visit| {
+        let draft = open(&app, &visit).await;
+        draft.map(|draft| Redirect::to(&list::first_address(&draft)))
+    };
+    Router::new()
+        .route(DRAFTS, view(list::page))
+        .route(EDIT, change(edit))
+        .route("/console/drafts/{draft}", get(first_editor))
+        .route("/console/drafts/{draft}/include", change(include))
+        .route("/console/drafts/{draft}/undo", change(undo))
+        .route("/console/drafts/{draft}/redo", change(redo))
+        .route(
+            "/console/drafts/{draft}/discard",
+            view(confirm_discard).merge(change(discard)),
+        )
+}
+
+async fn edit(app: App, sent: Sent) -> Result<Done, Fault> {
+    let (kind, id) = (sent.visit.asked("kind"), sent.visit.asked("id"));
+    if kind == "content"
+        && broadcasts::is_broadcast(id)
+        && let Some(done) = broadcasts::edit::open_step(&app, id, Step::Message).await?
+    {
+        return Ok(done);
+    }
+    let mut documents = published::with_contents(&app.client, kind, id).await?;
+    // A tenant's draft must not hold a message that other workspaces share.
+    let workspace = documents[0].workspace.clone();
+    documents.retain(|it| it.workspace == workspace);
+    let bases: Vec<_> = documents.into_iter().map(published::base_of).collect();
+    let base = bases[0].clone();
+    let request = wire::CreateDraftRequest {
+        text: published::joined(bases.iter().map(published::editable)),
+        bases,
+        request_id: String::new(),
+    };
+    let answer = match app.client.create_draft(request).await {
+        Err(error) if error.is_failed_precondition() => {
+            let text = format!(
+                "A draft could not be created, so this editor saves in your browser: {error}"
+            );
+            return Ok(Done::badly(
+                crate::editors::yaml::address_of(kind, id),
+                text,
+            ));
+        }
+        answer => answer?,
+    };
+    let draft = answer.draft.unwrap_or_default();
+    let next = address(&draft.id, Editor::of(kind, id));
+    if answer.created {
+        return Ok(Done::quiet(next));
+    }
+    if journey_edit::documents(&draft.text).is_err() {
+        return Ok(Done::quiet(address(&draft.id, Editor::Yaml)));
+    }
+    add(&app, &draft, base).await?;
+    Ok(Done::well(next, "You are continuing an existing draft."))
+}
+
+async fn include(app: App, sent: Sent) -> Result<Done, Fault> {
+    let (kind, id) = (sent.visit.asked("kind"), sent.visit.asked("id"));
+    let draft = open_unchanged(&app, &sent).await?;
+    let base = published::base_of(published::read(&app.client, kind, id, 0).await?);
+    explained(&app, &sent.visit, add(&app, &draft, base).await).await?;
+    Ok(Done::quiet(address(&draft.id, Editor::of(kind, id))))
+}
+
+/// Adds a published document, unless the draft has it.
+async fn add(
+    app: &App,
+    draft: &OpenDraft,
+    base: wire::DraftBase,
+) -> Result<(), journey_client::ClientError> {
+    if journey_edit::document(&draft.text, &base.kind, &base.id).is_ok() {
+        return Ok(());
+    }
+    // A document that was removed from the draft still has its base, and the text must match it.
+    let mut known = draft.bases.iter();
+    let known = known.find(|it| it.kind == base.kind && it.id == base.id);
+    let source = published::editable(known.unwrap_or(&base));
+    let request = wire::SaveDraftRequest {
+        id: draft.id.clone(),
+        revision: draft.revision,
+        text: published::joined([&draft.text, &source]),
+        bases: vec![base],
+    };
+    app.client.save_draft(request).await.map(drop)
+}
+
+async fn undo(app: App, sent: Sent) -> Result<Done, Fault> {
+    let draft = open_unchanged(&app, &sent).await?;
+    let undone = app.client.undo_draft(revision_of(&draft)).await;
+    Ok(back(&explained(&app, &sent.visit, undone).await?, &sent))
+}
+
+async fn redo(app: App, sent: Sent) -> Result<Done, Fault> {
+    let draft = open_unchanged(&app, &sent).await?;
+    let redone = app.client.redo_draft(revision_of(&draft)).await;
+    Ok(back(&explained(&app, &sent.visit, redone).await?, &sent))
+}
+
+/// Returns to the editor of the form, if the draft still has a document for it.
+fn back(draft: &OpenDraft, sent: &Sent) -> Done {
+    let documents = journey_edit::documents(&draft.text).unwrap_or_default();
+    let editors = documents.iter().map(|it| Editor::of(&it.kind, &it.id));
+    let mut editors = editors.chain([Editor::Yaml, Editor::Review]);
+    let found = editors.find(|it| it.parts() == (sent.field("editor"), sent.field("document")));
+    Done::quiet(found.map_or_else(|| list::first_address(draft), |it| address(&draft.id, it)))
+}
+
+async fn confirm_discard(app: App, visit: Visit) -> Result<Page, Fault> {
+    let draft = open(&app, &visit).await?;
+    let title = format!("Discard the draft “{}”?", name_of(&draft));
+    let main = html! {
+        h1 { (title) }
+        form.panel.fields method="post" {
+            (revision_field(&draft))
+            p {
+                "The draft is deleted for everyone and cannot be restored. "
+                "Published journeys, messages and segments do not change."
+            }
+            @if !draft.updated_by.is_empty() { p.quiet { (last_change(&draft)) "." } }
+            div.actions {
+                @if visit.may_change() { button.danger { "Discard draft" } }
+                a.button href=(list::first_address(&draft)) { "Keep editing" }
+            }
+        }
+    };
+    Ok(Page::new(Section::Drafts, title, main))
+}
+
+async fn discard(app: App, sent: Sent) -> Result<Done, Fault> {
+    if super::find(&app, &sent.visit).await?.is_some() {
+        delete(&app, &open_unchanged(&app, &sent).await?).await?;
+    }
+    Ok(Done::well(DRAFTS, "The draft was discarded."))
+}

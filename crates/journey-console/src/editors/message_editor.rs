@@ -1,0 +1,82 @@
+//! The message editor: one variant of a content document in a draft, with a live preview.
+//!
+//! The whole page is one form, so every button also saves what was typed.
+
+mod controls;
+mod conversion;
+mod format;
+mod page;
+pub(crate) mod preview;
+mod save;
+mod templates;
+mod tools;
+pub(crate) mod variants;
+mod visual;
+
+use axum::Router;
+use axum::routing::{get, post};
+
+use crate::shell::address::{path, with_query};
+use crate::shell::app::App;
+use crate::shell::live::{change, view};
+use crate::shell::visit::Visit;
+
+/// Creates a draft with a new message.
+pub(crate) const NEW_MESSAGE: &str = "/console/new/message";
+
+pub(crate) fn routes() -> Router<App> {
+    let editor = view(page::page).merge(change(save::save));
+    Router::new()
+        .route(NEW_MESSAGE, change(save::create))
+        .route(templates::ADDRESS, get(templates::list))
+        .route("/console/drafts/{draft}/message", editor)
+        .route(
+            "/console/drafts/{draft}/message/preview",
+            post(save::preview),
+        )
+}
+
+/// The variant that a request is about.
+#[derive(Debug, Clone, Copy)]
+struct Selection<'s> {
+    draft: &'s str,
+    content: &'s str,
+    /// The index in the content's `variants`.
+    variant: usize,
+    /// Whether MJML is shown as text instead of in the visual editor.
+    shows_source: bool,
+}
+
+impl<'s> Selection<'s> {
+    fn of(visit: &'s Visit) -> Self {
+        Self {
+            draft: visit.part("draft"),
+            content: visit.asked("id"),
+            variant: visit.asked("variant").parse().unwrap_or(0),
+            shows_source: visit.asked("view") == "source",
+        }
+    }
+
+    fn address(self) -> String {
+        self.with_query(path(&["console", "drafts", self.draft, "message"]))
+    }
+
+    fn preview_address(self) -> String {
+        self.with_query(path(&[
+            "console", "drafts", self.draft, "message", "preview",
+        ]))
+    }
+
+    fn with_query(self, path: String) -> String {
+        let variant = (self.variant > 0).then(|| self.variant.to_string());
+        let variant = variant.unwrap_or_default();
+        let view = if self.shows_source { "source" } else { "" };
+        with_query(
+            path,
+            &[("id", self.content), ("variant", &variant), ("view", view)],
+        )
+    }
+}
+
+#[cfg(test)]
+mod tests;

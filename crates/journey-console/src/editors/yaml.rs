@@ -1,0 +1,221 @@
+//! The YAML editor, with the meaning of the text beside it. It shows a draft on the cluster, or at
+//! `/console/write` a text that only the browser keeps.
+//!
+//! ```text
+//!   form ─► Draft ─┬─► the node's check ──────────────► findings, pictures
+//!                  └─► Runnable, with published documents ─► messages, tests, simulation
+//! ```
+//!
+//! Never publishes by itself, and runs journeys only in a [`runner::Runner`].
+
+pub(crate) mod draft;
+mod dry_run;
+pub(crate) mod example;
+mod findings;
+mod layout;
+pub(crate) mod library;
+mod meaning;
+pub(crate) mod messages;
+mod opening;
+mod place;
+mod publishing;
+mod runnable;
+mod runner;
+mod seen;
+mod simulated;
+mod simulation;
+pub(crate) mod state;
+mod stored;
+pub(crate) mod test_send;
+pub(crate) mod verdicts;
+
+use std::sync::Arc;
+
+use axum::Router;
+use axum::extract::{DefaultBodyLimit, State};
+use axum::response::{IntoResponse as _, Redirect, Response};
+use axum::routing::{MethodRouter, post};
+use maud::{Html, html};
+
+use self::draft::Draft;
+use self::layout::WriteLayout;
+use self::meaning::{Meaning, trouble};
+use self::state::WriteState;
+use self::stored::Stored;
+use crate::editors::drafts::{self, Editor};
+use crate::shell::address::with_query;
+use crate::shell::app::App;
+use crate::shell::fault::Fault;
+use crate::shell::limits::WRITTEN_SIZE_BYTES_MAX;
+use crate::shell::live::view;
+use crate::shell::page::Page;
+use crate::shell::visit::Visit;
+
+const WRITE: &str = "/console/write";
+const PUBLISH: &str = "/console/write/publish";
+const REVIEW: &str = "/console/write/review";
+const YAML: &str = "/console/drafts/{draft}/yaml";
+
+/// What a button of the form asks for, besides saving and validating.
+#[derive(Clone, Copy)]
+enum Action {
+    Validate,
+    Simulate,
+    SendTest,
+    Review,
+    Publish,
+    Copy,
+}
+
+pub(crate) fn routes() -> Router<App> {
+    let state = Arc::new(WriteState::default());
+    let on = |action: Action| -> MethodRouter<App> {
+        let state = Arc::clone(&state);
+        post(
+            async move |State(app): State<App>, visit: Visit, draft: Draft| {
+                Box::pin(submit(&state, &app, &visit, draft, action)).await
+            },
+        )
+    };
+    let mut routes = Router::new();
+    for address in [WRITE, YAML] {
+        let state = Arc::clone(&state);
+        let open = view(move |app, visit| open(Arc::clone(&state), app, visit));
+        routes = routes
+            .route(address, open.merge(on(Action::Validate)))
+            .route(&format!("{address}/simulate"), on(Action::Simulate))
+            .route(&format!("{address}/test"), on(Action::SendTest));
+    }
+    routes
+        .route(PUBLISH, on(Action::Publish))
+        .route(REVIEW, on(Action::Review))
+        .route(&format!("{YAML}/copy"), on(Action::Copy))
+        .layer(DefaultBodyLimit::max(WRITTEN_SIZE_BYTES_MAX))
+}
+
+/// The address of the editor's form.
+fn form_address(stored: Option<&Stored>) -> String {
+    stored.map_or_else(
+        || WRITE.to_owned(),
+        |it| drafts::address(&it.draft.id, Editor::Yaml),
+    )
+}
+
+/// The address at which a published document can be changed.
+pub(crate) fn address_of(kind: &str, id: &str) -> String {
+    match kind {
+        "journey" => with_query(WRITE, &[("journey", id)]),
+        _ => with_query(WRITE, &[("document", &format!("{kind}:{id}"))]),
+    }
+}
+
+/// A text, with what there is to say beside its meaning.
+struct Written {
+    draft: Draft,
+    /// The result of publishing or of a test send.
+    said: Option<Html>,
+    simulated: Option<Html>,
+    /// The draft on the cluster, if the editor shows one.
+    stored: Option<Stored>,
+}
+
+impl Written {
+    const fn alone(draft: Draft) -> Self {
+        Self {
+            draft,
+            said: None,
+            simulated: None,
+            stored: None,
+        }
+    }
+}
+
+async fn open(state: Arc<WriteState>, app: App, visit: Visit) -> Result<Page, Fault> {
+    if visit.part("draft").is_empty() {
+        let (name, draft) = opening::open(&app.client, &visit).await?;
+        return Ok(page(&state, &app, &visit, &name, &Written::alone(draft)).await);
+    }
+    let (draft, conflict) = (drafts::open(&app, &visit).await?, None);
+    let mut written = Written::alone(Draft::default());
+    written.draft.text.clone_from(&draft.text);
+    written.stored = Some(Stored { draft, conflict });
+    Ok(page(&state, &app, &visit, "", &written).await)
+}
+
+async fn page(state: &WriteState, app: &App, visit: &Visit, name: &str, written: &Written) -> Page {
+    let test_action = format!("{}/test", form_address(written.stored.as_ref()));
+    let test_action = visit.may_change().then_some(test_action.as_str());
+    let layout = WriteLayout {
+        name,
+        written,
+        meaning: &Meaning::of(app, state, &written.draft, test_action).await,
+        may_change: visit.may_change(),
+    };
+    layout.page()
+}
+
+/// Responds with the same page and the typed text, so that no failure loses the text.
+async fn submit(
+    state: &WriteState,
+    app: &App,
+    visit: &Visit,
+    draft: Draft,
+    action: Action,
+) -> Result<Response, Fault> {
+    let mut written = Written::alone(draft);
+    if !visit.part("draft").is_empty() && !matches!(action, Action::Copy) {
+        written.stored = Some(stored::save(app, visit, &written.draft).await?);
+    }
+    let draft = &mut written.draft;
+    match action {
+        Action::Validate => {}
+        Action::Simulate => {
+            written.simulated = Some(match draft.events.take() {
+                Some(events) => simulation::simulated(state, app, draft, events).await,
+                None => trouble("Choose an event file first."),
+            });
+        }
+        Action::Copy => {
+            let address = stored::copy(app, visit, draft).await?;
+            return Ok(Redirect::to(&address).into_response());
+        }
+        Action::SendTest | Action::Review | Action::Publish if !visit.may_change() => {
+            written.said = Some(trouble(Fault::not_allowed().text()));
+        }
+        Action::SendTest => written.said = Some(send_test(state, app, draft).await),
+        Action::Review => match stored::review_address(app, draft).await {
+            Ok(Some(address)) => return Ok(Redirect::to(&address).into_response()),
+            Ok(None) => written.said = Some(trouble("Fix the listed errors first.")),
+            Err(error) => {
+                written.said = Some(html! {
+                    (trouble(&format!("The text cannot be stored as a draft for the review: {error}")))
+                    button formaction=(PUBLISH) { "Publish without review" }
+                });
+            }
+        },
+        Action::Publish => {
+            let accepts_risks = visit.asked("tests") == "ignore";
+            let said = publishing::publish(&app.client, state, draft, accepts_risks);
+            written.said = Some(said.await);
+        }
+    }
+    let page = page(state, app, visit, "", &written).await;
+    let html = page
+        .for_user(visit.user())
+        .into_html(None, visit.may_change());
+    Ok(html.into_response())
+}
+
+async fn send_test(state: &WriteState, app: &App, draft: &Draft) -> Html {
+    let sent = async {
+        let previews = meaning::previews(app, state, draft).await?;
+        draft.test.send(&app.client, &previews).await
+    };
+    match sent.await {
+        Ok(text) => html! { p.good role="status" { (text) } },
+        Err(reason) => trouble(&reason),
+    }
+}
+
+#[cfg(test)]
+mod tests;

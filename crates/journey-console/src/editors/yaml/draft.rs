@@ -1,0 +1,106 @@
+//! What somebody has written, as the form brings it.
+
+use axum::extract::multipart::{Field, MultipartError};
+use axum::extract::{FromRequest, Multipart, Request};
+use axum::response::{IntoResponse as _, Response};
+use bytes::Bytes;
+use journey_client::wire::SourceFile;
+
+use super::example::Example;
+use super::seen::Seen;
+use super::test_send::TestSend;
+use crate::shell::app::App;
+use crate::shell::fault::Fault;
+
+/// What the text is called in messages and where it was published from.
+pub(super) const FILE: &str = "console";
+
+/// A text with everything that was said beside it.
+#[derive(Debug, Default)]
+pub(super) struct Draft {
+    /// YAML, one document or several. Lines end as the API counts them.
+    pub(super) text: String,
+    /// The revision of the draft on the cluster that the text is based on.
+    pub(super) revision: u64,
+    /// What the author knows to be published.
+    pub(super) seen: Seen,
+    /// Versions of others that the author means to write over.
+    pub(super) over: Seen,
+    /// Whom its messages are shown for.
+    pub(super) example: Example,
+    pub(super) test: TestSend,
+    /// What a simulation is to play.
+    pub(super) events: Option<EventsFile>,
+}
+
+/// An uploaded file.
+#[derive(Debug)]
+pub(super) struct EventsFile {
+    pub(super) name: String,
+    pub(super) bytes: Bytes,
+}
+
+/// A text as the files of a request.
+pub(crate) fn files_of(text: &str) -> Vec<SourceFile> {
+    vec![SourceFile {
+        name: FILE.to_owned(),
+        text: text.to_owned(),
+    }]
+}
+
+impl Draft {
+    /// The text as the API takes it.
+    pub(super) fn files(&self) -> Vec<SourceFile> {
+        files_of(&self.text)
+    }
+
+    async fn take(&mut self, field: Field<'_>) -> Result<(), MultipartError> {
+        match field.name().unwrap_or_default() {
+            // Browsers end the lines of a form with two characters, whatever ended them before.
+            "text" => {
+                self.text = field
+                    .text()
+                    .await?
+                    .replace("\r\n", "\n")
+                    .replace('\r', "\n")
+            }
+            "revision" => self.revision = field.text().await?.parse().unwrap_or_default(),
+            "seen" => self.seen = Seen::read(&field.text().await?),
+            "over" => self.over = Seen::read(&field.text().await?),
+            "customer" => self.example.customer = field.text().await?.trim().to_owned(),
+            "workspace" => self.example.workspace = field.text().await?.trim().to_owned(),
+            "test" => self.test.variant = field.text().await?,
+            "to" => self.test.to = field.text().await?,
+            "traits" => self.example.traits = field.text().await?,
+            "events" => {
+                let name = field.file_name().unwrap_or_default().to_owned();
+                let bytes = field.bytes().await?;
+                // A form without a file brings one without a name.
+                self.events = (!name.is_empty()).then_some(EventsFile { name, bytes });
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+}
+
+impl FromRequest<App> for Draft {
+    type Rejection = Response;
+
+    async fn from_request(request: Request, app: &App) -> Result<Self, Response> {
+        let unreadable = |reason: String| {
+            Fault::unusable(format!("The form cannot be read: {reason}")).into_response()
+        };
+        let form = Multipart::from_request(request, app).await;
+        let mut form = form.map_err(|rejection| unreadable(rejection.body_text()))?;
+        let mut draft = Self::default();
+        loop {
+            let taken = match form.next_field().await {
+                Ok(None) => return Ok(draft),
+                Ok(Some(field)) => draft.take(field).await,
+                Err(error) => Err(error),
+            };
+            taken.map_err(|error| unreadable(error.body_text()))?;
+        }
+    }
+}

@@ -1,0 +1,238 @@
+//! The page of one customer: journeys, messages with their skip reasons, consent, profile and
+//! timeline.
+
+use futures::{join, try_join};
+use journey_client::wire::{
+    Customer, CustomerEmotion, ExplainCustomerRequest, ExplainCustomerResponse, GetCustomerRequest,
+    GetTimelineRequest, GetTimelineResponse, IdentifierRequest, ListSetAsideRequest,
+    ParkedCustomer, SetAsideFilter,
+};
+use journey_client::wire::{CustomerInbox, GetInboxRequest};
+use journey_client::wire::{GetCustomerJourneyMapRequest, GetCustomerJourneyMapResponse};
+use journey_client::{Client, ClientError, read_map};
+use journey_model::{Normaliser, Policies};
+use maud::{Html, html};
+
+use super::{
+    changes, contact, emotion, explained, inbox, now, profile, subscriptions, timeline, waiting,
+};
+use crate::operations::bulk::Names;
+use crate::operations::policies::rules;
+use crate::shell::app::App;
+use crate::shell::fault::Fault;
+use crate::shell::page::{Page, Section};
+use crate::shell::visit::Visit;
+use crate::widgets::format::{identifier, instant};
+use crate::widgets::links;
+use crate::widgets::ui::{self, Icon, icon};
+
+/// Shows the customer that the address names.
+pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
+    let (workspace, id) = (visit.part("workspace"), visit.part("id"));
+    Ok(page(&app, &visit, workspace, id).await?)
+}
+
+/// Everything that the page tells.
+pub(super) struct Known {
+    pub(super) customer: Customer,
+    pub(super) emotion: Option<CustomerEmotion>,
+    pub(super) inbox: Option<CustomerInbox>,
+    pub(super) instances: GetCustomerJourneyMapResponse,
+    pub(super) latest: GetTimelineResponse,
+    pub(super) explained: ExplainCustomerResponse,
+    /// How the customer stands in the journey that was asked for.
+    pub(super) why: Option<Result<ExplainCustomerResponse, ClientError>>,
+    pub(super) parked: Option<ParkedCustomer>,
+    pub(super) policies: Option<Policies>,
+    /// The ids of all journeys.
+    pub(super) journeys: Option<Vec<String>>,
+    pub(super) names: Names,
+}
+
+impl Known {
+    /// Asks for all of it at once. What only helps may be missing.
+    async fn of(app: &App, workspace: &str, id: &str, journey: &str) -> Result<Self, ClientError> {
+        let client = &app.client;
+        let customer = client.get_customer(GetCustomerRequest {
+            workspace: workspace.to_owned(),
+            customer_id: id.to_owned(),
+            read: None,
+        });
+        let instances = client.get_customer_journey_map(GetCustomerJourneyMapRequest {
+            workspace: workspace.to_owned(),
+            customer_id: id.to_owned(),
+            ..Default::default()
+        });
+        let emotion = client.get_emotion(IdentifierRequest {
+            workspace: workspace.to_owned(),
+            customer_id: id.to_owned(),
+        });
+        let latest = client.get_timeline(GetTimelineRequest {
+            workspace: workspace.to_owned(),
+            customer_id: id.to_owned(),
+            ..Default::default()
+        });
+        let inbox = client.get_inbox(GetInboxRequest {
+            workspace: workspace.to_owned(),
+            customer_id: id.to_owned(),
+            read: None,
+        });
+        let why = async {
+            match journey {
+                "" => None,
+                journey => Some(explain(client, workspace, id, journey).await),
+            }
+        };
+        let (needed, why, parked, policies, journeys, emotion, inbox, names) = join!(
+            async {
+                try_join!(
+                    customer,
+                    instances,
+                    latest,
+                    explain(client, workspace, id, "")
+                )
+            },
+            why,
+            parked(client, workspace, id),
+            rules::active(client),
+            timeline::journeys(client),
+            emotion,
+            inbox,
+            Names::load(app),
+        );
+        let (customer, instances, latest, explained) = needed?;
+        Ok(Self {
+            customer: customer.customer.unwrap_or_default(),
+            instances,
+            latest,
+            explained,
+            why,
+            parked,
+            policies: policies.ok(),
+            emotion: emotion.ok(),
+            inbox: inbox.ok(),
+            journeys: journeys.ok(),
+            names,
+        })
+    }
+}
+
+async fn explain(
+    client: &Client,
+    workspace: &str,
+    id: &str,
+    journey: &str,
+) -> Result<ExplainCustomerResponse, ClientError> {
+    let request = ExplainCustomerRequest {
+        workspace: workspace.to_owned(),
+        customer_id: id.to_owned(),
+        read: None,
+        journey: journey.to_owned(),
+    };
+    client.explain_customer(request).await
+}
+
+/// Whether the customer stands still after failures of the node itself.
+async fn parked(client: &Client, workspace: &str, id: &str) -> Option<ParkedCustomer> {
+    let filter = SetAsideFilter {
+        workspace: workspace.to_owned(),
+        customer_id: id.to_owned(),
+        ..Default::default()
+    };
+    let request = ListSetAsideRequest {
+        filter: Some(filter),
+        page_size: 1,
+        page_token: String::new(),
+    };
+    let answer = client.list_quarantined(request).await.ok()?;
+    answer
+        .parked
+        .into_iter()
+        .find(|parked| parked.customer_id == id)
+}
+
+/// The page of a customer, by workspace and id.
+pub(super) async fn page(
+    app: &App,
+    visit: &Visit,
+    workspace: &str,
+    id: &str,
+) -> Result<Page, ClientError> {
+    let known = Box::pin(Known::of(app, workspace, id, visit.asked("why"))).await?;
+    let main = render(&known, visit.may_change());
+    Ok(Page::new(Section::Customers, name(&known.customer), main)
+        .help("docs/journeys/troubleshooting.md#investigate-one-customer")
+        .live())
+}
+
+/// The page, out of what is known.
+pub(super) fn render(known: &Known, may_change: bool) -> Html {
+    let (customer, names) = (&known.customer, &known.names);
+    html! {
+        (heading(customer, names, may_change))
+        @if let Some(parked) = &known.parked { (now::standstill(parked, may_change)) }
+        div.customer {
+            div {
+                (waiting::section(customer, &known.explained, names))
+                (now::section(&known.instances, names))
+                (explained::section(known))
+                (inbox::section(known.inbox.as_ref()))
+            }
+            div {
+                (profile::section(customer))
+                (subscriptions::section(customer, known.policies.as_ref(), may_change))
+                (contact::section(customer))
+                (super::predictions::section(customer.predictions.as_ref()))
+                (emotion::section(known.emotion.as_ref()))
+            }
+            div { (timeline::latest(customer, &known.latest, known.journeys.as_deref(), names)) }
+        }
+    }
+}
+
+/// The customer's name and email address or phone number, if the traits contain them.
+pub(super) fn name_and_address(customer: &Customer) -> (Option<String>, Option<String>) {
+    let traits = read_map(customer.traits.clone(), &customer.traits_json).unwrap_or_default();
+    let address = ["email", "phone"]
+        .iter()
+        .find_map(|it| Normaliser::text_of(traits.get(*it)?));
+    (Normaliser::display_name(&traits), address)
+}
+
+/// The customer's name, or else an address, or else the id.
+pub(super) fn name(customer: &Customer) -> String {
+    let (name, address) = name_and_address(customer);
+    let known = name.or(address);
+    known.unwrap_or_else(|| identifier(&customer.customer_id))
+}
+
+fn heading(customer: &Customer, names: &Names, may_change: bool) -> Html {
+    let (name, address) = (name(customer), name_and_address(customer).1);
+    let ids = [&customer.customer_id]
+        .into_iter()
+        .chain(&customer.identifiers);
+    let mut ids: Vec<String> = ids.map(|id| identifier(id)).collect();
+    ids.retain(|id| *id != name && Some(id) != address.as_ref());
+    let edit = changes::address(&customer.workspace, &customer.customer_id, "edit");
+    let actions =
+        html! { @if may_change { a.button href=(edit) { (icon(Icon::Edit)) "Edit profile" } } };
+    html! {
+        (ui::heading(&name, "", &actions))
+        p.quiet.about {
+            @if let Some(address) = address.filter(|it| *it != name) { b { (address) } " · " }
+            @if !ids.is_empty() { "Also known as " (ids.join(", ")) " · " }
+            @if customer.workspace != "default" { "Workspace " (customer.workspace) " · " }
+            @if !customer.lifecycle.is_empty() { "Lifecycle stage " b { (customer.lifecycle) } " · " }
+            "Last updated " (instant(customer.updated_at.as_ref()))
+            @if !customer.segments.is_empty() {
+                " · In the segments " (super::list::segments(customer, names))
+            }
+        }
+        @if let Some(status) = customer.global_holdout.as_ref().filter(|it| it.held_out) {
+            p.callout {
+                (status.text) " "
+                a href=(links::global_holdout(&customer.workspace)) { "View lift" }
+            }
+        }
+    }
+}

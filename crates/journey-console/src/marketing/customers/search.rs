@@ -1,0 +1,222 @@
+//! The customer search: a lookup by address or identifier, and else a scan by name or condition.
+
+use journey_client::wire::{
+    Customer, FindCustomersRequest, ListCustomersResponse, SearchCustomersRequest,
+    SearchCustomersResponse,
+};
+use journey_client::{ClientError, Merge as _, Pages};
+use journey_customer::messaging::Address;
+use maud::{Html, html};
+use tokio::time::Instant;
+
+use super::list::{self, Choice};
+use super::one;
+use crate::editors::segment_builder::NEW_SEGMENT;
+use crate::operations::bulk::Names;
+use crate::shell::address::with_query;
+use crate::shell::app::App;
+use crate::shell::fault::Fault;
+use crate::shell::limits::{CUSTOMERS_PER_PAGE, SEARCH_FOR_MAX};
+use crate::shell::page::{Page, Section};
+use crate::shell::visit::Visit;
+use crate::widgets::condition::{self, Scope, Suggestions};
+use crate::widgets::prose::prose;
+use crate::widgets::ui::{Icon, field, heading, icon};
+
+const RESULTS: &str = "Search results";
+
+/// The title of a page, and its content below the form.
+type Content = (String, Html);
+
+/// Shows the only match of a lookup, or a list.
+pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
+    // The form sends the builder's controls, and a link sends the expression.
+    let condition = match visit.asked("built") {
+        "" => visit.asked("where").to_owned(),
+        _ => condition::read(&visit.query_as_form(), "filter")?,
+    };
+    let search = Search {
+        query: visit.asked("id"),
+        condition: condition.trim(),
+        names: Names::load(&app).await,
+        choice: Choice::asked(&visit),
+    };
+    let workspace = &search.choice.workspace;
+    let mut content = None;
+    if search.query.trim().is_empty() && search.condition.is_empty() {
+        content = Some(list::content(&app, &visit, &search.choice).await?);
+    } else if search.condition.is_empty() && visit.asked("scan").is_empty() {
+        let request = FindCustomersRequest {
+            workspace: workspace.clone(),
+            query: search.query.to_owned(),
+        };
+        let found = app.client.find_customers(request).await?;
+        let offer = html! {
+            @if found.index_behind { p { "New addresses are still being indexed." } }
+            p { a href=(search.scan_address()) { "Scan all customers" } " for this text." }
+        };
+        let is_address =
+            Address::new(search.query).is_some_and(|it| it.is_email() || it.is_phone());
+        content = match &found.customers[..] {
+            [] => is_address.then(|| search.not_found(&offer)),
+            [only] => return Ok(one::page(&app, &visit, workspace, &only.customer_id).await?),
+            _ => {
+                let offer = html! { @if found.truncated { (offer) } };
+                Some(search.results(found.customers, String::new(), &offer))
+            }
+        };
+    }
+    let (title, content) = match content {
+        Some(content) => content,
+        None => search.scanned(&app, visit.asked("from")).await?,
+    };
+    let suggestions = condition::suggestions(&app).await;
+    let import = html! { @if visit.may_change() {
+        a.button href="/console/import" { (icon(Icon::Upload)) "Import customers" }
+    } };
+    let main = html! {
+        (heading(&title, "", &import))
+        (search.form(&suggestions))
+        div #results { (content) }
+        @if visit.may_change() && !search.condition.is_empty() { (search.segment_form()) }
+        (condition::datalists(&suggestions))
+    };
+    Ok(Page::new(Section::Customers, title, main))
+}
+
+/// The fields of the search form.
+struct Search<'v> {
+    query: &'v str,
+    condition: &'v str,
+    names: Names,
+    choice: Choice,
+}
+
+impl Search<'_> {
+    /// The page of a scan that starts at a token.
+    async fn scanned(&self, app: &App, from: &str) -> Result<Content, Fault> {
+        let request = SearchCustomersRequest {
+            workspace: self.choice.workspace.clone(),
+            name: self.query.to_owned(),
+            condition: self.condition.to_owned(),
+            page_size: CUSTOMERS_PER_PAGE,
+            page_token: from.to_owned(),
+        };
+        let found = match scan(app, request).await {
+            // The form stays, so that the user can correct the condition.
+            Err(error) if !error.is_retryable() => {
+                let text = html! { p.trouble role="alert" { (prose(&error.to_string())) } };
+                return Ok(("Search failed".to_owned(), text));
+            }
+            found => found?,
+        };
+        let error = html! { @if found.customers.is_empty() && !found.condition_error.is_empty() {
+            p { "The condition failed for some customers: " (prose(&found.condition_error)) }
+        } };
+        Ok(
+            if !found.customers.is_empty() || !found.next_page_token.is_empty() {
+                self.results(found.customers, found.next_page_token, &error)
+            } else if from.is_empty() {
+                self.not_found(&error)
+            } else {
+                (RESULTS.to_owned(), html! { p { "No more matches." } })
+            },
+        )
+    }
+
+    fn scan_address(&self) -> String {
+        let workspace = self.choice.workspace.as_str();
+        let pairs = [
+            ("id", self.query),
+            ("where", self.condition),
+            ("workspace", workspace),
+            ("scan", "1"),
+        ];
+        with_query("/console/customers", &pairs)
+    }
+
+    fn results(&self, customers: Vec<Customer>, next_page_token: String, note: &Html) -> Content {
+        let listed = ListCustomersResponse {
+            customers,
+            next_page_token,
+        };
+        let table = list::table(&listed, &self.scan_address(), &self.names);
+        (RESULTS.to_owned(), html! { (table) (note) })
+    }
+
+    fn not_found(&self, note: &Html) -> Content {
+        if self.condition.is_empty() {
+            return (
+                "Customer not found".to_owned(),
+                html! { (advice(&self.choice)) (note) },
+            );
+        }
+        (
+            RESULTS.to_owned(),
+            html! { p { "No customer matches the filter." } (note) },
+        )
+    }
+
+    fn form(&self, suggestions: &Suggestions) -> Html {
+        let workspace = self.choice.workspace_name();
+        let legend = "Only customers who match";
+        html! { form.customer-search action="/console/customers" role="search" data-enhance {
+            input type="hidden" name="built" value="1";
+            div.actions {
+                input type="search" name="id" value=(self.query) aria-label="Name, email or phone"
+                    placeholder="Name, email or phone";
+                button { "Search" }
+            }
+            details open[!self.condition.is_empty() || workspace != "default"] {
+                summary { "Filter" }
+                div.panel.fields {
+                    (condition::builder("filter", legend, self.condition, Scope::Customer, suggestions))
+                    div.actions {
+                        button.first { "Apply filter" }
+                        a.button href=(with_query("/console/customers", &[("workspace", workspace)])) { "Clear" }
+                        label { "Workspace " input name="workspace" value=(workspace) size="10"; }
+                    }
+                }
+            }
+        } }
+    }
+
+    fn segment_form(&self) -> Html {
+        let hint = "A segment has the filter's conditions. You can count, export and message it.";
+        html! { form.panel.fields method="post" action=(NEW_SEGMENT) {
+            input type="hidden" name="when" value=(self.condition);
+            (field("Segment name", hint, &html! { input name="name" required autocomplete="off"; }))
+            button { "Save as segment" }
+        } }
+    }
+}
+
+/// Scans until the page is full or the time is up.
+async fn scan(
+    app: &App,
+    request: SearchCustomersRequest,
+) -> Result<SearchCustomersResponse, ClientError> {
+    let until = Instant::now() + SEARCH_FOR_MAX;
+    let mut found = SearchCustomersResponse::default();
+    let mut pages = Pages::new(request, |it| app.client.search_customers(it));
+    while let Some(page) = pages.next().await? {
+        let n_found = u32::try_from(page.customers.len()).unwrap_or(u32::MAX);
+        pages.request.page_size = pages.request.page_size.saturating_sub(n_found);
+        found.merge(page);
+        if pages.request.page_size == 0 || Instant::now() >= until {
+            break;
+        }
+    }
+    Ok(found)
+}
+
+fn advice(choice: &Choice) -> Html {
+    html! {
+        p { "No customer in the workspace " code { (choice.workspace_name()) } " matches." }
+        ul {
+            li { "Enter a phone number with its country code." }
+            li { "The customer may be in another workspace, or may have been erased." }
+            li { "A customer is created by the first event with their id." }
+        }
+    }
+}

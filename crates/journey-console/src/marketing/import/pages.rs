@@ -1,0 +1,273 @@
+//! The pages of an import, except for the column mapping.
+
+use std::collections::BTreeSet;
+
+use journey_edit::condition::{Condition, Row};
+use journey_event_files::{ImportDoubt, ImportRole};
+use maud::{Html, html};
+
+use super::IMPORT;
+use super::columns::doubt;
+use super::tally::{Reading, Tally};
+use super::uploads::{Choices, LIST_SIZE_BYTES_MAX, ROWS_MAX, Stage, Upload, UploadState};
+use crate::editors::segment_builder::NEW_SEGMENT;
+use crate::shell::address::with_query;
+use crate::shell::app::App;
+use crate::shell::fault::Fault;
+use crate::shell::page::{Page, Section};
+use crate::shell::visit::Visit;
+use crate::widgets::format::{count, counted};
+use crate::widgets::prose::prose;
+use crate::widgets::ui::{empty, field, heading, stat};
+
+pub(super) const NEEDS_ROLE: &str =
+    "An import changes customer data, so it needs the care role. Ask an administrator.";
+const STEPS: [&str; 4] = ["Upload", "Map columns", "Review", "Import"];
+const TITLE: &str = "Import customers";
+
+/// A page of the wizard at the step with this index.
+pub(super) fn frame(step: usize, subtitle: &str, content: &Html) -> Page {
+    let main = html! { div.import {
+        (heading(TITLE, subtitle, &html! {}))
+        ol.wizard { @for (idx, name) in STEPS.into_iter().enumerate() {
+            li aria-current=[(idx == step).then_some("step")] { (name) }
+        } }
+        div id={ "import-step-" (step) } { (content) }
+    } };
+    Page::new(Section::Import, TITLE, main)
+}
+
+pub(super) async fn start(app: App, visit: Visit) -> Result<Page, Fault> {
+    let subtitle = "Add customers, consent or a suppression list from a spreadsheet or another tool's export. \
+         By default, an import sends no messages.";
+    if !visit.may_change() {
+        let content = empty("Sign in to import", Fault::not_allowed().text(), &html! {});
+        return Ok(frame(0, subtitle, &content));
+    }
+    let owner = super::owner(&app, &visit).await?;
+    if !owner.may_import() {
+        return Ok(frame(
+            0,
+            subtitle,
+            &empty("You cannot import lists", NEEDS_ROLE, &html! {}),
+        ));
+    }
+    let hint = format!(
+        "One customer in each row, with an id or an email address. Up to {} MiB and {} rows. \
+         Save an Excel or Google Sheets file as CSV first.",
+        LIST_SIZE_BYTES_MAX >> 20,
+        count(ROWS_MAX as u64)
+    );
+    let input =
+        html! { input type="file" name="file" required accept=".csv,.tsv,.txt,.json,.jsonl,.gz"; };
+    let uploads = app.uploads.of(&owner);
+    let content = html! {
+        form.panel.fields method="post" action=(IMPORT) enctype="multipart/form-data" data-enhance {
+            div.drop { (field("CSV file", &hint, &input)) }
+            button.first { "Upload" }
+        }
+        @if !uploads.is_empty() {
+            h2 { "Your recent uploads" }
+            div.scroll tabindex="0" { table {
+                thead { tr { th { "File" } th { "Status" } } }
+                tbody { @for upload in uploads.iter().rev() { (listed(upload)) } }
+            } }
+        }
+    };
+    Ok(frame(0, subtitle, &content))
+}
+
+fn listed(upload: &Upload) -> Html {
+    let (page, status) = match upload.state.lock().stage {
+        Stage::Uploaded => ("columns", "Not imported yet"),
+        Stage::Checked => ("", "Not imported yet"),
+        Stage::Running => ("", "Importing"),
+        Stage::Failed(_) => ("", "Stopped"),
+        Stage::Finished => ("", "Imported"),
+    };
+    html! { tr { td { a href=(upload.address(page)) { (upload.name) } } td { (status) } } }
+}
+
+pub(super) fn discard_button(upload: &Upload) -> Html {
+    html! { form method="post" action=(upload.address("discard")) { button { "Discard" } } }
+}
+
+/// The review, the progress or the result.
+pub(super) async fn status(app: App, visit: Visit) -> Result<Page, Fault> {
+    let upload = super::find(&app, &visit).await?;
+    let erased = super::erased::lines(&app, &upload).await?;
+    let state = upload.state.lock();
+    let (n_done, n_rows) = (state.imported.n_rows, state.reading.tally.n_rows);
+    let done = format!("{} of {}", count(n_done), counted(n_rows, "row"));
+    Ok(match &state.stage {
+        Stage::Uploaded => {
+            let fault = Fault::conflict("The columns of this file are not mapped yet.");
+            return Err(fault.with_link("Map columns", upload.address("columns")));
+        }
+        Stage::Checked => frame(2, &upload.name, &review(&upload, &state, &erased)),
+        Stage::Running => {
+            let content = html! { div.panel {
+                h2 { "Importing…" }
+                progress max=(n_rows) value=(n_done) aria-label="Imported rows" {}
+                p { (done) " done. The import continues if you leave this page." }
+                p.no-script { a href=(upload.address("")) { "Refresh" } }
+            } };
+            frame(3, &upload.name, &content).live()
+        }
+        Stage::Failed(reason) => {
+            let content = html! {
+                p.callout.bad { "The import stopped after " (done) ": " (reason) }
+                p { "It is safe to start it again. No row is imported twice." }
+                (start_buttons(&upload, &state, "Start again"))
+            };
+            frame(3, &upload.name, &content)
+        }
+        Stage::Finished => frame(3, &upload.name, &result(&state, &erased)),
+    })
+}
+
+fn start_buttons(upload: &Upload, state: &UploadState, label: &str) -> Html {
+    html! { div.actions {
+        form method="post" action=(upload.address("start")) {
+            input type="hidden" name="version" value=(state.version);
+            button.first { (label) }
+        }
+        a.button href=(upload.address("columns")) { "Change mapping" }
+        (discard_button(upload))
+    } }
+}
+
+fn review(upload: &Upload, state: &UploadState, erased: &BTreeSet<u64>) -> Html {
+    let Reading {
+        columns,
+        preview,
+        tally,
+        remarks,
+        ..
+    } = &state.reading;
+    if state.choices.suppression.is_some() {
+        return html! {
+            (totals(tally, "Ready to suppress"))
+            p.callout.warn {
+                "The addresses in the column “" (columns[state.reading.id_idx].header) "” will get no messages on any "
+                "channel, including transactional ones. No customers are created."
+            }
+            (start_buttons(upload, state, "Suppress addresses"))
+            (problems(tally, erased))
+        };
+    }
+    let is_shown = |doubt: &ImportDoubt| {
+        matches!(
+            doubt,
+            ImportDoubt::NoPurpose
+                | ImportDoubt::AllChannels(_)
+                | ImportDoubt::Status(_)
+                | ImportDoubt::Unknown(..)
+        )
+    };
+    let preview: Vec<_> = preview
+        .iter()
+        .filter(|(line, _)| !erased.contains(line))
+        .collect();
+    let has_email = |it: &ImportRole| matches!(it, ImportRole::Trait(name, _) if name == "email");
+    html! {
+        (totals(tally, "Ready to import"))
+        @for column in columns.iter().filter(|it| it.doubt() == Some(ImportDoubt::Consent)) {
+            p.callout.warn { "The column “" (column.header) "” looks like consent, but it is imported as a trait. It stops no messages." }
+        }
+        @for column in columns.iter().filter(|it| it.doubt().as_ref().is_some_and(is_shown)) {
+            p.callout.warn { "Column “" (column.header) "”: " (doubt(column).unwrap_or_default()) }
+        }
+        @if state.reading.options.starts_journeys {
+            p.callout.warn { "This import starts journeys, which can send messages to these customers." }
+        }
+        @if state.reading.options.clears_empty {
+            p.callout.warn { "Each empty cell removes its trait from the customer." }
+        }
+        @for remark in remarks { p.callout.warn { (remark) "." } }
+        @if !columns.iter().any(|it| has_email(&it.role)) {
+            p.callout.warn { "No column is imported as the email address, so new customers cannot receive email." }
+        }
+        @if !preview.is_empty() {
+            h2 { "Preview" }
+            div.scroll tabindex="0" { table.stacked {
+                thead { tr { th { "Customer" } th { "Traits" } } }
+                tbody { @for (_, event) in preview { tr {
+                    th scope="row" { (event.customer.customer.without_prefix()) }
+                    td { div.values { @for (name, value) in &event.properties {
+                        span { span.quiet { (name) } " " (value.as_text().map_or_else(|| value.to_string(), str::to_owned)) }
+                    } } }
+                } } }
+            } }
+        }
+        (start_buttons(upload, state, "Start import"))
+        (problems(tally, erased))
+    }
+}
+
+fn result(state: &UploadState, erased: &BTreeSet<u64>) -> Html {
+    let Choices {
+        list_name,
+        list_trait,
+        ..
+    } = &state.choices;
+    let tally = &state.imported;
+    let row = Row {
+        name: list_trait.clone(),
+        operator: "true".to_owned(),
+        ..Row::default()
+    };
+    let when = Condition {
+        is_any: false,
+        rows: vec![row],
+    }
+    .write("")
+    .ok();
+    html! {
+        p.callout.good[tally.n_with_errors == 0].warn[tally.n_with_errors > 0] {
+            "The import has finished: " (count(tally.n_rows - tally.n_rejected)) " of " (counted(tally.n_rows, "row")) " imported."
+        }
+        (totals(tally, if state.choices.suppression.is_some() { "Suppressed" } else { "Imported" }))
+        div.actions {
+            @if let Some(when) = when {
+                form method="post" action=(NEW_SEGMENT) {
+                    input type="hidden" name="name" value=(list_name);
+                    input type="hidden" name="when" value=(when);
+                    button.first { "Create segment from list" }
+                }
+            }
+            a.button href=(with_query("/console/customers", &[("workspace", state.reading.options.workspace.as_str())])) { "Show customers" }
+            a.button href=(IMPORT) { "Import another file" }
+        }
+        (problems(tally, erased))
+    }
+}
+
+fn totals(tally: &Tally, label: &str) -> Html {
+    let cards = [
+        (label, tally.n_rows - tally.n_rejected),
+        ("Rows with errors", tally.n_with_errors),
+        ("Opt-ins", tally.n_opt_ins),
+        ("Opt-outs", tally.n_opt_outs),
+    ];
+    html! { div.cards { @for (label, n) in cards { (stat(label, &count(n), &html! {})) } } }
+}
+
+fn problems(tally: &Tally, erased: &BTreeSet<u64>) -> Html {
+    html! { @if !tally.problems.is_empty() {
+        h2 { "Rows with errors" }
+        p.quiet {
+            "A row with an invalid trait sets none of its traits, but its consent is still recorded. "
+            "An invalid address is left out, and an unreadable answer counts as an opt-out. "
+            "Correct these rows and import the file again."
+            @if tally.has_more_problems { " Only the first " (tally.problems.len()) " errors are listed." }
+        }
+        div.scroll tabindex="0" { table {
+            thead { tr { th.n { "Line" } th { "Error" } } }
+            tbody { @for (line, message) in &tally.problems { tr {
+                td.n { (line) }
+                td { @if erased.contains(line) { "This customer was erased." } @else { (prose(message)) } }
+            } } }
+        } }
+    } }
+}

@@ -1,0 +1,90 @@
+//! Journeys: the list, each as a picture with its people, versions side by side, what works better,
+//! and pausing or closing them.
+
+pub(crate) mod comparison;
+mod control;
+mod counts;
+pub(crate) mod experiments;
+mod health;
+mod journey;
+pub(crate) mod list;
+mod marks;
+mod parallel_run;
+mod purpose;
+pub(crate) mod report;
+mod step;
+
+use axum::Router;
+use axum::routing::{get, post};
+use journey_client::parallel_run::is_parallel_run;
+use journey_client::wire;
+use maud::{Html, html};
+
+use crate::shell::address::path;
+use crate::shell::app::App;
+use crate::shell::live::{change, view};
+use crate::widgets::format::instant;
+use crate::widgets::links::{JOURNEYS, RECIPIENTS};
+
+pub(crate) fn routes() -> Router<App> {
+    Router::new()
+        .route(JOURNEYS, view(list::list))
+        .route("/console/journeys/{id}", view(journey::journey))
+        .route(
+            "/console/journeys/{id}/control",
+            view(control::choices).merge(change(control::say)),
+        )
+        .route(
+            "/console/journeys/{id}/parallel-run",
+            post(parallel_run::next_page),
+        )
+        .route("/console/journeys/{id}/report", view(report::page))
+        .route("/console/journeys/{id}/report.csv", get(report::csv))
+        .route(crate::widgets::links::REPORTS, view(report::overview::page))
+        .route(RECIPIENTS, view(report::recipients::page))
+        .route("/console/journeys/{id}/steps/{step}", view(step::customers))
+        .route(
+            "/console/journeys/{id}/steps/{step}/retry",
+            view(step::parked).merge(change(step::retry)),
+        )
+}
+
+/// The page of a journey.
+fn address_of(journey: &str) -> String {
+    path(&["console", "journeys", journey])
+}
+
+/// Whether a journey runs, and who said otherwise.
+fn standing(journey: &wire::Journey) -> Html {
+    let (paused, stopped) = (journey.paused.as_ref(), journey.stopped.as_ref());
+    let said = |word: &str, instruction: &wire::Instruction| {
+        html! {
+            span.tag.warn { (word) } " "
+            span.quiet {
+                "since " (instant(instruction.at.as_ref()))
+                @if !instruction.by.is_empty() { " by " (instruction.by) }
+                @if !instruction.reason.is_empty() { ": " (instruction.reason) }
+            } " "
+        }
+    };
+    html! {
+        @if let Some(paused) = paused { (said("paused", paused)) }
+        @if let Some(stopped) = stopped { (said("stopped", stopped)) }
+        @if is_parallel_run(journey) {
+            span.tag.warn { "parallel run: sends nothing" }
+        } @else if paused.is_none() && stopped.is_none() {
+            span.tag.good { "running" }
+        }
+    }
+}
+
+/// `1 person`, `3 people`.
+fn people(n: u64) -> String {
+    match n {
+        1 => "1 customer".to_owned(),
+        n => format!("{} customers", crate::widgets::format::count(n)),
+    }
+}
+
+#[cfg(test)]
+mod tests;

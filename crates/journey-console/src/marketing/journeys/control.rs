@@ -1,0 +1,90 @@
+//! All operations that apply to a journey, and the form endpoint that pauses, resumes or stops it.
+
+use journey_client::{Pages, n_entered, wire};
+use journey_types::Verb;
+use maud::{Html, html};
+
+use super::{address_of, standing};
+use crate::operations::bulk::{Action, Proposal, Requester, start};
+use crate::shell::app::App;
+use crate::shell::fault::Fault;
+use crate::shell::live::Done;
+use crate::shell::page::{Page, Section};
+use crate::shell::visit::{Sent, Visit};
+use crate::widgets::format::counted;
+use crate::widgets::prose::prose;
+use crate::widgets::ui::{self, icon};
+
+pub(super) async fn choices(app: App, visit: Visit) -> Result<Page, Fault> {
+    if !visit.may_change() {
+        return Err(Fault::not_allowed());
+    }
+    let request = wire::GetJourneyRequest {
+        id: visit.part("id").to_owned(),
+        ..Default::default()
+    };
+    let journey = app.client.get_journey(request).await?.journey;
+    let journey = journey.unwrap_or_default();
+    Ok(
+        Page::new(Section::Journeys, title(&journey), tiles(&journey))
+            .help("docs/journeys/live-journeys.md#pause-and-resume"),
+    )
+}
+
+fn title(journey: &wire::Journey) -> String {
+    let title = Some(&journey.title).filter(|it| !it.is_empty());
+    format!("Operations: {}", title.unwrap_or(&journey.id))
+}
+
+pub(super) fn tiles(journey: &wire::Journey) -> Html {
+    let history = html! { a.button href="/console/operations" { "Past operations" } };
+    html! {
+        p { a href=(address_of(&journey.id)) { "Back to journey" } }
+        (ui::heading(&title(journey), "Each operation shows a dry run before it changes anything.", &history))
+        p { (standing(journey)) }
+        @for filter in &journey.filters { p.callout.warn { (prose(filter)) } }
+        div.tiles.operations { @for action in Action::ALL.into_iter().filter(|it| it.applies_to(journey)) {
+            div.tile {
+                h2 { a href=(action.address(&journey.id, "")) { (icon(action.icon())) (action.label()) } }
+                p { (action.summary()) }
+            }
+        } }
+    }
+}
+
+/// Carries out a `choice` without a confirmation, and returns when it is in effect everywhere.
+pub(super) async fn say(app: App, sent: Sent) -> Result<Done, Fault> {
+    let id = sent.visit.part("id");
+    let is_checked = |name| !sent.field(name).is_empty();
+    let verb = match sent.field("choice") {
+        "count_pending" => return count_pending(&app, id).await,
+        "go_on" => Verb::Resume,
+        "pause" => Verb::Pause {
+            timers_run: false,
+            queue_events: is_checked("queue_events"),
+        },
+        choice @ ("close" | "end") => Verb::Stop {
+            ends_running: choice == "end",
+        },
+        _ => {
+            let text = "The form has no valid action. Reload the page.";
+            return Err(Fault::unusable(text));
+        }
+    };
+    let proposal = Proposal {
+        skips_pending: is_checked("skip_pending"),
+        ..Proposal::new(id, verb)
+    };
+    start(&app.client, &proposal, Requester::of(&sent), String::new()).await
+}
+
+async fn count_pending(app: &App, journey: &str) -> Result<Done, Fault> {
+    let request = wire::PreviewOperationRequest {
+        directives: vec![Proposal::new(journey, Verb::Resume).to_wire()],
+        ..Default::default()
+    };
+    let pages = Pages::new(request, |it| app.client.preview_operation(it));
+    let instances = counted(n_entered(&pages.all().await?, journey), "instance");
+    let text = format!("A resume now would start {instances}.");
+    Ok(Done::well(format!("{}/control", address_of(journey)), text))
+}

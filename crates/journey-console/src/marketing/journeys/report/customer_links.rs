@@ -1,0 +1,54 @@
+//! Links from the numbers of a report to their customers.
+
+use journey_client::overview::Totals;
+use journey_types::report::{Dimension, Metric};
+use maud::{Html, html};
+
+use super::tables::total;
+use crate::shell::address::with_query;
+use crate::widgets::format::share;
+use crate::widgets::links::RECIPIENTS;
+
+/// Selects all journeys.
+pub(super) const ALL: &str = "*";
+
+/// The address of the customers behind a number. `customers::Choice` reads its parameters.
+pub(super) fn customers_address(
+    journey: &str,
+    metric: &str,
+    filter: &[(Dimension, &str)],
+) -> String {
+    let mut address = with_query(RECIPIENTS, &[("sent_by", journey), ("metric", metric)]);
+    for (dimension, label) in filter {
+        address = with_query(address, &[(&format!("sent_{dimension}"), label)]);
+    }
+    address
+}
+
+/// A total that links to its customers.
+pub(crate) fn linked_total(journey: &str, metric: Metric, totals: &Totals) -> Html {
+    let listed = if metric == Metric::TotalRevenue {
+        Metric::Orders
+    } else if metric == Metric::AttributedRevenue {
+        Metric::AttributedOrders
+    } else {
+        metric
+    };
+    let text = total(metric, totals.get(metric));
+    html! { @if totals.get(metric).values().all(|value| *value == 0) { (text) } @else {
+        a href=(customers_address(journey, listed.as_str(), &[])) { (text) }
+    } }
+}
+
+/// The conversion rate of each goal. Goals share their entries, so their rates do not add up.
+pub(super) fn conversion_rates(journey: &str, totals: &Totals) -> Html {
+    let n_entries = totals.count(Metric::Entered);
+    let goals = totals.by_goal.iter().filter(|_| n_entries > 0);
+    html! { @for (idx, (goal, n_conversions)) in goals.enumerate() {
+        @if idx > 0 { br; }
+        @if totals.by_goal.len() > 1 {
+            a href=(customers_address(journey, Metric::Goals.as_str(), &[(Dimension::Goal, goal)])) { (goal) } ": "
+        }
+        (share(*n_conversions, n_entries)) " of entries"
+    } }
+}

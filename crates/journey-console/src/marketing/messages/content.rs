@@ -1,0 +1,154 @@
+//! The published content documents, each with its previews for a chosen customer.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use journey_content::Content;
+use journey_dry_run::{Compiled, Preview, PreviewReader};
+use maud::{Html, html};
+use tokio::task::spawn_blocking;
+
+use super::headline::headline;
+use super::tabs::{MESSAGES, head};
+use super::versions::Version;
+use crate::editors::drafts;
+use crate::editors::message_editor::NEW_MESSAGE;
+use crate::editors::message_editor::variants::channel_name;
+use crate::editors::yaml;
+use crate::editors::yaml::example::Example;
+use crate::editors::yaml::messages::Cards;
+use crate::editors::yaml::test_send::TestSend;
+use crate::shell::address::{path, with_query};
+use crate::shell::app::App;
+use crate::shell::fault::Fault;
+use crate::shell::live::Done;
+use crate::shell::page::{Page, Section};
+use crate::shell::visit::{Sent, Visit};
+use crate::widgets::prose::prose;
+use crate::widgets::ui::{Icon, empty, heading, icon};
+
+fn address_of(id: &str) -> String {
+    path(&["console", "messages", id])
+}
+
+pub(super) async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
+    let catalog = app.published.compiled(&app.client).await?.catalog;
+    let create = html! { @if visit.may_change() {
+        form method="post" action=(NEW_MESSAGE) data-enhance {
+            input name="name" required aria-label="Name of the new message" placeholder="Name";
+            button.first { (icon(Icon::Plus)) "New message" }
+        }
+    } };
+    let main = html! {
+        (head(MESSAGES, &create))
+        @if catalog.contents.is_empty() {
+            (empty(
+                "No messages yet",
+                "Write a message here, or add a message step to a journey.",
+                &html! {},
+            ))
+        } @else {
+            div.scroll tabindex="0" { table.stacked.message-list {
+                thead { tr {
+                    th { "Message" } th { "Channels" } th { "Languages" } th.n { "Version" }
+                    @if visit.may_change() { th { span.visually-hidden { "Actions" } } }
+                } }
+                tbody { @for content in catalog.contents.values() {
+                    (row(content, visit.may_change()))
+                } }
+            } }
+        }
+    };
+    Ok(Page::new(Section::Messages, "Messages", main))
+}
+
+fn row(content: &Content, may_change: bool) -> Html {
+    let variants = content.variants.values().flatten();
+    let locales: BTreeSet<&str> = variants.filter_map(|it| it.locale.as_deref()).collect();
+    html! { tr {
+        th scope="row" {
+            a href=(address_of(content.id.as_str())) { (headline(content)) }
+            small.hint { (content.id) }
+        }
+        td { @for channel in content.variants.keys() {
+            span.tag { (channel_name(channel.as_str())) } " "
+        } }
+        td { @for locale in &locales { span.tag { (locale) } " " } }
+        td.n data-label="Version" { (content.version.get()) }
+        @if may_change { td.n { (drafts::edit_button("content", content.id.as_str())) } }
+    } }
+}
+
+pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
+    let (id, example) = (visit.part("id"), Example::read(|name| visit.asked(name)));
+    let (reader, problem) = example.reader(&app.client).await;
+    let version = Version::asked(&app, &visit).await?;
+    let (title, previews) = previews(&app, &version.compiled, id, reader).await?;
+    let may_test = visit.may_change() && version.is_newest();
+    let action = format!("{}/test", address_of(id));
+    let cards = Cards {
+        frames: &app.frames,
+        test_action: may_test.then_some(action.as_str()),
+    };
+    let actions = html! {
+        @if visit.may_change() { (drafts::edit_button("content", id)) }
+        a.button href=(yaml::address_of("content", id)) { "YAML" }
+        @if visit.may_change() {
+            a.button href=(crate::marketing::archive::address_of("content", id)) { "Archive · Delete" }
+        }
+    };
+    let main = html! {
+        p { a href=(MESSAGES) { "All messages" } }
+        (heading(&title, id, &actions))
+        form.previews action=(address_of(id)) {
+            div {
+                (version.navigation(id))
+                h2 { "Preview as customer" }
+                (example.fields())
+                p { button { "Preview" } }
+                @if may_test { (TestSend::recipient_field(visit.asked("to"))) }
+            }
+            div {
+                @if let Some(problem) = problem { p.bad role="alert" { (prose(&problem)) } }
+                (cards.of_content(&previews))
+            }
+        }
+    };
+    Ok(Page::new(Section::Messages, title, main))
+}
+
+pub(super) async fn send_test(app: App, sent: Sent) -> Result<Done, Fault> {
+    let (id, example) = (sent.visit.part("id"), Example::read(|it| sent.field(it)));
+    let test = TestSend {
+        variant: sent.field("test").to_owned(),
+        to: sent.field("to").to_owned(),
+    };
+    let next = with_query(address_of(id), &example.pairs());
+    let next = with_query(next, &[("to", &test.to)]);
+    let (reader, None) = example.reader(&app.client).await else {
+        return Ok(Done::badly(next, "No test message was sent."));
+    };
+    let compiled = app.published.compiled(&app.client).await?;
+    let (_, previews) = previews(&app, &compiled, id, reader).await?;
+    Ok(match test.send(&app.client, &previews).await {
+        Ok(text) => Done::well(next, text),
+        Err(reason) => Done::badly(next, reason),
+    })
+}
+
+/// The headline of a content, and its variants.
+async fn previews(
+    app: &App,
+    compiled: &Compiled,
+    id: &str,
+    mut reader: PreviewReader,
+) -> Result<(String, Vec<Preview>), Fault> {
+    reader.public_url.clone_from(&app.public_url);
+    let catalog = Arc::clone(&compiled.catalog);
+    let content = catalog.contents.values().find(|it| it.id.as_str() == id);
+    let missing = || Fault::not_found(format!("No content named {id} is published."));
+    let content = content.ok_or_else(missing)?.clone();
+    let previews =
+        spawn_blocking(move || (headline(&content), reader.previews(&content, &catalog))).await;
+    previews.map_err(|error| Fault::unusable(error.to_string()))
+}

@@ -1,0 +1,178 @@
+//! The Providers tab: lists, adds, tests, edits and deletes connectors.
+
+mod details;
+mod form;
+mod presets;
+
+use axum::Router;
+use axum::extract::State;
+use axum::routing::post;
+use journey_client::{ClientError, wire};
+use maud::{Html, html};
+
+use self::presets::ProviderPreset;
+use super::PROVIDERS;
+use crate::shell::address::with_query;
+use crate::shell::app::App;
+use crate::shell::fault::Fault;
+use crate::shell::live::{Done, change, view};
+use crate::shell::page::Page;
+use crate::shell::visit::{Sent, Visit};
+use crate::widgets::ui;
+
+const NEW: &str = "/console/settings/providers/new";
+const DETAILS: &str = "/console/settings/providers/details";
+const SAVE: &str = "/console/settings/providers/save";
+const TEST: &str = "/console/settings/providers/test";
+const DELETE: &str = "/console/settings/providers/delete";
+
+pub(super) fn routes() -> Router<App> {
+    Router::new()
+        .route(PROVIDERS, view(list))
+        .route(NEW, view(new))
+        .route(DETAILS, view(show))
+        .route(SAVE, change(save))
+        .route(TEST, post(test))
+        .route(DELETE, change(delete))
+}
+
+fn page(content: &Html) -> Page {
+    super::page(PROVIDERS, content).help("docs/channels/delivery.md#add-a-provider")
+}
+
+async fn load(app: &App) -> Result<Vec<wire::Connector>, ClientError> {
+    let listed = app.client.list_connectors(wire::ListConnectorsRequest {});
+    Ok(listed.await?.connectors)
+}
+
+/// A stored connector can have the name of a configured one. It comes first, so it can be deleted.
+async fn find(app: &App, name: &str) -> Result<wire::Connector, Fault> {
+    let found = load(app).await?.into_iter().find(|it| it.name == name);
+    let missing = || Fault::not_found(format!("There is no provider named “{name}”."));
+    found.ok_or_else(|| missing().with_link("All providers", PROVIDERS))
+}
+
+fn find_preset(id: &str) -> Result<ProviderPreset, Fault> {
+    let found = ProviderPreset::all().find(|provider| provider.preset.id == id);
+    let missing = || Fault::not_found("There is no such kind of provider.");
+    found.ok_or_else(|| missing().with_link("All providers", PROVIDERS))
+}
+
+fn title(connector: &wire::Connector) -> &'static str {
+    ProviderPreset::of(&connector.settings).map_or("Connector", |provider| provider.preset.title)
+}
+
+fn address_of(name: &str) -> String {
+    with_query(DETAILS, &[("name", name)])
+}
+
+async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
+    let connectors = match load(&app).await {
+        Err(error) if error.is_permission_denied() => {
+            let text = "Only an admin can view and change providers.";
+            return Ok(page(&ui::empty(
+                "You do not have access to this page",
+                text,
+                &html! {},
+            )));
+        }
+        loaded => loaded?,
+    };
+    Ok(page(&html! {
+        @if connectors.is_empty() {
+            p.panel.quiet.none { "No providers yet. Messages wait until a provider or a worker sends them." }
+        } @else {
+            div.scroll tabindex="0" { table.stacked {
+                thead { tr { @for name in ["Name", "Provider", "Channels", "Workspace", "Status"] {
+                    th scope="col" { (name) }
+                } } }
+                tbody { @for connector in &connectors { (row(connector)) } }
+            } }
+        }
+        @if visit.may_change() {
+            @for (heading, is_email) in [("Add an email provider", true), ("Add another provider", false)] {
+                h2 { (heading) }
+                div.tiles { @for preset in presets::listed(is_email) {
+                    a.tile href=(with_query(NEW, &[("preset", preset.id)])) {
+                        h3 { (preset.title) }
+                        p { (preset.summary) }
+                    }
+                } }
+            }
+        }
+    }))
+}
+
+fn row(connector: &wire::Connector) -> Html {
+    html! { tr {
+        th scope="row" { a href=(address_of(&connector.name)) { (connector.name) } }
+        td data-label="Provider" { (title(connector)) }
+        td data-label="Channels" {
+            @if connector.channels.is_empty() { "–" } @else { (connector.channels.join(", ")) }
+        }
+        td data-label="Workspace" { (connector.workspace) }
+        td {
+            @if connector.problem.is_empty() { span.tag { "Active" } } @else { span.tag.bad { "Not running" } }
+            @if connector.version == 0 { " " span.tag { "Read-only" } }
+        }
+    } }
+}
+
+async fn new(app: App, visit: Visit) -> Result<Page, Fault> {
+    let provider = find_preset(visit.asked("preset"))?;
+    // Nobody should type credentials into a form that they cannot save.
+    load(&app).await?;
+    Ok(page(&html! { div.provider {
+        p { a href=(PROVIDERS) { "All providers" } }
+        h2 { "Add " (provider.preset.title) }
+        @if visit.may_change() {
+            p.quiet { "Messages that are waiting for this provider are sent as soon as you save." }
+            (form::render(provider, &wire::Connector::default()))
+        }
+    } }))
+}
+
+async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
+    let connector = find(&app, visit.asked("name")).await?;
+    Ok(details::page(&connector, visit.may_change(), "", &[]))
+}
+
+async fn save(app: App, sent: Sent) -> Result<Done, Fault> {
+    let provider = find_preset(sent.field("preset"))?;
+    let name = sent.field("name").trim();
+    let version = sent.field("version").parse().unwrap_or(0);
+    let current = match version {
+        0 => wire::Connector::default(),
+        _ => find(&app, name).await?,
+    };
+    let request = wire::SaveConnectorRequest {
+        name: name.to_owned(),
+        version,
+        settings: form::settings(provider, &sent, current.settings),
+    };
+    let saved = app.client.save_connector(request).await;
+    saved.map_err(|error| form::fault(provider, error))?;
+    let text = format!("Provider {name} is saved. Run the test to check it.");
+    Ok(Done::well(address_of(name), text))
+}
+
+async fn test(State(app): State<App>, sent: Sent) -> Result<Html, Fault> {
+    let connector = find(&app, sent.field("name")).await?;
+    let to = sent.field("to").trim();
+    let request = wire::TestConnectorRequest {
+        name: connector.name.clone(),
+        to: to.to_owned(),
+        node: 0,
+    };
+    let stages = app.client.test_connector(request).await?.stages;
+    let page = details::page(&connector, true, to, &stages);
+    Ok(page.for_user(sent.visit.user()).into_html(None, true))
+}
+
+async fn delete(app: App, sent: Sent) -> Result<Done, Fault> {
+    let name = sent.field("name").to_owned();
+    let text = format!("Provider {name} is deleted.");
+    let request = wire::DeleteConnectorRequest { name };
+    app.client.delete_connector(request).await?;
+    Ok(Done::well(PROVIDERS, text))
+}

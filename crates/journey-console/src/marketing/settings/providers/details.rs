@@ -1,0 +1,116 @@
+//! The page of one provider: its test, its receipt URL and its settings.
+
+use journey_client::wire;
+use journey_client::wire::connector_test_stage::Outcome;
+use maud::{Html, html};
+
+use super::presets::ProviderPreset;
+use super::{DELETE, TEST, form, title};
+use crate::shell::page::Page;
+use crate::widgets::links::PROVIDERS;
+use crate::widgets::prose::prose;
+use crate::widgets::ui;
+
+/// `stages` is empty until a test has run. `to` was that test's recipient.
+pub(super) fn page(
+    connector: &wire::Connector,
+    may_change: bool,
+    to: &str,
+    stages: &[wire::ConnectorTestStage],
+) -> Page {
+    let provider = ProviderPreset::of(&connector.settings);
+    super::page(&html! { div.provider {
+        p { a href=(PROVIDERS) { "All providers" } }
+        h2 { (title(connector)) " " span.quiet { (connector.name) } }
+        @if !connector.url_host.is_empty() { p { "Sends to " code { (connector.url_host) } "." } }
+        @if !connector.problem.is_empty() {
+            p.callout.bad { "This provider is not running: " (prose(&connector.problem)) "." }
+        } @else if may_change {
+            (test(connector, to, stages))
+        }
+        @if !connector.receipt_url.is_empty() { (receipts(connector)) }
+        @if connector.version == 0 {
+            p.callout { "This provider is read-only, because it is defined in the node's configuration file." }
+        } @else if may_change {
+            @if let Some(provider) = provider { (form::render(provider, connector)) }
+            details.revoke {
+                summary { "Delete provider" }
+                form method="post" action=(DELETE) {
+                    input type="hidden" name="name" value=(connector.name);
+                    p { "Its messages will wait until you add another provider. You cannot undo this." }
+                    button.danger { "Confirm" }
+                }
+            }
+        }
+    } })
+}
+
+fn test(connector: &wire::Connector, to: &str, stages: &[wire::ConnectorTestStage]) -> Html {
+    let has = |outcome: Outcome| stages.iter().any(|it| it.outcome() == outcome);
+    html! { form.panel.fields method="post" action=(TEST) data-enhance {
+        h2 { "Test" }
+        input type="hidden" name="name" value=(connector.name);
+        @if !connector.channels.is_empty() {
+            (ui::field("Test recipient", "Leave empty to test the saved settings without sending a message.", &html! {
+                input name="to" value=(to);
+            }))
+        }
+        div.actions { button { "Run test" } }
+        div #test-result role="status" { @if !stages.is_empty() {
+            @if has(Outcome::Failed) { p.callout.bad { "The test failed." } }
+            @else if has(Outcome::Warning) { p.callout.warn { "The test passed with warnings." } }
+            @else { p.callout.good { "The test passed." } }
+            table.stacked {
+                thead { tr { @for name in ["Stage", "Result", "Details"] { th scope="col" { (name) } } } }
+                tbody { @for stage in stages { (row(stage)) } }
+            }
+        } }
+    } }
+}
+
+fn row(stage: &wire::ConnectorTestStage) -> Html {
+    let name = match stage.name.as_str() {
+        "credentials" => "Credentials",
+        "connect" => "Connection",
+        "tls" => "Encryption",
+        "login" => "Login",
+        "sender" => "Sender",
+        "send" => "Test message",
+        "spf" => "Domain: SPF",
+        "dkim" => "Domain: DKIM",
+        "dmarc" => "Domain: DMARC",
+        "receipts" => "Receipts",
+        "workspaces" => "Workspaces",
+        unknown => unknown,
+    };
+    // The fix of a skipped test message names a flag of `journeyctl`.
+    let has_fix =
+        !stage.fix.is_empty() && (name, stage.outcome()) != ("Test message", Outcome::Skipped);
+    html! { tr {
+        th scope="row" { (name) }
+        td { @match stage.outcome() {
+            Outcome::Passed => { span.tag.good { "Passed" } }
+            Outcome::Failed => { span.tag.bad { "Failed" } }
+            Outcome::Warning => { span.tag.warn { "Warning" } }
+            Outcome::Skipped | Outcome::Unspecified => { span.tag { "Skipped" } }
+        } }
+        td {
+            div { (prose(&stage.detail)) }
+            @if has_fix { div.quiet { "Fix: " (prose(&stage.fix)) } }
+        }
+    } }
+}
+
+fn receipts(connector: &wire::Connector) -> Html {
+    html! { section.panel.fields {
+        h2 { "Receipt URL" }
+        p { "Enter this URL as a webhook at the provider, so that it can report bounces, complaints and opt-outs." }
+        code.secret #receipt-url { (connector.receipt_url) }
+        @if connector.receipt_url.starts_with('/') {
+            p.callout.warn { "The node's configuration has no public URL. Put its address before this path." }
+        }
+        @if !connector.accepts_receipts {
+            p.callout.warn { "Receipts are rejected until you save the receipt secret or topic below." }
+        }
+    } }
+}

@@ -1,0 +1,229 @@
+//! Backups: the schedule, the age of the newest one, the list, and a backup on request.
+
+mod restore;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::Router;
+use axum::routing::get;
+use journey_client::{BackupProgress, ClientError, wire, wire_to_timestamp};
+use journey_types::Timestamp;
+use maud::{Html, html};
+
+use crate::operations::bulk::{Counts, now};
+use crate::shell::app::App;
+use crate::shell::fault::Fault;
+use crate::shell::live::{Done, change, view};
+use crate::shell::page::{Page, Section};
+use crate::shell::visit::{Sent, Visit};
+use crate::widgets::format::{count, counted, size, span};
+use crate::widgets::prose::{prose, with_instants};
+use crate::widgets::ui;
+
+const ADDRESS: &str = "/console/backups";
+/// Without a schedule, a backup is outdated after a day.
+const UNSCHEDULED_AGE_MAX: Duration = Duration::from_secs(24 * 3_600);
+/// The schedule checks once a minute and retries after five, so a shorter delay is normal.
+const SCHEDULED_AGE_MIN: Duration = Duration::from_secs(10 * 60);
+/// How long "Back up now" waits for the result. Most errors appear at once.
+const RESULT_WAIT_MAX: Duration = Duration::from_secs(3);
+/// Each update lists the destination, which can be a bucket that bills for requests.
+const REFRESH_INTERVAL: Duration = Duration::from_secs(30);
+/// The same while a backup is running.
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(2);
+
+pub(crate) fn routes() -> Router<App> {
+    let counts = Arc::new(Counts::default());
+    let review = move |app, visit| restore::review(app, visit, Arc::clone(&counts));
+    Router::new()
+        .route(ADDRESS, view(show).merge(change(create)))
+        .route(
+            restore::ADDRESS,
+            get(restore::open).merge(change(restore::release)),
+        )
+        .route("/console/backups/restore/{key}", view(review))
+}
+
+async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
+    let status = app
+        .client
+        .get_backup_status(wire::GetBackupStatusRequest {});
+    let status = status.await?;
+    let listed = if status.destination.is_empty() {
+        Ok(wire::ListBackupsResponse::default())
+    } else {
+        app.client.list_backups(Default::default()).await
+    };
+    let listed = listed.map(|it| it.backups).map_err(|it| it.to_string());
+    let main = whole(&status, listed.as_deref(), now(), visit.may_change());
+    let interval = match status.running {
+        Some(_) => PROGRESS_INTERVAL,
+        None => REFRESH_INTERVAL,
+    };
+    Ok(Page::new(Section::Backups, "Backups", main).live_every(interval))
+}
+
+fn whole(
+    status: &wire::BackupStatus,
+    listed: Result<&[wire::Backup], &String>,
+    now: Timestamp,
+    may_change: bool,
+) -> Html {
+    let is_configured = !status.destination.is_empty() && status.has_key;
+    let can_start = may_change && is_configured && status.hold.is_none();
+    let actions = html! { @if can_start {
+        form method="post" action=(ADDRESS) { button.first disabled[status.running.is_some()] { "Back up now" } }
+    } };
+    let backups = listed.unwrap_or_default();
+    let newest = backups.last().and_then(|it| Timestamp::parse(&it.began_at));
+    let newest = (status.last_success_at.as_ref().map(wire_to_timestamp)).or(newest);
+    let age = newest.map(|at| Duration::from_millis(now.since(at).ms().max(0).unsigned_abs()));
+    html! {
+        (ui::heading("Backups", "Encrypted copies of all customers, documents and settings.", &actions))
+        @if let Some(hold) = &status.hold { (restore::notice(hold)) }
+        @if !is_configured { (setup(status)) }
+        @if !status.destination.is_empty() {
+            div {
+                @if let Some(progress) = &status.running { (running(progress)) }
+                @if let Some(warning) = age_warning(status, age) { p.callout.warn { (warning) } }
+                @if !status.last_failure.is_empty() {
+                    p.callout.bad { "The last backup failed: " (prose(&status.last_failure)) }
+                }
+                // A directory does not exist before its first backup.
+                @if let (Err(error), Some(_)) = (listed, age) {
+                    p.callout.bad { "The destination cannot be listed: " (prose(error)) }
+                } @else if age.is_some() && backups.is_empty() {
+                    p.callout.warn { "The configured destination contains no backup." }
+                }
+            }
+            (cards(status, backups, age))
+            @if !backups.is_empty() { (table(backups)) }
+            p.hint { "Destination: " code { (status.destination) } }
+        }
+    }
+}
+
+fn age_warning(status: &wire::BackupStatus, age: Option<Duration>) -> Option<String> {
+    let Some(age) = age else {
+        return Some("No backup exists yet.".to_owned());
+    };
+    let (age_max, advice) = match Duration::from_millis(status.every_ms) {
+        Duration::ZERO => (UNSCHEDULED_AGE_MAX, "No schedule is configured."),
+        every => (
+            (2 * every).max(SCHEDULED_AGE_MIN),
+            "The schedule has missed a backup.",
+        ),
+    };
+    (age > age_max).then(|| format!("The newest backup is {} old. {advice}", span(age.as_secs())))
+}
+
+fn setup(status: &wire::BackupStatus) -> Html {
+    let missing = if status.destination.is_empty() {
+        "no destination"
+    } else {
+        "no encryption key"
+    };
+    let text = format!(
+        "This node has {missing} for backups. Ask your administrator to add a directory or an S3 \
+         bucket, a key and a schedule to the configuration of each node."
+    );
+    let steps = html! { details.setup {
+        summary { "Instructions for administrators" }
+        ol {
+            li { "Create a key with " code { "journeyctl backup new-key FILE" } ", and keep a copy elsewhere." }
+            li {
+                "Add this section to the configuration file:"
+                pre { "[backup]\nto = \"/var/backups/journeyd\"\nkey-file = \"FILE\"\nevery = \"6h\"" }
+            }
+            li { "Restart the node." }
+        }
+    } };
+    ui::empty("Backups are not set up", &text, &steps)
+}
+
+fn running(progress: &wire::BackupProgress) -> Html {
+    html! { div.panel {
+        p { b { "A backup is running: " (progress.percent) " %" } ", " (size(progress.size_bytes)) " written." }
+        progress.wide aria-label="Progress of the backup" value=(progress.percent) max="100" {}
+    } }
+}
+
+fn cards(status: &wire::BackupStatus, backups: &[wire::Backup], age: Option<Duration>) -> Html {
+    let age = age.map_or_else(
+        || "None".to_owned(),
+        |it| match it.as_secs() {
+            0..60 => "Just now".to_owned(),
+            seconds => format!("{} ago", span(seconds)),
+        },
+    );
+    let interval = |ms: u64| match ms {
+        0..60_000 => counted(ms / 1_000, "second"),
+        ms => span(ms / 1_000),
+    };
+    let (schedule, note) = match status.every_ms {
+        0 => (
+            "Off".to_owned(),
+            html! { "Backups are taken only on request." },
+        ),
+        every_ms => (
+            format!("Every {}", interval(every_ms)),
+            html! {
+                "Keeps " (counted(status.keep, "backup"))
+                @if status.full_every_ms > 0 { ", with a full one every " (interval(status.full_every_ms)) }
+            },
+        ),
+    };
+    let stored = size(backups.iter().map(|it| it.size_bytes).sum());
+    html! { div.cards {
+        (ui::stat("Newest backup", &age, &html! {}))
+        (ui::stat("Schedule", &schedule, &note))
+        (ui::stat("Stored", &stored, &html! { "in " (counted(backups.len() as u64, "backup")) }))
+    } }
+}
+
+fn table(backups: &[wire::Backup]) -> Html {
+    html! { div.scroll tabindex="0" { table.stacked {
+        thead { tr {
+            th scope="col" { "Complete up to" } th scope="col" { "Type" } th scope="col" { "Name" }
+            th.n scope="col" { "Customers" } th.n scope="col" { "Size" }
+        } }
+        tbody { @for backup in backups.iter().rev() { tr {
+            th scope="row" { (with_instants(&backup.began_at)) }
+            td { span.tag { @if backup.base.is_empty() { "Full" } @else { "Incremental" } } }
+            td { code { (backup.name) } }
+            td.n data-label="Customers" { (count(backup.customers)) }
+            td.n data-label="Size" { (size(backup.size_bytes)) }
+        } } }
+    } } }
+}
+
+async fn create(app: App, _: Sent) -> Result<Done, Fault> {
+    let progress = app.client.create_backup(Default::default()).await?;
+    // The node abandons a backup whose stream is closed, so the stream outlives this request.
+    let result = tokio::time::timeout(RESULT_WAIT_MAX, tokio::spawn(finish(progress))).await;
+    let Ok(Ok(result)) = result else {
+        let text = "The backup has started. It continues if you close this page.";
+        return Ok(Done::well(ADDRESS, text));
+    };
+    Ok(match result {
+        Ok(Some(backup)) => {
+            let customers = counted(backup.customers, "customer");
+            Done::well(ADDRESS, format!("The backup of {customers} is complete."))
+        }
+        Ok(None) => Done::badly(ADDRESS, "The node stopped before the backup was complete."),
+        Err(error) => Done::badly(ADDRESS, format!("The backup failed: {error}")),
+    })
+}
+
+async fn finish(mut progress: BackupProgress) -> Result<Option<wire::Backup>, ClientError> {
+    while let Some(step) = progress.next().await? {
+        if step.backup.is_some() {
+            return Ok(step.backup);
+        }
+    }
+    Ok(None)
+}
+
+#[cfg(test)]
+mod tests;

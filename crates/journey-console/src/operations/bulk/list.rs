@@ -1,0 +1,168 @@
+//! The list of operations, and the state of one operation.
+
+use journey_client::{UNKNOWN_DIRECTIVE, directives_of, wire, wire_to_timestamp};
+use journey_types::{DirectiveText, Timestamp, Verb};
+use maud::{Html, html};
+
+use super::count::n_customers;
+use super::{Names, address_of, words};
+use crate::shell::app::App;
+use crate::shell::fault::Fault;
+use crate::shell::page::{Page, Section};
+use crate::shell::visit::Visit;
+use crate::widgets::format::instant;
+use crate::widgets::links;
+use crate::widgets::ui;
+
+/// Directives of a change set that a row shows. The operation's page shows all of them.
+const DIRECTIVES_PER_ROW_MAX: usize = 3;
+
+/// How far an operation has come.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum State {
+    /// The scan has not reached every customer. Holds the percentage, if it is known.
+    Applying(Option<u64>),
+    /// A spread launch is starting its customers. Holds the percentage of its duration.
+    Spreading(u64),
+    Done,
+    Cancelled,
+    RevertedBy(u32),
+}
+
+impl State {
+    /// `n_total` is the number of all customers.
+    pub(super) fn of(operation: &wire::Operation, n_total: Option<u64>, now: Timestamp) -> Self {
+        let over_ms = operation.directives.iter().map(|it| match &it.verb {
+            Some(wire::directive::Verb::Launch(launch)) => launch.over_ms,
+            Some(_) | None => 0,
+        });
+        let over_ms = over_ms.max().unwrap_or(0);
+        let at = operation.at.as_ref().map_or(now, wire_to_timestamp);
+        let elapsed_ms = now.since(at).ms().max(0).unsigned_abs();
+        if operation.reverted_by != 0 {
+            Self::RevertedBy(operation.reverted_by)
+        } else if operation.cancelled_at.is_some() {
+            Self::Cancelled
+        } else if operation.partitions_behind > 0 {
+            let n_left = operation.customers_left;
+            let n_total = n_total.filter(|total| n_left > 0 && *total >= n_left);
+            Self::Applying(n_total.map(|total| (total - n_left) * 100 / total))
+        } else if elapsed_ms < over_ms {
+            Self::Spreading(elapsed_ms * 100 / over_ms)
+        } else {
+            Self::Done
+        }
+    }
+
+    pub(super) fn markup(self, number: u32) -> Html {
+        let bar = |text: &str, percent: Option<u64>| {
+            html! {
+                span.tag.warn { (text) @if let Some(percent) = percent { " " (percent) " %" } }
+                progress.wide aria-label={ "Progress of operation " (number) } value=[percent] max="100" {}
+            }
+        };
+        match self {
+            Self::Applying(percent) => bar("Applying", percent),
+            Self::Spreading(percent) => bar("Spreading", Some(percent)),
+            Self::Done => html! { span.tag.good { "Done" } },
+            Self::Cancelled => html! { span.tag { "Cancelled" } },
+            Self::RevertedBy(by) => html! {
+                span.tag { "Reverted" } " " a href=(address_of(by)) { "by operation " (by) }
+            },
+        }
+    }
+}
+
+/// The states of operations now.
+pub(super) async fn states(app: &App, operations: &[wire::Operation]) -> Vec<State> {
+    let n_total = if operations.iter().any(|it| it.customers_left > 0) {
+        n_customers(&app.client).await
+    } else {
+        None
+    };
+    let now = super::now();
+    let states = operations.iter().map(|it| State::of(it, n_total, now));
+    states.collect()
+}
+
+/// One directive of an operation, with its journey.
+pub(super) fn directive(directive: Option<&DirectiveText>, names: &Names) -> Html {
+    let Some(directive) = directive else {
+        return html! { div.sentence { (UNKNOWN_DIRECTIVE) } };
+    };
+    html! { div {
+        (names.journey_link(&directive.journey)) ": "
+        @if let Verb::Revert(number) = directive.verb {
+            a href=(address_of(number)) { (directive.verb) }
+        } @else {
+            (words::directive(directive, names))
+        }
+    } }
+}
+
+/// `Accelerate`, or `Change set` for several kinds of directive.
+pub(super) fn kind(directives: &[Option<DirectiveText>]) -> &'static str {
+    let mut verbs = directives.iter().flatten().map(|it| &it.verb);
+    let Some(first) = verbs.next() else {
+        return "Operation";
+    };
+    // A publish can come with a migration.
+    let is_uniform = matches!(first, Verb::Publish { .. })
+        || verbs.all(|verb| words::label(verb) == words::label(first));
+    if is_uniform {
+        words::label(first)
+    } else {
+        "Change set"
+    }
+}
+
+pub(super) async fn page(app: App, _: Visit) -> Result<Page, Fault> {
+    let listed = app
+        .client
+        .list_operations(wire::ListOperationsRequest::default());
+    let (listed, names) = futures::join!(listed, Names::load(&app));
+    let operations = listed?.operations;
+    let states = states(&app, &operations).await;
+    let atlas = html! { a.button href="/console/atlas" { "Recommendations" } };
+    let main = html! {
+        (ui::heading("Operations", "Changes to many customers at once, newest first.", &atlas))
+        @if operations.is_empty() {
+            (ui::empty(
+                "No operations yet",
+                "Open a journey to pause, accelerate, reschedule or launch it. Each operation starts \
+                 with a dry run, and can be reverted here.",
+                &html! { a.button.first href=(links::JOURNEYS) { "Choose a journey" } },
+            ))
+        } @else {
+            div.scroll tabindex="0" { table.stacked.operations {
+                thead { tr { @for heading in ["Operation", "Change", "Requested", "State"] {
+                    th scope="col" { (heading) }
+                } } }
+                tbody { @for (operation, state) in operations.iter().zip(states) {
+                    (row(operation, state, &names))
+                } }
+            } }
+        }
+    };
+    Ok(Page::new(Section::Operations, "Operations", main).live())
+}
+
+pub(super) fn row(operation: &wire::Operation, state: State, names: &Names) -> Html {
+    let directives = directives_of(operation);
+    let n_more = directives.len().saturating_sub(DIRECTIVES_PER_ROW_MAX);
+    html! { tr {
+        th scope="row" {
+            a href=(address_of(operation.number)) { "#" (operation.number) " " (kind(&directives)) }
+        }
+        td {
+            @for one in directives.iter().take(DIRECTIVES_PER_ROW_MAX) { (directive(one.as_ref(), names)) }
+            @if n_more > 0 { div.quiet { "and " (n_more) " more" } }
+            @if !operation.reason.is_empty() { div.quiet { "“" (operation.reason) "”" } }
+        }
+        td {
+            (instant(operation.at.as_ref()))
+            @if !operation.by.is_empty() { div.quiet { "by " (operation.by) } }
+        }
+        td { (state.markup(operation.number)) }
+    } }
+}

@@ -1,0 +1,153 @@
+//! Lists, creates and revokes the write keys of the tracking API.
+
+use axum::Router;
+use axum::extract::State;
+use axum::routing::post;
+use journey_client::wire::{
+    CreateWriteKeyRequest, ListWriteKeysRequest, RevokeWriteKeyRequest, WriteKey, WriteKeyScope,
+};
+use maud::{Html, html};
+
+use crate::operations::keys::{ADMINS_ONLY, WRITE_KEYS, heading, needs_role, revoke_button};
+use crate::shell::app::App;
+use crate::shell::fault::Fault;
+use crate::shell::live::{Done, change, view};
+use crate::shell::page::{Page, Section};
+use crate::shell::visit::{Sent, Visit};
+use crate::widgets::format::{count, instant};
+use crate::widgets::ui::{self, field};
+
+const CREATE: &str = "/console/write-keys/create";
+const REVOKE: &str = "/console/write-keys/revoke";
+
+pub(crate) fn routes() -> Router<App> {
+    Router::new()
+        .route(WRITE_KEYS, view(show))
+        .route(CREATE, post(create))
+        .route(REVOKE, change(revoke))
+}
+
+async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
+    let keys = match app.client.list_write_keys(ListWriteKeysRequest {}).await {
+        Ok(listed) => listed.keys,
+        Err(error) => return needs_role(error, Section::Keys, "Keys", ADMINS_ONLY),
+    };
+    let may_change = visit.may_change();
+    let main = html! {
+        (heading(WRITE_KEYS))
+        div.keys {
+            @if keys.is_empty() {
+                (ui::empty(
+                    "No write keys",
+                    "The tracking SDK of a site, an app or a backend needs a write key to send events.",
+                    &html! {},
+                ))
+            } @else {
+                div.scroll tabindex="0" { table.stacked {
+                    thead { tr {
+                        @for name in ["Name", "Scope", "Workspace", "Origins", "Rate limit", "Created"] {
+                            th { (name) }
+                        }
+                        @if may_change { th { "Actions" } }
+                    } }
+                    tbody { @for key in &keys { (row(key, may_change)) } }
+                } }
+            }
+            @if may_change { (create_form()) }
+        }
+    };
+    Ok(Page::new(Section::Keys, "Write keys", main).help("docs/data/events.md#create-write-keys"))
+}
+
+fn row(key: &WriteKey, may_change: bool) -> Html {
+    let is_browser = key.scope() == WriteKeyScope::Browser;
+    html! { tr {
+        th scope="row" {
+            (key.name)
+            small.hint { code { @if is_browser { (key.public_text) } @else { "jds_" (key.id) "_…" } } }
+        }
+        td data-label="Scope" { @if is_browser { "Browser" } @else { "Server" } }
+        td data-label="Workspace" { (key.workspace) }
+        td data-label="Origins" {
+            @if !is_browser { "–" } @else if key.origins.is_empty() { "All" } @else { (key.origins.join(", ")) }
+        }
+        td data-label="Rate limit" {
+            @if key.events_per_second == 0 { "None" } @else { (count(u64::from(key.events_per_second))) "/s" }
+        }
+        td data-label="Created" { (instant(key.created_at.as_ref())) }
+        @if may_change {
+            td { (revoke_button(REVOKE, &key.id, &key.name, "SDKs that use this key will drop their events.")) }
+        }
+    } }
+}
+
+fn create_form() -> Html {
+    let scopes = [("browser", "Browser"), ("server", "Server")];
+    html! { form.panel.fields method="post" action=(CREATE) data-enhance {
+        h2 { "New key" }
+        (field("Name", "The source of the key's events, such as web.", &html! {
+            input name="name" required autocomplete="off";
+        }))
+        (field("Scope", "A browser key is public. A server key is secret and can send any event.",
+            &ui::select("scope", &scopes, "browser")))
+        (field("Workspace", "", &html! { input name="workspace" placeholder="default"; }))
+        (field("Origins", "The sites that can use a browser key. Leave empty for all.", &html! {
+            input name="origins" placeholder="https://shop.example";
+        }))
+        (field("Events per second", "The limit on each node. Use 0 for no limit.", &html! {
+            input name="rate" type="number" min="0";
+        }))
+        button.first { "Create" }
+    } }
+}
+
+/// The secrets are in the response itself, so that the node never keeps them.
+async fn create(State(app): State<App>, sent: Sent) -> Result<Html, Fault> {
+    let scope = match sent.field("scope") {
+        "server" => WriteKeyScope::Server,
+        "browser" => WriteKeyScope::Browser,
+        _ => WriteKeyScope::Unspecified,
+    };
+    let rate = Some(sent.field("rate").trim()).filter(|it| !it.is_empty());
+    let events_per_second = rate.map(str::parse).transpose().map_err(|_| {
+        Fault::unusable("Events per second must be a whole number. Use 0 for no limit.")
+    })?;
+    let origins = sent.field("origins").split([',', ' ']);
+    let origins = origins.filter(|it| !it.is_empty()).map(str::to_owned);
+    let request = CreateWriteKeyRequest {
+        name: sent.field("name").trim().to_owned(),
+        scope: scope.into(),
+        workspace: sent.field("workspace").trim().to_owned(),
+        origins: origins.collect(),
+        events_per_second,
+    };
+    let created = app.client.create_write_key(request).await?;
+    let main = html! {
+        (ui::heading("Write key created", "", &html! {}))
+        div.panel.fields {
+            h2 { "Write key" }
+            code.secret #write-key { (created.text) }
+            @if created.signing_secret.is_empty() {
+                p.callout.warn { "The key is secret. Copy it now, because it is shown only once." }
+            } @else {
+                h2 { "Signing secret" }
+                code.secret #signing-secret { (created.signing_secret) }
+                p.callout.warn {
+                    "Your backend signs customer tokens with the secret. Copy it now, because it is shown only once."
+                }
+            }
+            div.actions { a.button href=(WRITE_KEYS) { "All write keys" } }
+        }
+    };
+    let page = Page::new(Section::Keys, "Write key created", main)
+        .help("docs/data/events.md#create-write-keys");
+    Ok(page.for_user(sent.visit.user()).into_html(None, true))
+}
+
+async fn revoke(app: App, sent: Sent) -> Result<Done, Fault> {
+    let id = sent.field("id").to_owned();
+    let revoked = app.client.revoke_write_key(RevokeWriteKeyRequest { id });
+    let name = revoked.await?.key.unwrap_or_default().name;
+    let text = format!("Write key {name} is revoked.");
+    Ok(Done::well(WRITE_KEYS, text))
+}

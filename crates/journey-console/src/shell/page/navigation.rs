@@ -1,0 +1,153 @@
+//! The sections of the console, and the sidebar that lists them.
+
+use maud::{Html, html};
+
+use crate::widgets::ui::{Icon, icon};
+
+/// The section that a page belongs to.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Section {
+    /// No section, as for an error page.
+    None,
+    Home,
+    Journeys,
+    Broadcasts,
+    Messages,
+    Drafts,
+    Customers,
+    Segments,
+    Import,
+    Forms,
+    Queues,
+    Reports,
+    Atlas,
+    Forecast,
+    Discovery,
+    Events,
+    Operations,
+    Policies,
+    Delivery,
+    DeadLetters,
+    Cluster,
+    Sources,
+    Backups,
+    Keys,
+    Audit,
+    Settings,
+}
+
+impl Section {
+    /// The page of the manual about the section.
+    pub(super) const fn help(self) -> &'static str {
+        match self {
+            Self::None => crate::widgets::links::MANUAL_INDEX,
+            Self::Home => "docs/journeys/console.md#pages",
+            Self::Journeys => "docs/journeys/console.md#read-a-live-journey",
+            Self::Broadcasts => "docs/journeys/broadcasts.md",
+            Self::Messages => "docs/language/content.md",
+            Self::Drafts => "docs/journeys/console.md#drafts-and-publishing",
+            Self::Customers => "docs/journeys/troubleshooting.md#find-a-customer",
+            Self::Segments => "docs/journeys/console.md#segment-builder",
+            Self::Import => "docs/data/import.md",
+            Self::Forms => "docs/channels/consent.md#sign-up-forms",
+            Self::Queues => "docs/analytics/struggle-detection.md#support-tasks",
+            Self::Reports => "docs/journeys/reports.md",
+            Self::Atlas => "docs/analytics/journey-maps.md",
+            Self::Forecast => "docs/journeys/reports.md#forecast",
+            Self::Discovery => "docs/analytics/process-mining.md",
+            Self::Events => "docs/journeys/troubleshooting.md#watch-events",
+            Self::Operations => "docs/journeys/live-journeys.md#operations",
+            Self::Policies => "docs/language/policies.md",
+            Self::Delivery => "docs/channels/delivery.md",
+            Self::DeadLetters => "docs/channels/delivery.md#dead-letters",
+            Self::Cluster => "docs/operations/cluster.md",
+            Self::Sources => "docs/data/sources.md",
+            Self::Backups => "docs/operations/backup.md",
+            Self::Keys => "docs/operations/security.md#tokens-and-roles",
+            Self::Audit => "docs/operations/security.md#audit-log",
+            Self::Settings => "docs/journeys/console.md#pages",
+        }
+    }
+}
+
+/// A section with its name, its path below `/console` and its icon.
+type Link = (Section, &'static str, &'static str, Icon);
+
+/// The main entries, each with the pages that appear below it while it is open.
+#[rustfmt::skip]
+const ENTRIES: [(Link, &[Link]); 8] = [
+    ((Section::Home, "Home", "home", Icon::Home), &[]),
+    ((Section::Journeys, "Journeys", "journeys", Icon::Journey), &[
+        (Section::Drafts, "Drafts", "drafts", Icon::Edit),
+    ]),
+    ((Section::Broadcasts, "Broadcasts", "broadcasts", Icon::Broadcast), &[]),
+    ((Section::Messages, "Messages", "messages", Icon::Mail), &[]),
+    ((Section::Customers, "Customers", "customers", Icon::Person), &[
+        (Section::Import, "Import", "import", Icon::Upload),
+        (Section::Forms, "Sign-up forms", "forms", Icon::Edit),
+        (Section::Queues, "Support tasks", "queues", Icon::Task),
+    ]),
+    ((Section::Segments, "Segments", "segments", Icon::Filter), &[]),
+    ((Section::Reports, "Reports", "reports", Icon::Map), &[
+        (Section::Forecast, "Forecast", "forecast", Icon::Clock),
+        (Section::Discovery, "Process mining", "discovery", Icon::Spark),
+    ]),
+    ((Section::Settings, "Settings", "settings", Icon::Sliders), &[]),
+];
+
+/// The pages that are folded under one entry.
+#[rustfmt::skip]
+const OPERATOR_TOOLS: [Link; 11] = [
+    (Section::Events, "Events", "events", Icon::Bolt),
+    (Section::Operations, "Operations", "operations", Icon::Play),
+    (Section::Atlas, "Recommendations", "atlas", Icon::Spark),
+    (Section::Policies, "Policies", "policies", Icon::Shield),
+    (Section::Delivery, "Delivery", "delivery", Icon::Send),
+    (Section::DeadLetters, "Dead letters", "dead-letters", Icon::Warning),
+    (Section::Cluster, "Cluster", "cluster", Icon::Server),
+    (Section::Sources, "Sources", "sources", Icon::Plug),
+    (Section::Backups, "Backups", "backups", Icon::Archive),
+    (Section::Keys, "Keys", "keys", Icon::Key),
+    (Section::Audit, "Audit log", "audit", Icon::List),
+];
+
+/// The sidebar. On a narrow screen it is a popover, which needs no script.
+pub(super) fn sidebar(current: Section) -> Html {
+    let link = |(section, name, path, picture): Link| {
+        html! { a href={ "/console/" (path) } aria-current=[(section == current).then_some("page")] {
+            (icon(picture)) (name)
+        } }
+    };
+    let list = |links: &[Link]| html! { ul.nested { @for it in links { li { (link(*it)) } } } };
+    let has_current = |links: &[Link]| links.iter().any(|it| it.0 == current);
+    html! { nav #sections aria-label="Sections" popover {
+        ul { @for (entry, pages) in ENTRIES { li {
+            (link(entry))
+            @if has_current(pages) || (entry.0 == current && !pages.is_empty()) { (list(pages)) }
+        } } }
+        details open[has_current(&OPERATOR_TOOLS)] {
+            summary { (icon(Icon::Code)) "Operator tools" }
+            (list(&OPERATOR_TOOLS))
+        }
+    } }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_group_of_the_current_page_is_open() {
+        for (section, has_import, has_open_tools) in [
+            (Section::Home, false, false),
+            (Section::Customers, true, false),
+            (Section::Queues, true, false),
+            (Section::Backups, false, true),
+        ] {
+            let html = sidebar(section).into_string();
+            assert_eq!(html.matches("aria-current").count(), 1, "{html}");
+            assert_eq!(html.contains("/console/import"), has_import, "{html}");
+            assert_eq!(html.contains("<details open"), has_open_tools, "{html}");
+        }
+    }
+}
