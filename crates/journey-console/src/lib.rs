@@ -13,6 +13,7 @@
 mod editors;
 mod marketing;
 mod operations;
+mod routes;
 mod shell;
 mod widgets;
 

@@ -19,6 +19,7 @@ use self::problems::Problems;
 use self::selection::{Canvas, Selection};
 use crate::editors::drafts::{self, Editor, OpenDraft};
 use crate::marketing::journeys::report::Rates;
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::assets;
 use crate::shell::fault::Fault;
@@ -27,7 +28,6 @@ use crate::shell::page::{Page, Section};
 use crate::shell::visit::Visit;
 use crate::widgets::condition;
 use crate::widgets::graph::{Diagram, EdgeMark, Mark, Marks, Subjects};
-use crate::widgets::links::GALLERY;
 use crate::widgets::ui::{self, Icon, icon};
 
 pub(crate) fn routes() -> Router<App> {
@@ -60,7 +60,7 @@ async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
 fn no_journey(draft: &OpenDraft, title: &str, text: &str) -> Html {
     let actions = html! {
         a.button href=(drafts::address(&draft.id, Editor::Yaml)) { "Open the YAML view" }
-        a.button href=(GALLERY) { "Create a journey" }
+        a.button href=(routes::GALLERY) { "Create a journey" }
     };
     ui::empty(title, text, &actions)
 }

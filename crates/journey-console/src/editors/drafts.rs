@@ -16,9 +16,9 @@ use std::collections::BTreeSet;
 
 use journey_client::{ClientError, Pages, wire};
 
-pub(crate) use self::editor::{DRAFTS, Editor, address, document_names, kind_name, name_of};
+pub(crate) use self::editor::{Editor, address, document_names, kind_name, name_of};
 pub(crate) use self::toolbar::{edit_button, include_button, revision_field, toolbar};
-use crate::shell::address::path;
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::limits::LISTED_AT_ONCE;
@@ -140,12 +140,13 @@ pub(crate) fn last_change(draft: &OpenDraft) -> String {
 
 fn stale(draft: &OpenDraft) -> Fault {
     let text = format!("{}, so your change was not made.", last_change(draft));
-    let latest = path(&["console", "drafts", &draft.id]);
+    let latest = routes::draft(&draft.id);
     Fault::conflict(text).with_link("Load the latest version", latest)
 }
 
 fn gone() -> Fault {
-    Fault::not_found("This draft has been published or discarded.").with_link("All drafts", DRAFTS)
+    Fault::not_found("This draft has been published or discarded.")
+        .with_link("All drafts", routes::DRAFTS)
 }
 
 /// Replaces the error of a change that lost a race with the name and time of the other change.

@@ -8,32 +8,32 @@ use maud::{Html, html};
 
 use self::templates::{TEMPLATES, Template};
 use crate::editors::drafts::{self, Editor};
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::live::{Done, change, view};
 use crate::shell::page::{Page, Section};
 use crate::shell::visit::{Sent, Visit};
 use crate::widgets::graph::{Diagram, Subjects, badge};
-use crate::widgets::links::GALLERY;
 use crate::widgets::ui;
 
 /// Maximum length of a journey's name, in characters. A longer name does not fit a list or a tab.
 const NAME_LENGTH_MAX: usize = 120;
 
 pub(crate) fn routes() -> Router<App> {
-    Router::new().route(GALLERY, view(page).merge(change(create)))
+    Router::new().route(routes::GALLERY, view(page).merge(change(create)))
 }
 
 async fn page(_: App, visit: Visit) -> Result<Page, Fault> {
     let subtitle = "Start with an empty canvas, or with a template that you can change freely.";
-    let yaml = html! { a.button href="/console/write" { "Write YAML" } };
+    let yaml = html! { a.button href=(routes::YAML) { "Write YAML" } };
     let name = html! {
         input name="name" maxlength=(NAME_LENGTH_MAX) autocomplete="off"
             placeholder="Default: the template's name";
     };
     let main = html! {
         (ui::heading("New journey", subtitle, &yaml))
-        form.gallery method="post" action=(GALLERY) {
+        form.gallery method="post" action=(routes::GALLERY) {
             fieldset {
                 legend.visually-hidden { "Template" }
                 div.tiles { @for (idx, it) in TEMPLATES.iter().enumerate() { (tile(it, idx == 0)) } }

@@ -16,24 +16,19 @@ mod visual;
 use axum::Router;
 use axum::routing::{get, post};
 
-use crate::shell::address::{path, with_query};
+use crate::routes;
+use crate::shell::address::with_query;
 use crate::shell::app::App;
 use crate::shell::live::{change, view};
 use crate::shell::visit::Visit;
 
-/// Creates a draft with a new message.
-pub(crate) const NEW_MESSAGE: &str = "/console/new/message";
-
 pub(crate) fn routes() -> Router<App> {
     let editor = view(page::page).merge(change(save::save));
     Router::new()
-        .route(NEW_MESSAGE, change(save::create))
-        .route(templates::ADDRESS, get(templates::list))
-        .route("/console/drafts/{draft}/message", editor)
-        .route(
-            "/console/drafts/{draft}/message/preview",
-            post(save::preview),
-        )
+        .route(routes::NEW_MESSAGE, change(save::create))
+        .route(routes::EMAIL_TEMPLATES, get(templates::list))
+        .route(routes::MESSAGE_EDITOR, editor)
+        .route(routes::MESSAGE_PREVIEW, post(save::preview))
 }
 
 /// The variant that a request is about.
@@ -58,13 +53,11 @@ impl<'s> Selection<'s> {
     }
 
     fn address(self) -> String {
-        self.with_query(path(&["console", "drafts", self.draft, "message"]))
+        self.with_query(routes::message_editor(self.draft))
     }
 
     fn preview_address(self) -> String {
-        self.with_query(path(&[
-            "console", "drafts", self.draft, "message", "preview",
-        ]))
+        self.with_query(routes::message_preview(self.draft))
     }
 
     fn with_query(self, path: String) -> String {

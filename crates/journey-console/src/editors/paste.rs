@@ -5,6 +5,7 @@ use axum::routing::post;
 use journey_migrate::{Dialect, MigrateError};
 use maud::{Html, html};
 
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::limits::FINDINGS_SHOWN_MAX;
@@ -13,7 +14,7 @@ use crate::widgets::format::counted;
 use crate::widgets::prose::prose;
 
 pub(crate) fn routes() -> Router<App> {
-    Router::new().route("/console/paste", post(paste))
+    Router::new().route(routes::PASTE, post(paste))
 }
 
 async fn paste(sent: Sent) -> Result<Html, Fault> {

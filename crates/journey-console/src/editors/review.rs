@@ -19,6 +19,7 @@ use std::sync::Arc;
 use axum::Router;
 
 use crate::editors::yaml::state::WriteState;
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::live::{change, view};
 
@@ -27,15 +28,15 @@ pub(crate) fn routes() -> Router<App> {
     let [viewing, publishing] = [(); 2].map(|()| Arc::clone(&state));
     Router::new()
         .route(
-            "/console/drafts/{draft}/review",
+            routes::DRAFT_REVIEW,
             view(move |app, visit| page::show(Arc::clone(&viewing), app, visit)),
         )
         .route(
-            "/console/drafts/{draft}/publish",
+            routes::DRAFT_PUBLISH,
             change(move |app, sent| publish::publish(Arc::clone(&publishing), app, sent)),
         )
         .route(
-            "/console/drafts/{draft}/approve",
+            routes::DRAFT_APPROVE,
             change(move |app, sent| publish::approve(Arc::clone(&state), app, sent)),
         )
 }

@@ -9,7 +9,8 @@ use journey_edit::{Document, Value};
 use maud::{Html, html};
 
 use crate::editors::drafts::{self, Editor};
-use crate::shell::address::{path, with_query};
+use crate::routes;
+use crate::shell::address::with_query;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::live::{Done, change, view};
@@ -18,20 +19,15 @@ use crate::shell::visit::{Sent, Visit};
 use crate::widgets::condition::{self, Scope, Suggestions};
 use crate::widgets::ui::{field, heading};
 
-/// Shows the form for a new segment, and takes its fields `name` and optionally `when`.
-pub(crate) const NEW_SEGMENT: &str = "/console/new/segment";
 /// The condition of a segment without rows.
 pub(crate) const EVERYONE: &str = "true";
 const KIND: &str = "segment";
 
 pub(crate) fn routes() -> Router<App> {
     Router::new()
-        .route(NEW_SEGMENT, view(new).merge(change(create)))
-        .route(
-            "/console/drafts/{draft}/segment",
-            view(show).merge(change(save)),
-        )
-        .route("/console/drafts/{draft}/segment/estimate", post(preview))
+        .route(routes::NEW_SEGMENT, view(new).merge(change(create)))
+        .route(routes::SEGMENT_BUILDER, view(show).merge(change(save)))
+        .route(routes::SEGMENT_ESTIMATE, post(preview))
 }
 
 async fn new(_: App, visit: Visit) -> Result<Page, Fault> {
@@ -42,11 +38,11 @@ async fn new(_: App, visit: Visit) -> Result<Page, Fault> {
         "For example: Loyal customers. Journeys and broadcasts refer to the segment by this name.";
     let main = html! { div.import {
         (heading("New segment", "A segment is a group of customers that updates itself.", &html! {}))
-        form.panel.fields method="post" action=(NEW_SEGMENT) data-enhance {
+        form.panel.fields method="post" action=(routes::NEW_SEGMENT) data-enhance {
             (field("Segment name", hint, &html! { input name="name" required autofocus autocomplete="off"; }))
             div.actions {
                 button.first { "Create segment" }
-                a.button href="/console/segments" { "Cancel" }
+                a.button href=(routes::SEGMENTS) { "Cancel" }
             }
         }
     } };
@@ -101,7 +97,7 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
         own => own,
     };
     let (suggestions, estimate) = Box::pin(side_panel(&app, workspace, &when)).await;
-    let preview = path(&["console", "drafts", &draft.id, "segment", "estimate"]);
+    let preview = routes::segment_estimate(&draft.id);
     let input = |key: &str| html! { input name=(key) value=(text_of(&segment, key)); };
     let main = html! {
         (drafts::toolbar(&draft, Editor::Segment(id), visit.may_change()))

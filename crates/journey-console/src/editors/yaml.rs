@@ -43,6 +43,7 @@ use self::meaning::{Meaning, trouble};
 use self::state::WriteState;
 use self::stored::Stored;
 use crate::editors::drafts::{self, Editor};
+use crate::routes;
 use crate::shell::address::with_query;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
@@ -50,11 +51,6 @@ use crate::shell::limits::WRITTEN_SIZE_BYTES_MAX;
 use crate::shell::live::view;
 use crate::shell::page::Page;
 use crate::shell::visit::Visit;
-
-const WRITE: &str = "/console/write";
-const PUBLISH: &str = "/console/write/publish";
-const REVIEW: &str = "/console/write/review";
-const YAML: &str = "/console/drafts/{draft}/yaml";
 
 /// What a button of the form asks for, besides saving and validating.
 #[derive(Clone, Copy)]
@@ -78,7 +74,7 @@ pub(crate) fn routes() -> Router<App> {
         )
     };
     let mut routes = Router::new();
-    for address in [WRITE, YAML] {
+    for address in [routes::YAML, routes::DRAFT_YAML] {
         let state = Arc::clone(&state);
         let open = view(move |app, visit| open(Arc::clone(&state), app, visit));
         routes = routes
@@ -87,16 +83,16 @@ pub(crate) fn routes() -> Router<App> {
             .route(&format!("{address}/test"), on(Action::SendTest));
     }
     routes
-        .route(PUBLISH, on(Action::Publish))
-        .route(REVIEW, on(Action::Review))
-        .route(&format!("{YAML}/copy"), on(Action::Copy))
+        .route(routes::YAML_PUBLISH, on(Action::Publish))
+        .route(routes::YAML_REVIEW, on(Action::Review))
+        .route(routes::DRAFT_YAML_COPY, on(Action::Copy))
         .layer(DefaultBodyLimit::max(WRITTEN_SIZE_BYTES_MAX))
 }
 
 /// The address of the editor's form.
 fn form_address(stored: Option<&Stored>) -> String {
     stored.map_or_else(
-        || WRITE.to_owned(),
+        || routes::YAML.to_owned(),
         |it| drafts::address(&it.draft.id, Editor::Yaml),
     )
 }
@@ -104,8 +100,8 @@ fn form_address(stored: Option<&Stored>) -> String {
 /// The address at which a published document can be changed.
 pub(crate) fn address_of(kind: &str, id: &str) -> String {
     match kind {
-        "journey" => with_query(WRITE, &[("journey", id)]),
-        _ => with_query(WRITE, &[("document", &format!("{kind}:{id}"))]),
+        "journey" => with_query(routes::YAML, &[("journey", id)]),
+        _ => with_query(routes::YAML, &[("document", &format!("{kind}:{id}"))]),
     }
 }
 
@@ -189,7 +185,7 @@ async fn submit(
             Err(error) => {
                 written.said = Some(html! {
                     (trouble(&format!("The text cannot be stored as a draft for the review: {error}")))
-                    button formaction=(PUBLISH) { "Publish without review" }
+                    button formaction=(routes::YAML_PUBLISH) { "Publish without review" }
                 });
             }
         },

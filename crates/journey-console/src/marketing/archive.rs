@@ -6,7 +6,8 @@ use journey_client::wire::{
 };
 use maud::{Html, html};
 
-use crate::shell::address::{path, with_query};
+use crate::routes;
+use crate::shell::address::with_query;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::live::{Done, change, view};
@@ -15,19 +16,16 @@ use crate::shell::visit::{Sent, Visit};
 use crate::widgets::format::instant;
 use crate::widgets::links;
 
-/// The list of archived documents.
-pub(crate) const ARCHIVED: &str = "/console/archived";
-
 pub(crate) fn routes() -> Router<App> {
-    Router::new().route(ARCHIVED, view(list)).route(
-        "/console/documents/{kind}/{id}",
+    Router::new().route(routes::ARCHIVED, view(list)).route(
+        routes::ARCHIVE_DOCUMENT,
         view(choices).merge(change(carry_out)),
     )
 }
 
 /// The page on which a document is archived, restored or deleted.
 pub(crate) fn address_of(kind: &str, id: &str) -> String {
-    path(&["console", "documents", kind, id])
+    routes::archive_document(kind, id)
 }
 
 async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
@@ -36,7 +34,7 @@ async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
         ..Default::default()
     };
     let answer = app.client.list_archived_documents(request).await?;
-    let next = with_query(ARCHIVED, &[("from", &answer.next_page_token)]);
+    let next = with_query(routes::ARCHIVED, &[("from", &answer.next_page_token)]);
     let main = html! {
         h1 { "Archived" }
         @if answer.documents.is_empty() {
@@ -76,7 +74,7 @@ async fn choices(app: App, visit: Visit) -> Result<Page, Fault> {
     let document = app.client.get_document(request).await?.document;
     let is_journey = kind == "journey";
     let main = html! {
-        p { a href=(ARCHIVED) { "All archived documents" } }
+        p { a href=(routes::ARCHIVED) { "All archived documents" } }
         h1 { "Manage " (kind) " " (id) }
         form.choice method="post" {
             @if document.is_some_and(|it| it.archived) {
@@ -138,7 +136,7 @@ async fn carry_out(app: App, sent: Sent) -> Result<Done, Fault> {
         }
     };
     Ok(match answer {
-        Ok(_) => Done::well(ARCHIVED, format!("The {kind} {id} is {done}.")),
+        Ok(_) => Done::well(routes::ARCHIVED, format!("The {kind} {id} is {done}.")),
         Err(error) => Done::badly(address_of(kind, id), error.to_string()),
     })
 }

@@ -17,30 +17,25 @@ use axum::Router;
 use axum::routing::post;
 use journey_edit::broadcast::{PREFIX, name_of};
 
+use crate::routes;
 use crate::shell::address::path;
 use crate::shell::app::App;
 use crate::shell::live::{change, view};
-
-const BROADCASTS: &str = "/console/broadcasts";
-const NEW_BROADCAST: &str = "/console/new/broadcast";
 
 pub(crate) fn routes() -> Router<App> {
     let step = |name: &str| format!("/console/drafts/{{draft}}/broadcast/{name}");
     let schedule = view(settings::schedule).merge(change(settings::save_schedule));
     Router::new()
-        .route(BROADCASTS, view(list::page))
+        .route(routes::BROADCASTS, view(list::page))
         .route(
-            "/console/broadcasts/{name}",
+            routes::BROADCAST,
             view(results::page).merge(change(results::control)),
         )
+        .route(routes::BROADCAST_DUPLICATE, change(create::duplicate))
+        .route(routes::BROADCAST_EDIT, change(edit::open))
+        .route(routes::BROADCAST_RESEND, change(create::resend))
         .route(
-            "/console/broadcasts/{name}/duplicate",
-            change(create::duplicate),
-        )
-        .route("/console/broadcasts/{name}/edit", change(edit::open))
-        .route("/console/broadcasts/{name}/resend", change(create::resend))
-        .route(
-            NEW_BROADCAST,
+            routes::NEW_BROADCAST,
             view(create::page).merge(change(create::create)),
         )
         .route(
@@ -72,7 +67,7 @@ pub(crate) fn is_broadcast(journey_id: &str) -> bool {
 
 /// The page of a published broadcast.
 pub(crate) fn address_of(journey_id: &str) -> String {
-    path(&["console", "broadcasts", name_of(journey_id)])
+    routes::broadcast(name_of(journey_id))
 }
 
 /// The first step of the wizard.

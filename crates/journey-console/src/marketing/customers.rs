@@ -22,6 +22,7 @@ mod waiting;
 
 use axum::Router;
 
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::live::{change, view};
 use crate::widgets::download::file;
@@ -30,34 +31,19 @@ pub(crate) use self::list::{Choice, link, table, table_if_available};
 
 pub(crate) fn routes() -> Router<App> {
     Router::new()
-        .route("/console/customers", view(search::show))
-        .route("/console/customers/download", file(list::download))
-        .route("/console/customers/{workspace}/{id}", view(one::show))
+        .route(routes::CUSTOMERS, view(search::show))
+        .route(routes::CUSTOMERS_DOWNLOAD, file(list::download))
+        .route(routes::CUSTOMER, view(one::show))
         .route(
-            "/console/customers/{workspace}/{id}/edit",
+            routes::CUSTOMER_EDIT,
             view(edit::show).merge(change(edit::save)),
         )
-        .route("/console/message-log", view(message_log::list))
-        .route(
-            "/console/customers/{workspace}/{id}/messages/{effect}",
-            view(message_log::show),
-        )
-        .route(
-            "/console/customers/{workspace}/{id}/timeline",
-            view(timeline::show),
-        )
-        .route(
-            "/console/customers/{workspace}/{id}/timeline/download",
-            file(timeline::download),
-        )
-        .route(
-            "/console/customers/{workspace}/{id}/consent",
-            change(changes::answer_consent),
-        )
-        .route(
-            "/console/customers/{workspace}/{id}/release",
-            change(changes::release),
-        )
+        .route(routes::MESSAGE_LOG, view(message_log::list))
+        .route(routes::CUSTOMER_MESSAGE, view(message_log::show))
+        .route(routes::TIMELINE, view(timeline::show))
+        .route(routes::TIMELINE_DOWNLOAD, file(timeline::download))
+        .route(routes::CUSTOMER_CONSENT, change(changes::answer_consent))
+        .route(routes::CUSTOMER_RELEASE, change(changes::release))
 }
 
 #[cfg(test)]

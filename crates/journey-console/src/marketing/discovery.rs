@@ -16,15 +16,12 @@ use axum::Router;
 use maud::{Html, html};
 
 use self::question::Question;
+use crate::routes;
 use crate::shell::address::with_query;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::live::view;
 use crate::shell::page::{Page, Section};
-
-const MAP: &str = "/console/discovery";
-const ZONES: &str = "/console/discovery/zones";
-const CHANGES: &str = "/console/discovery/changes";
 
 /// Each caller has routes of its own, so nobody is shown what another has read.
 pub(crate) fn routes() -> Router<App> {
@@ -34,14 +31,14 @@ pub(crate) fn routes() -> Router<App> {
     );
     Router::new()
         .route(
-            MAP,
+            routes::PROCESS_MAP,
             view(move |app, visit| map::show(Arc::clone(&maps), app, visit)),
         )
         .route(
-            ZONES,
+            routes::HEAT_MAP,
             view(move |app, visit| zones::show(Arc::clone(&zones), app, visit)),
         )
-        .route(CHANGES, view(changes::show))
+        .route(routes::ANOMALIES, view(changes::show))
 }
 
 /// Whoever may not read the archive, or has mistyped, still has the form and the other pages.
@@ -58,7 +55,7 @@ fn heading(current: &str, workspace: &str) -> Html {
     html! {
         h1 { "Process mining" }
         nav.tools aria-label="Process mining" {
-            @for (address, name) in [(MAP, "Process map"), (ZONES, "Heat maps"), (CHANGES, "Anomalies")] {
+            @for (address, name) in [(routes::PROCESS_MAP, "Process map"), (routes::HEAT_MAP, "Heat maps"), (routes::ANOMALIES, "Anomalies")] {
                 a href=(with_query(address, &[("workspace", workspace)]))
                     aria-current=[(address == current).then_some("page")] { (name) }
             }

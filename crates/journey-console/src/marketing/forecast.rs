@@ -18,6 +18,7 @@ use self::numbers::{
     volumes, workspace_name,
 };
 use crate::operations::bulk::Names;
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::live::view;
@@ -27,7 +28,6 @@ use crate::widgets::links;
 use crate::widgets::prose::prose;
 use crate::widgets::ui;
 
-const ADDRESS: &str = "/console/forecast";
 /// The periods to choose from. The first is the default.
 const DAYS: [(&str, &str); 4] = [
     ("30", "30 days"),
@@ -38,8 +38,8 @@ const DAYS: [(&str, &str); 4] = [
 
 pub(crate) fn routes() -> Router<App> {
     Router::new()
-        .route(ADDRESS, view(show))
-        .route(change::ADDRESS, post(change::show))
+        .route(routes::FORECAST, view(show))
+        .route(routes::FORECAST_CHANGE, post(change::show))
 }
 
 async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
@@ -62,7 +62,7 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     };
     let main = html! {
         (ui::heading("Forecast", subtitle, &html! {}))
-        form.inline action=(ADDRESS) {
+        form.inline action=(routes::FORECAST) {
             label { "Period " (ui::select("days", &DAYS, days)) }
             label { "Workspace " input name="workspace" value=(workspace) placeholder="default" size="12"; }
             label { input type="checkbox" name="repeat" value="yes" checked[repeats]; "Repeat last week" }

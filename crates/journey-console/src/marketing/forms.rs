@@ -12,27 +12,26 @@ use maud::{Html, html};
 use crate::editors::drafts::{self, Editor};
 use crate::editors::panel::signup_form::TOPIC_LIST;
 use crate::marketing::settings::documents::{self, Edited, Tab};
-use crate::shell::address::{path, with_query};
+use crate::routes;
+use crate::shell::address::with_query;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::limits::CHECKLIST_TIME_MAX;
 use crate::shell::live::{Done, change, view};
 use crate::shell::page::{Page, Section};
 use crate::shell::visit::{Sent, Visit};
-use crate::widgets::links::{FORM_EDITOR, GALLERY, PROVIDERS, SENDER};
 use crate::widgets::ui::{self, Icon, empty, heading, icon};
 
-const FORMS: &str = "/console/forms";
 const TAB: Tab = Tab {
     kind: "form",
-    address: FORM_EDITOR,
+    address: routes::FORM_EDITOR,
 };
 
 pub(crate) fn routes() -> Router<App> {
     let save = change(|app, sent| documents::save(TAB, app, sent));
     Router::new()
-        .route(FORMS, view(list).merge(change(create)))
-        .route(FORM_EDITOR, view(show).merge(save))
+        .route(routes::FORMS, view(list).merge(change(create)))
+        .route(routes::FORM_EDITOR, view(show).merge(save))
 }
 
 async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
@@ -50,7 +49,7 @@ async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
         rows.extend(new.map(|it| (it.id, drafts::name_of(&draft), "Draft")));
     }
     let create = html! { @if visit.may_change() {
-        form method="post" action=(FORMS) data-enhance {
+        form method="post" action=(routes::FORMS) data-enhance {
             input name="name" required aria-label="Name of the new form" placeholder="Name";
             button.first { (icon(Icon::Plus)) "New form" }
         }
@@ -63,7 +62,7 @@ async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
             div.scroll tabindex="0" { table.stacked {
                 thead { tr { th { "Form" } th { "Status" } } }
                 tbody { @for (id, title, status) in &rows { tr {
-                    th scope="row" { a href=(with_query(FORM_EDITOR, &[("id", id)])) { (title) } }
+                    th scope="row" { a href=(with_query(routes::FORM_EDITOR, &[("id", id)])) { (title) } }
                     td { span.tag { (status) } }
                 } } }
             } }
@@ -84,7 +83,7 @@ async fn create(app: App, sent: Sent) -> Result<Done, Fault> {
     let title = serde_json::json!(name).to_string();
     let text = text.replace("$CONTENT", &content).replace("$TITLE", &title);
     drafts::create(&app, text).await?;
-    Ok(Done::quiet(with_query(FORM_EDITOR, &[("id", &id)])))
+    Ok(Done::quiet(with_query(routes::FORM_EDITOR, &[("id", &id)])))
 }
 
 async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
@@ -101,7 +100,7 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
         Some(draft) if journey_edit::document(&draft.text, "content", content).is_ok() => {
             drafts::address(&draft.id, Editor::Message(content))
         }
-        _ => path(&["console", "messages", content]),
+        _ => routes::message(content),
     };
     let actions = html! {
         a.button href=(confirmation) { "Confirmation email" }
@@ -111,13 +110,13 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     };
     let provider = provider_notice(&app, workspace.clone()).await;
     let main = html! {
-        p { a href=(FORMS) { "All forms" } }
+        p { a href=(routes::FORMS) { "All forms" } }
         (heading(text("title"), id, &actions))
         div.document-form {
             (provider)
             @if url.is_none() { p.callout.warn {
                 "The form cannot be opened yet, because there is no public URL. "
-                a href=(SENDER) { "Set the public URL" }
+                a href=(routes::SENDER) { "Set the public URL" }
             } }
             @if let Some((form, url)) = live.zip(url) { (share(form, url)) }
             @else if catalog.is_archived(DocumentKind::Form, id) {
@@ -141,7 +140,7 @@ async fn provider_notice(app: &App, workspace: WorkspaceId) -> Html {
         Some(check) if check.status == Status::Ok => {}
         Some(check) if check.status == Status::Missing => p.callout.warn {
             "Subscribers get no confirmation email yet: " (check.detail) ". "
-            a href=(PROVIDERS) { "Add an email provider and sender" }
+            a href=(routes::PROVIDERS) { "Add an email provider and sender" }
         },
         Some(_) | None => p.callout {
             "The email provider could not be checked, for example because your role does not "
@@ -163,7 +162,7 @@ fn share(form: &SignupForm, public_url: &str) -> Html {
         (ui::field("Embed code", "Paste it into the HTML of your website.", &code))
         p {
             a href=(link) target="_blank" { "Open the form" } ". To welcome subscribers, trigger a "
-            a href=(GALLERY) { "new journey" } " with the event " code { (SignupForm::EVENT) } "."
+            a href=(routes::GALLERY) { "new journey" } " with the event " code { (SignupForm::EVENT) } "."
         }
     } }
 }

@@ -15,12 +15,13 @@ use maud::{Html, html};
 use crate::marketing::journeys::list::{Row, first_page};
 use crate::marketing::journeys::report::chart;
 use crate::marketing::trends::{DAYS, Trends};
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::live::view;
 use crate::shell::page::{Page, Section};
 use crate::shell::visit::Visit;
-use crate::widgets::links::{self, GALLERY, HOME, JOURNEYS, REPORTS};
+use crate::widgets::links;
 use crate::widgets::ui::{Icon, heading, icon};
 
 /// A refresh makes about 70 API calls.
@@ -30,29 +31,29 @@ const JOURNEYS_SHOWN: usize = 6;
 /// The address, the title and the description of each first step on an empty cluster.
 const FIRST_STEPS: [(&str, &str, &str); 4] = [
     (
-        "/console/import",
+        routes::IMPORT,
         "Import customers",
         "Upload a spreadsheet with email addresses and traits.",
     ),
     (
-        GALLERY,
+        routes::GALLERY,
         "Build a journey",
         "Start from a template, such as a welcome series.",
     ),
     (
-        "/console/broadcasts",
+        routes::BROADCASTS,
         "Send a broadcast",
         "Send one message to a segment, now or later.",
     ),
     (
-        "/console/keys",
+        routes::TOKENS,
         "Connect your app",
         "Create a write key and send events over HTTP.",
     ),
 ];
 
 pub(crate) fn routes() -> Router<App> {
-    Router::new().route(HOME, view(show))
+    Router::new().route(routes::HOME, view(show))
 }
 
 async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
@@ -68,8 +69,8 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     problems.extend(rows.iter().flatten().filter_map(attention::of_journey));
     let subtitle = format!("All journeys and broadcasts since midnight ({zone}).");
     let actions = html! {
-        a.button href="/console/broadcasts" { (icon(Icon::Broadcast)) "Send broadcast" }
-        a.button.first href=(GALLERY) { (icon(Icon::Plus)) "Create journey" }
+        a.button href=(routes::BROADCASTS) { (icon(Icon::Broadcast)) "Send broadcast" }
+        a.button.first href=(routes::GALLERY) { (icon(Icon::Plus)) "Create journey" }
     };
     let main = html! {
         (heading("Today", &subtitle, &actions))
@@ -153,6 +154,6 @@ fn busiest(rows: &[Row]) -> Html {
                 } } }
             } }
         }
-        p.tools { a href=(JOURNEYS) { "All journeys" } a href=(REPORTS) { "Reports" } }
+        p.tools { a href=(routes::JOURNEYS) { "All journeys" } a href=(routes::REPORTS) { "Reports" } }
     } }
 }

@@ -31,12 +31,12 @@ use self::tally::Tally;
 use self::uploads::{
     LIST_SIZE_BYTES_MAX, Owner, ROWS_MAX, Stage, UPLOAD_TIME_MAX, Upload, UploadState,
 };
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::live::{Done, change, view};
 use crate::shell::visit::{Sent, Visit};
 
-const IMPORT: &str = "/console/import";
 /// Room for the form's boundaries and headers beside the file.
 const FORM_OVERHEAD_BYTES: usize = 4 * 1024;
 /// The first bytes of `.xlsx`, `.ods` and `.numbers` files, and those of `.xls` files.
@@ -45,14 +45,17 @@ const WORKBOOK_SIGNATURES: [&[u8]; 2] = [b"PK\x03\x04", b"\xd0\xcf\x11\xe0"];
 pub(crate) fn routes() -> Router<App> {
     let limit = DefaultBodyLimit::max(LIST_SIZE_BYTES_MAX + FORM_OVERHEAD_BYTES);
     Router::new()
-        .route(IMPORT, view(pages::start).merge(post(upload).layer(limit)))
-        .route("/console/import/{upload}", view(pages::status))
         .route(
-            "/console/import/{upload}/columns",
+            routes::IMPORT,
+            view(pages::start).merge(post(upload).layer(limit)),
+        )
+        .route(routes::IMPORT_STATUS, view(pages::status))
+        .route(
+            routes::IMPORT_COLUMNS,
             view(columns::show).merge(change(map)),
         )
-        .route("/console/import/{upload}/start", change(start))
-        .route("/console/import/{upload}/discard", change(discard))
+        .route(routes::IMPORT_START, change(start))
+        .route(routes::IMPORT_DISCARD, change(discard))
 }
 
 async fn owner(app: &App, visit: &Visit) -> Result<Owner, Fault> {
@@ -127,7 +130,7 @@ async fn find(app: &App, visit: &Visit) -> Result<Arc<Upload>, Fault> {
     let found = uploads.into_iter().find(|it| it.id == visit.part("upload"));
     found.ok_or_else(|| {
         Fault::not_found("This upload has expired or was discarded.")
-            .with_link("Upload a file", IMPORT)
+            .with_link("Upload a file", routes::IMPORT)
     })
 }
 
@@ -183,7 +186,10 @@ async fn start(app: App, sent: Sent) -> Result<Done, Fault> {
 async fn discard(app: App, sent: Sent) -> Result<Done, Fault> {
     let upload = find(&app, &sent.visit).await?;
     if app.uploads.remove_idle(&upload.id) {
-        Ok(Done::well(IMPORT, format!("Discarded {}.", upload.name)))
+        Ok(Done::well(
+            routes::IMPORT,
+            format!("Discarded {}.", upload.name),
+        ))
     } else {
         Err(Fault::conflict(
             "This import is running, so it cannot be discarded.",

@@ -20,38 +20,34 @@ use journey_client::parallel_run::is_parallel_run;
 use journey_client::wire;
 use maud::{Html, html};
 
-use crate::shell::address::path;
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::live::{change, view};
 use crate::widgets::format::instant;
-use crate::widgets::links::{JOURNEYS, RECIPIENTS};
 
 pub(crate) fn routes() -> Router<App> {
     Router::new()
-        .route(JOURNEYS, view(list::list))
-        .route("/console/journeys/{id}", view(journey::journey))
+        .route(routes::JOURNEYS, view(list::list))
+        .route(routes::JOURNEY, view(journey::journey))
         .route(
-            "/console/journeys/{id}/control",
+            routes::JOURNEY_CONTROL,
             view(control::choices).merge(change(control::say)),
         )
+        .route(routes::PARALLEL_RUN, post(parallel_run::next_page))
+        .route(routes::JOURNEY_REPORT, view(report::page))
+        .route(routes::JOURNEY_REPORT_CSV, get(report::csv))
+        .route(routes::REPORTS, view(report::overview::page))
+        .route(routes::RECIPIENTS, view(report::recipients::page))
+        .route(routes::STEP, view(step::customers))
         .route(
-            "/console/journeys/{id}/parallel-run",
-            post(parallel_run::next_page),
-        )
-        .route("/console/journeys/{id}/report", view(report::page))
-        .route("/console/journeys/{id}/report.csv", get(report::csv))
-        .route(crate::widgets::links::REPORTS, view(report::overview::page))
-        .route(RECIPIENTS, view(report::recipients::page))
-        .route("/console/journeys/{id}/steps/{step}", view(step::customers))
-        .route(
-            "/console/journeys/{id}/steps/{step}/retry",
+            routes::STEP_RETRY,
             view(step::parked).merge(change(step::retry)),
         )
 }
 
 /// The page of a journey.
 fn address_of(journey: &str) -> String {
-    path(&["console", "journeys", journey])
+    routes::journey(journey)
 }
 
 /// Whether a journey runs, and who said otherwise.

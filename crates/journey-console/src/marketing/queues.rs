@@ -10,26 +10,24 @@ use journey_client::wire::{
 };
 use maud::{Html, html};
 
-use self::task::{CLAIM, DONE, RELEASE};
 use crate::operations::keys::needs_role;
+use crate::routes;
 use crate::shell::address::with_query;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::live::{Done, change, view};
 use crate::shell::page::{Page, Section};
-use crate::shell::sign_in::{SET_NAME, reason_of};
+use crate::shell::sign_in::reason_of;
 use crate::shell::visit::{Sent, Visit};
 use crate::widgets::format::{count, counted};
 use crate::widgets::ui;
 
-const QUEUES: &str = "/console/queues";
-
 pub(crate) fn routes() -> Router<App> {
     Router::new()
-        .route(QUEUES, view(show))
-        .route(CLAIM, change(claim))
-        .route(RELEASE, change(release))
-        .route(DONE, change(complete))
+        .route(routes::QUEUES, view(show))
+        .route(routes::TASK_CLAIM, change(claim))
+        .route(routes::TASK_RELEASE, change(release))
+        .route(routes::TASK_COMPLETE, change(complete))
 }
 
 /// The list that a page shows.
@@ -61,7 +59,7 @@ impl<'a> Selection<'a> {
     }
 
     fn address(self) -> String {
-        with_query(QUEUES, &self.fields())
+        with_query(routes::QUEUES, &self.fields())
     }
 
     fn with(self, queue: &'a str, is_mine: bool) -> Self {
@@ -125,7 +123,7 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
         selection.queue = &busiest;
         listed = list(&app, &visit, selection).await?;
     }
-    let workspace_form = html! { form.actions.workspace-choice action=(QUEUES) {
+    let workspace_form = html! { form.actions.workspace-choice action=(routes::QUEUES) {
         label { "Workspace" input name="workspace" value=(selection.workspace); }
         button { "Show" }
     } };
@@ -135,7 +133,7 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
             (ui::empty(
                 "No queues yet",
                 "Add a task step to a journey to hand a customer to your team, for example for a call.",
-                &html! { a.button href=(crate::widgets::links::JOURNEYS) { "View journeys" } },
+                &html! { a.button href=(routes::JOURNEYS) { "View journeys" } },
             ))
         } @else { (content(&listed, selection, &visit)) }
     };
@@ -184,7 +182,7 @@ fn content(listed: &ListQueuesResponse, selection: Selection<'_>, visit: &Visit)
 
 /// Without authentication, only a name distinguishes one agent from another.
 fn name_form(selection: Selection<'_>) -> Html {
-    html! { form.callout.agent-name method="post" action=(SET_NAME) {
+    html! { form.callout.agent-name method="post" action=(routes::SET_USER_NAME) {
         span { "Enter your name, so that your team sees which tasks you have claimed." }
         input type="hidden" name="next" value=(selection.address());
         input name="name" aria-label="Your name" placeholder="Your name" autocomplete="name" required;

@@ -6,10 +6,11 @@ use journey_client::{Client, ClientError, Pages};
 use maud::{Html, html};
 
 use crate::editors::drafts::edit_button;
-use crate::editors::segment_builder::{EVERYONE, NEW_SEGMENT};
+use crate::editors::segment_builder::EVERYONE;
 use crate::marketing::customers::{self, Choice};
 use crate::operations::bulk::Names;
-use crate::shell::address::{path, with_query};
+use crate::routes;
+use crate::shell::address::with_query;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::limits::LISTED_AT_ONCE;
@@ -22,8 +23,8 @@ use crate::widgets::ui::{Icon, empty, heading, icon};
 
 pub(crate) fn routes() -> Router<App> {
     Router::new()
-        .route("/console/segments", view(list))
-        .route("/console/segments/{id}", view(one))
+        .route(routes::SEGMENTS, view(list))
+        .route(routes::SEGMENT, view(one))
 }
 
 async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
@@ -34,9 +35,9 @@ async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
     };
     let answer = app.client.list_segments(request).await?;
     let names = Names::load(&app).await;
-    let next = with_query("/console/segments", &[("from", &answer.next_page_token)]);
+    let next = with_query(routes::SEGMENTS, &[("from", &answer.next_page_token)]);
     let new = html! { @if visit.may_change() {
-        a.button.first href=(NEW_SEGMENT) { (icon(Icon::Plus)) "New segment" }
+        a.button.first href=(routes::NEW_SEGMENT) { (icon(Icon::Plus)) "New segment" }
     } };
     let subtitle =
         "Groups of customers that update themselves. Use them in journeys and broadcasts.";
@@ -91,7 +92,7 @@ async fn one(app: App, visit: Visit) -> Result<Page, Fault> {
             "Segment `{id}` was not found. The Segments page lists all segments."
         ))
     })?;
-    let address = path(&["console", "segments", id]);
+    let address = routes::segment(id);
     let address = with_query(address, &[("workspace", &choice.workspace)]);
     let names = Names::load(&app).await;
     let members = customers::table_if_available(&app, &choice, &visit, |page| {

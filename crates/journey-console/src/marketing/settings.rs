@@ -7,16 +7,16 @@ mod team;
 use axum::Router;
 use maud::{Html, html};
 
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::page::{Page, Section};
-use crate::widgets::links::{PROVIDERS, RULES, SENDER, TEAM};
 use crate::widgets::ui;
 
 const TABS: [(&str, &str); 4] = [
-    ("Sender and brand", SENDER),
-    ("Providers", PROVIDERS),
-    ("Rules", RULES),
-    ("Team", TEAM),
+    ("Sender and brand", routes::SENDER),
+    ("Providers", routes::PROVIDERS),
+    ("Rules", routes::RULES),
+    ("Team", routes::TEAM),
 ];
 
 pub(crate) fn routes() -> Router<App> {

@@ -6,9 +6,9 @@ use journey_types::report::{Dimension, Interval, Metric, Report};
 use maud::{Html, html};
 
 use crate::marketing::journeys::report::{linked_total, total};
+use crate::routes;
 use crate::shell::address::with_query;
 use crate::shell::app::App;
-use crate::widgets::links::REPORTS;
 use crate::widgets::ui::{sparkline, stat};
 
 /// Two weeks show a weekly rhythm twice.
@@ -81,7 +81,7 @@ impl Trends {
 
     /// Cards with today's values, which link to today's report.
     pub(crate) fn today(&self, time_zone: &str) -> Html {
-        let report = with_query(REPORTS, &[("from", "1d"), ("time_zone", time_zone)]);
+        let report = with_query(routes::REPORTS, &[("from", "1d"), ("time_zone", time_zone)]);
         let on_day = |metric, days_ago| total(metric, &self.on_day(metric, days_ago));
         html! { div.cards { @for (metric, label) in CARDS {
             (stat(label, &html! { a href=(&report) { (on_day(metric, 0)) } }, &html! {

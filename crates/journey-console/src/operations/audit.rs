@@ -12,6 +12,7 @@ use maud::{Html, html};
 
 use self::actions::{AREAS, action_of};
 use crate::operations::keys::needs_role;
+use crate::routes;
 use crate::shell::address::with_query;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
@@ -21,13 +22,12 @@ use crate::shell::visit::Visit;
 use crate::widgets::format::{count, instant};
 use crate::widgets::ui::{self, field};
 
-const AUDIT: &str = "/console/audit";
 const TITLE: &str = "Audit log";
 /// About two screens of entries.
 const ENTRIES_PER_PAGE: usize = 50;
 
 pub(crate) fn routes() -> Router<App> {
-    Router::new().route(AUDIT, view(show))
+    Router::new().route(routes::AUDIT, view(show))
 }
 
 /// Empty values match every entry.
@@ -61,7 +61,7 @@ impl Filter<'_> {
             ("text", self.text),
             ("before", before),
         ];
-        with_query(AUDIT, &query)
+        with_query(routes::AUDIT, &query)
     }
 }
 
@@ -103,7 +103,7 @@ fn render(entries: &[AuditEntry], filter: &Filter<'_>) -> Html {
             (filter_form(entries, filter))
             @if shown.is_empty() {
                 (ui::empty("No matching entries", "Try another user, area or text.", &html! {
-                    a.button href=(AUDIT) { "Clear filters" }
+                    a.button href=(routes::AUDIT) { "Clear filters" }
                 }))
             } @else { (table(&shown)) }
             div.actions {
@@ -143,7 +143,7 @@ fn filter_form(entries: &[AuditEntry], filter: &Filter<'_>) -> Html {
     let users: Vec<_> = [("", "All users")].into_iter().chain(users).collect();
     let areas = AREAS.iter().map(|(area, _)| (*area, *area));
     let areas: Vec<_> = [("", "All areas")].into_iter().chain(areas).collect();
-    html! { form.row.audit-filter action=(AUDIT) {
+    html! { form.row.audit-filter action=(routes::AUDIT) {
         (field("User", "", &ui::select("user", &users, filter.user)))
         (field("Area", "", &ui::select("area", &areas, filter.area)))
         (field("Text", "", &html! { input type="search" name="text" value=(filter.text); }))

@@ -12,6 +12,7 @@ use journey_types::Timestamp;
 use maud::{Html, html};
 
 use crate::operations::bulk::{Counts, now};
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::live::{Done, change, view};
@@ -21,7 +22,6 @@ use crate::widgets::format::{count, counted, size, span};
 use crate::widgets::prose::{prose, with_instants};
 use crate::widgets::ui;
 
-const ADDRESS: &str = "/console/backups";
 /// Without a schedule, a backup is outdated after a day.
 const UNSCHEDULED_AGE_MAX: Duration = Duration::from_secs(24 * 3_600);
 /// The schedule checks once a minute and retries after five, so a shorter delay is normal.
@@ -37,12 +37,12 @@ pub(crate) fn routes() -> Router<App> {
     let counts = Arc::new(Counts::default());
     let review = move |app, visit| restore::review(app, visit, Arc::clone(&counts));
     Router::new()
-        .route(ADDRESS, view(show).merge(change(create)))
+        .route(routes::BACKUPS, view(show).merge(change(create)))
         .route(
-            restore::ADDRESS,
+            routes::RESTORE,
             get(restore::open).merge(change(restore::release)),
         )
-        .route("/console/backups/restore/{key}", view(review))
+        .route(routes::RESTORE_REVIEW, view(review))
 }
 
 async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
@@ -73,7 +73,7 @@ fn whole(
     let is_configured = !status.destination.is_empty() && status.has_key;
     let can_start = may_change && is_configured && status.hold.is_none();
     let actions = html! { @if can_start {
-        form method="post" action=(ADDRESS) { button.first disabled[status.running.is_some()] { "Back up now" } }
+        form method="post" action=(routes::BACKUPS) { button.first disabled[status.running.is_some()] { "Back up now" } }
     } };
     let backups = listed.unwrap_or_default();
     let newest = backups.last().and_then(|it| Timestamp::parse(&it.began_at));
@@ -204,15 +204,21 @@ async fn create(app: App, _: Sent) -> Result<Done, Fault> {
     let result = tokio::time::timeout(RESULT_WAIT_MAX, tokio::spawn(finish(progress))).await;
     let Ok(Ok(result)) = result else {
         let text = "The backup has started. It continues if you close this page.";
-        return Ok(Done::well(ADDRESS, text));
+        return Ok(Done::well(routes::BACKUPS, text));
     };
     Ok(match result {
         Ok(Some(backup)) => {
             let customers = counted(backup.customers, "customer");
-            Done::well(ADDRESS, format!("The backup of {customers} is complete."))
+            Done::well(
+                routes::BACKUPS,
+                format!("The backup of {customers} is complete."),
+            )
         }
-        Ok(None) => Done::badly(ADDRESS, "The node stopped before the backup was complete."),
-        Err(error) => Done::badly(ADDRESS, format!("The backup failed: {error}")),
+        Ok(None) => Done::badly(
+            routes::BACKUPS,
+            "The node stopped before the backup was complete.",
+        ),
+        Err(error) => Done::badly(routes::BACKUPS, format!("The backup failed: {error}")),
     })
 }
 

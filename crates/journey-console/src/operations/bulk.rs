@@ -32,39 +32,37 @@ pub(crate) use self::input::instant as parse_local_time;
 pub(crate) use self::names::Names;
 pub(crate) use self::proposal::Proposal;
 pub(crate) use self::start::{Requester, start};
-use crate::shell::address::path;
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::live::{change, view};
 use crate::shell::visit::Visit;
 use crate::widgets::ui::icon;
-
-const ADDRESS: &str = "/console/operations";
 
 /// Each caller has its own routes, so callers never share a count.
 pub(crate) fn routes() -> Router<App> {
     let counts = Arc::new(Counts::default());
     let confirmation = move |app, visit| confirm::page(app, visit, Arc::clone(&counts));
     Router::new()
-        .route(ADDRESS, view(list::page))
-        .route("/console/operations/new", get(confirm::open))
+        .route(routes::OPERATIONS, view(list::page))
+        .route(routes::NEW_OPERATION, get(confirm::open))
         .route(
-            "/console/operations/new/{key}",
+            routes::OPERATION_DRY_RUN,
             view(confirmation).merge(change(start::confirmed)),
         )
-        .route("/console/operations/{number}", view(detail::page))
+        .route(routes::OPERATION, view(detail::page))
         .route(
-            "/console/operations/{number}/cancel",
+            routes::OPERATION_CANCEL,
             view(detail::cancellation).merge(change(detail::cancel)),
         )
         .route(
-            "/console/journeys/{id}/operations/{action}",
+            routes::JOURNEY_OPERATION,
             view(form::page).merge(change(input::review)),
         )
 }
 
 /// The page of an operation.
 pub(crate) fn address_of(number: u32) -> String {
-    format!("{ADDRESS}/{number}")
+    routes::operation(&number.to_string())
 }
 
 /// The time by this node's clock.
@@ -73,7 +71,7 @@ pub(crate) fn now() -> Timestamp {
 }
 
 fn journey_address(journey: &str) -> String {
-    path(&["console", "journeys", journey])
+    routes::journey(journey)
 }
 
 fn button(action: Action, journey: &str, step: &str) -> Html {

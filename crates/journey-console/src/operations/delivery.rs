@@ -10,6 +10,7 @@ use journey_client::wire::delivery_destination::Kind;
 use maud::{Html, html};
 
 use crate::operations::bulk::Names;
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::live::{change, view};
@@ -18,7 +19,6 @@ use crate::shell::visit::Visit;
 use crate::widgets::format::{count, counted, instant};
 use crate::widgets::ui;
 
-const ADDRESS: &str = "/console/delivery";
 const TITLE: &str = "Workers and connectors";
 /// Each update polls every node and reads the counts of every journey.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(3);
@@ -27,8 +27,8 @@ const JOURNEYS_NAMED_MAX: usize = 3;
 
 pub(crate) fn routes() -> Router<App> {
     Router::new()
-        .route(ADDRESS, view(show))
-        .route(connectors::TEST_ADDRESS, change(connectors::test))
+        .route(routes::DELIVERY, view(show))
+        .route(routes::DELIVERY_TEST, change(connectors::test))
 }
 
 /// The delivery problems, one sentence each. Empty if the caller may not see them.
@@ -89,7 +89,7 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
 }
 
 fn whole(status: &wire::DeliveryStatus, names: &Names, may_change: bool) -> Html {
-    let dead_letters = html! { a.button href="/console/dead-letters" { "Dead letters" } };
+    let dead_letters = html! { a.button href=(routes::DEAD_LETTERS) { "Dead letters" } };
     let silent: Vec<_> = status.unreported_nodes.iter().map(u64::to_string).collect();
     html! {
         (ui::heading(TITLE, "Workers and connectors deliver the messages and calls of your journeys.", &dead_letters))

@@ -6,15 +6,15 @@ mod tail;
 
 use axum::Router;
 
-use self::parts::{DISCARD, LIVE, REJECTED, REPLAY};
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::live::{change, view};
 
 pub(crate) fn routes() -> Router<App> {
     Router::new()
-        .route(LIVE, view(tail::show))
-        .route(REJECTED, view(rejected::list))
-        .route("/console/events/rejected/{id}", view(rejected::show))
-        .route(REPLAY, change(rejected::replay))
-        .route(DISCARD, change(rejected::discard))
+        .route(routes::EVENTS, view(tail::show))
+        .route(routes::REJECTED_EVENTS, view(rejected::list))
+        .route(routes::REJECTED_EVENT, view(rejected::show))
+        .route(routes::EVENTS_REPLAY, change(rejected::replay))
+        .route(routes::EVENTS_DISCARD, change(rejected::discard))
 }

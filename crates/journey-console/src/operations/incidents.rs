@@ -21,22 +21,19 @@ use journey_client::wire::SetAsideSum;
 use maud::{Html, html};
 
 use self::operation::IncidentOperation;
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::live::{change, view};
 use crate::shell::visit::Sent;
 use crate::widgets::format::{count, counted, size};
 
-const LETTERS: &str = "/console/dead-letters";
-const COMMANDS: &str = "/console/quarantine";
-const AFTERWARDS: &str = "/console/dead-letters/afterwards";
-
 pub(crate) fn routes() -> Router<App> {
     let mut routes = Router::new()
-        .route(LETTERS, view(letters::show))
-        .route("/console/dead-letters/{id}", view(letter::show))
-        .route(AFTERWARDS, view(afterwards::show))
-        .route(COMMANDS, view(commands::show))
-        .route("/console/quarantine/{id}", view(command::show));
+        .route(routes::DEAD_LETTERS, view(letters::show))
+        .route(routes::DEAD_LETTER, view(letter::show))
+        .route(routes::REPLAY_RESULTS, view(afterwards::show))
+        .route(routes::QUARANTINE, view(commands::show))
+        .route(routes::QUARANTINED_COMMAND, view(command::show));
     for operation in IncidentOperation::ALL {
         let ask = async move |State(app): State<App>, sent: Sent| {
             confirmation::ask(operation, app, sent).await

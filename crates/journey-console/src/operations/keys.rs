@@ -10,6 +10,7 @@ use journey_client::{ClientError, timestamp_to_wire};
 use journey_types::{TimeSpan, Timestamp};
 use maud::{Html, html};
 
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::live::{Done, change, view};
@@ -18,10 +19,6 @@ use crate::shell::visit::{Sent, Visit};
 use crate::widgets::format::instant;
 use crate::widgets::ui::{self, field};
 
-const KEYS: &str = "/console/keys";
-const CREATE: &str = "/console/keys/create";
-const REVOKE: &str = "/console/keys/revoke";
-pub(crate) const WRITE_KEYS: &str = "/console/write-keys";
 pub(crate) const ADMINS_ONLY: &str = "Only an admin can view and change keys.";
 
 pub(crate) const ROLES: [(Role, &str, &str); 7] = [
@@ -59,9 +56,9 @@ const LIFETIMES: [(&str, &str); 5] = [
 
 pub(crate) fn routes() -> Router<App> {
     Router::new()
-        .route(KEYS, view(show))
-        .route(CREATE, post(create))
-        .route(REVOKE, change(revoke))
+        .route(routes::TOKENS, view(show))
+        .route(routes::TOKEN_CREATE, post(create))
+        .route(routes::TOKEN_REVOKE, change(revoke))
 }
 
 /// The page for a caller who lacks a role. Any other error is a fault.
@@ -83,7 +80,10 @@ pub(crate) fn needs_role(
 
 /// The heading and the tabs. `current` is the address of the tab that is shown.
 pub(crate) fn heading(current: &str) -> Html {
-    let tabs = [("API tokens", KEYS), ("Write keys", WRITE_KEYS)];
+    let tabs = [
+        ("API tokens", routes::TOKENS),
+        ("Write keys", routes::WRITE_KEYS),
+    ];
     let tabs = tabs.map(|(name, address)| (name, address.to_owned(), address == current));
     html! {
         (ui::heading("Keys", "The credentials of your team, backends, sites and apps.", &html! {}))
@@ -110,7 +110,7 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     };
     let may_change = visit.may_change();
     let main = html! {
-        (heading(KEYS))
+        (heading(routes::TOKENS))
         @if !app.needs_login() {
             p.callout.warn { "This node does not require a token. Anybody who can reach it has full access." }
         }
@@ -150,13 +150,13 @@ fn row(token: &Token, may_change: bool) -> Html {
             @if token.expires_at.is_some() { (instant(token.expires_at.as_ref())) } @else { "Never" }
         }
         @if may_change {
-            td { (revoke_button(REVOKE, &token.id, &token.name, "Everybody who uses this token loses access.")) }
+            td { (revoke_button(routes::TOKEN_REVOKE, &token.id, &token.name, "Everybody who uses this token loses access.")) }
         }
     } }
 }
 
 fn create_form() -> Html {
-    html! { form.panel.fields method="post" action=(CREATE) data-enhance {
+    html! { form.panel.fields method="post" action=(routes::TOKEN_CREATE) data-enhance {
         h2 { "New token" }
         (field("Name", "The person or system that uses it. The audit log shows this name.", &html! {
             input name="name" required maxlength="64" autocomplete="off";
@@ -205,7 +205,7 @@ async fn create(State(app): State<App>, sent: Sent) -> Result<Html, Fault> {
         div.panel.fields {
             code.secret #token { (created.text) }
             p.callout.warn { "Copy the token now. It is shown only once." }
-            div.actions { a.button href=(KEYS) { "All tokens" } }
+            div.actions { a.button href=(routes::TOKENS) { "All tokens" } }
         }
     };
     let page = Page::new(Section::Keys, "Token created", main);
@@ -216,5 +216,8 @@ async fn revoke(app: App, sent: Sent) -> Result<Done, Fault> {
     let id = sent.field("id").to_owned();
     let revoked = app.client.revoke_token(RevokeTokenRequest { id }).await?;
     let name = revoked.token.unwrap_or_default().name;
-    Ok(Done::well(KEYS, format!("Token {name} is revoked.")))
+    Ok(Done::well(
+        routes::TOKENS,
+        format!("Token {name} is revoked."),
+    ))
 }

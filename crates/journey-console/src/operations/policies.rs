@@ -10,6 +10,7 @@ use axum::Router;
 use futures::join;
 use maud::html;
 
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::live::{change, view};
@@ -17,23 +18,13 @@ use crate::shell::page::{Page, Section};
 use crate::shell::visit::Visit;
 use crate::widgets::download::file;
 
-const POLICIES: &str = "/console/policies";
-const HELD_BACK: &str = "/console/policies/held-back/download";
-const FACTS: &str = "/console/policies/facts";
-
 pub(crate) fn routes() -> Router<App> {
     Router::new()
-        .route(POLICIES, view(show))
-        .route(
-            crate::widgets::links::GLOBAL_HOLDOUT,
-            view(global_holdout::show),
-        )
-        .route(
-            crate::widgets::links::BAD_OUTCOMES,
-            view(bad_outcomes::show),
-        )
-        .route(HELD_BACK, file(held_back::download))
-        .route(FACTS, change(global_variables::set))
+        .route(routes::POLICIES, view(show))
+        .route(routes::GLOBAL_HOLDOUT, view(global_holdout::show))
+        .route(routes::BAD_OUTCOMES, view(bad_outcomes::show))
+        .route(routes::SKIPPED_DOWNLOAD, file(held_back::download))
+        .route(routes::GLOBAL_VARIABLES, change(global_variables::set))
 }
 
 /// Each part stands for itself: one that cannot be had now says so.

@@ -8,6 +8,7 @@ use journey_client::wire::{Atlas, AtlasAdvice, AtlasJourney, AtlasRelation, GetA
 use maud::{Html, html};
 
 use crate::operations::bulk::{Action, Names, Proposal};
+use crate::routes;
 use crate::shell::address::{path, with_query};
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
@@ -19,14 +20,12 @@ use crate::widgets::links;
 use crate::widgets::prose::prose;
 use crate::widgets::ui::{self, Icon, icon};
 
-const ADDRESS: &str = "/console/atlas";
 const TITLE: &str = "Recommendations";
-const NEW_JOURNEY: &str = "/console/new";
 
 pub(crate) fn routes() -> Router<App> {
     Router::new()
-        .route(ADDRESS, view(show))
-        .route("/console/atlas/maps/{id}", view(touchpoint_map::show))
+        .route(routes::RECOMMENDATIONS, view(show))
+        .route(routes::TOUCHPOINT_MAP, view(touchpoint_map::show))
 }
 
 /// The page is static, so that a button does not move while the user aims at it.
@@ -54,7 +53,7 @@ fn whole(atlas: &Atlas, names: &Names, is_first_page: bool, may_change: bool) ->
     let (of_employees, of_customers): (Vec<_>, Vec<_>) =
         journeys.partition(|it| it.participants == "employees");
     let subtitle = "Operations for which there is evidence, and all journeys side by side. Each button opens a dry run.";
-    let operations = html! { a.button href="/console/operations" { "Past operations" } };
+    let operations = html! { a.button href=(routes::OPERATIONS) { "Past operations" } };
     html! {
         (ui::heading(TITLE, subtitle, &operations))
         @if is_first_page && !(atlas.journeys.is_empty() && atlas.launch.is_empty()) {
@@ -69,14 +68,14 @@ fn whole(atlas: &Atlas, names: &Names, is_first_page: bool, may_change: bool) ->
             (ui::empty(
                 "No journeys yet",
                 "This page compares your journeys, and recommends which ones to pause, accelerate or launch.",
-                &html! { a.button.first href=(NEW_JOURNEY) { "Create a journey" } },
+                &html! { a.button.first href=(routes::GALLERY) { "Create a journey" } },
             ))
         } @else {
             (table("Customer journeys", &of_customers, names))
             (table("Employee journeys", &of_employees, names))
         }
         @if !atlas.next_page_token.is_empty() {
-            p { a href=(with_query(ADDRESS, &[("from", &atlas.next_page_token)])) { "Next page" } }
+            p { a href=(with_query(routes::RECOMMENDATIONS, &[("from", &atlas.next_page_token)])) { "Next page" } }
         }
     }
 }
@@ -107,7 +106,7 @@ fn button(line: &AtlasAdvice) -> Option<(&'static str, String)> {
             "retry",
         ];
         return match line.action.as_str() {
-            "write" => Some(("Create a journey", NEW_JOURNEY.to_owned())),
+            "write" => Some(("Create a journey", routes::GALLERY.to_owned())),
             "retry" if !line.step.is_empty() => Some(("Retry", path(&retry))),
             _ => None,
         };
@@ -173,7 +172,7 @@ fn row(journey: &AtlasJourney, names: &Names) -> Html {
         td {
             @if journey.at_fullest_step > 0 {
                 (counted(journey.at_fullest_step, "instance")) " at "
-                a href=(path(&["console", "journeys", &journey.id, "steps", &journey.fullest_step])) {
+                a href=(routes::step(&journey.id, &journey.fullest_step)) {
                     (names.step(&journey.id, &journey.fullest_step))
                 }
             }

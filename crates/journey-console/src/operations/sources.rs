@@ -5,7 +5,7 @@ use journey_client::wire::{ListSourcesRequest, ListSourcesResponse, Source, Sour
 use journey_client::{source_state_word, watermark_words};
 use maud::{Html, html};
 
-use crate::operations::keys::WRITE_KEYS;
+use crate::routes;
 use crate::shell::address::with_query;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
@@ -16,10 +16,8 @@ use crate::widgets::format::{count, instant};
 use crate::widgets::prose::prose;
 use crate::widgets::ui;
 
-const SOURCES: &str = "/console/sources";
-
 pub(crate) fn routes() -> Router<App> {
-    Router::new().route(SOURCES, view(show))
+    Router::new().route(routes::SOURCES, view(show))
 }
 
 async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
@@ -32,7 +30,7 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
 fn render(listed: &ListSourcesResponse, chosen: &str) -> Html {
     html! {
         (ui::heading("Sources", "The brokers, databases and directories from which nodes read events.", &html! {}))
-        p { "To receive events over HTTP, create " a href=(WRITE_KEYS) { "write keys" } " under Keys." }
+        p { "To receive events over HTTP, create " a href=(routes::WRITE_KEYS) { "write keys" } " under Keys." }
         @for gap in &listed.gaps { p.trouble { (gap) } }
         @if listed.sources.is_empty() {
             (ui::empty(
@@ -59,7 +57,7 @@ fn render(listed: &ListSourcesResponse, chosen: &str) -> Html {
 fn row(source: &Source) -> Html {
     let n_rejected = source.producer.as_ref().map_or(0, |it| it.set_aside_total);
     html! { tr {
-        th scope="row" { a href=(with_query(SOURCES, &[("source", &source.name)])) { (source.name) } }
+        th scope="row" { a href=(with_query(routes::SOURCES, &[("source", &source.name)])) { (source.name) } }
         td data-label="Input" { (source.nodes.first().map_or("–", |on| &on.reads)) }
         td data-label="State" { (state(source.state())) }
         td.n data-label="Lag" { (count(source.lag)) }

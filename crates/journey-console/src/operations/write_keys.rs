@@ -8,7 +8,8 @@ use journey_client::wire::{
 };
 use maud::{Html, html};
 
-use crate::operations::keys::{ADMINS_ONLY, WRITE_KEYS, heading, needs_role, revoke_button};
+use crate::operations::keys::{ADMINS_ONLY, heading, needs_role, revoke_button};
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::live::{Done, change, view};
@@ -17,14 +18,11 @@ use crate::shell::visit::{Sent, Visit};
 use crate::widgets::format::{count, instant};
 use crate::widgets::ui::{self, field};
 
-const CREATE: &str = "/console/write-keys/create";
-const REVOKE: &str = "/console/write-keys/revoke";
-
 pub(crate) fn routes() -> Router<App> {
     Router::new()
-        .route(WRITE_KEYS, view(show))
-        .route(CREATE, post(create))
-        .route(REVOKE, change(revoke))
+        .route(routes::WRITE_KEYS, view(show))
+        .route(routes::WRITE_KEY_CREATE, post(create))
+        .route(routes::WRITE_KEY_REVOKE, change(revoke))
 }
 
 async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
@@ -34,7 +32,7 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     };
     let may_change = visit.may_change();
     let main = html! {
-        (heading(WRITE_KEYS))
+        (heading(routes::WRITE_KEYS))
         div.keys {
             @if keys.is_empty() {
                 (ui::empty(
@@ -76,14 +74,14 @@ fn row(key: &WriteKey, may_change: bool) -> Html {
         }
         td data-label="Created" { (instant(key.created_at.as_ref())) }
         @if may_change {
-            td { (revoke_button(REVOKE, &key.id, &key.name, "SDKs that use this key will drop their events.")) }
+            td { (revoke_button(routes::WRITE_KEY_REVOKE, &key.id, &key.name, "SDKs that use this key will drop their events.")) }
         }
     } }
 }
 
 fn create_form() -> Html {
     let scopes = [("browser", "Browser"), ("server", "Server")];
-    html! { form.panel.fields method="post" action=(CREATE) data-enhance {
+    html! { form.panel.fields method="post" action=(routes::WRITE_KEY_CREATE) data-enhance {
         h2 { "New key" }
         (field("Name", "The source of the key's events, such as web.", &html! {
             input name="name" required autocomplete="off";
@@ -136,7 +134,7 @@ async fn create(State(app): State<App>, sent: Sent) -> Result<Html, Fault> {
                     "Your backend signs customer tokens with the secret. Copy it now, because it is shown only once."
                 }
             }
-            div.actions { a.button href=(WRITE_KEYS) { "All write keys" } }
+            div.actions { a.button href=(routes::WRITE_KEYS) { "All write keys" } }
         }
     };
     let page = Page::new(Section::Keys, "Write key created", main)
@@ -149,5 +147,5 @@ async fn revoke(app: App, sent: Sent) -> Result<Done, Fault> {
     let revoked = app.client.revoke_write_key(RevokeWriteKeyRequest { id });
     let name = revoked.await?.key.unwrap_or_default().name;
     let text = format!("Write key {name} is revoked.");
-    Ok(Done::well(WRITE_KEYS, text))
+    Ok(Done::well(routes::WRITE_KEYS, text))
 }

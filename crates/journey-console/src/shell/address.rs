@@ -1,18 +1,16 @@
-//! Addresses of pages whose parts somebody has typed: ids of customers, names, tokens of pages.
+//! URLs with parts that users have typed, such as customer ids, names and page tokens.
 
 use std::fmt::Write as _;
 
-/// `/console/customers/default/Ann%2FB`: `parts` as one path, each a part of its own whatever it holds.
+/// `/console/customers/default/Ann%2FB`: one path segment for each part, whatever it contains.
 pub(crate) fn path(parts: &[&str]) -> String {
-    let mut path = String::new();
-    for part in parts {
-        path.push('/');
-        if is_vanishing(part) {
-            path.push(STAY);
-        }
-        path.push_str(&encoded(part));
-    }
-    path
+    String::from_iter(parts.iter().map(|part| format!("/{}", segment(part))))
+}
+
+/// A text as one path segment.
+pub(crate) fn segment(text: &str) -> String {
+    let prefix = is_vanishing(text).then_some(STAY);
+    String::from_iter(prefix) + &encoded(text)
 }
 
 /// The same with values behind its `?`; those that are empty ask for nothing and are left out.

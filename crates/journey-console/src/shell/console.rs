@@ -22,6 +22,7 @@ use crate::operations::cluster;
 use crate::operations::incidents;
 use crate::operations::policies;
 use crate::operations::recommendations;
+use crate::routes;
 use crate::shell::access::{Access, SignInOptions};
 use crate::shell::app::App;
 use crate::shell::assets;
@@ -30,7 +31,6 @@ use crate::shell::guard;
 use crate::shell::limits::{ANALYSES_AT_ONCE_MAX, IMAGE_UPLOADS_MEMORY_BYTES, STREAMS_MAX};
 use crate::shell::notices::Notices;
 use crate::shell::sign_in;
-use crate::widgets::links::HOME;
 
 /// What a console needs to know.
 #[derive(Debug, Clone)]
@@ -104,7 +104,7 @@ impl Console {
     #[must_use]
     pub fn open_path(&self, caller: Option<String>) -> String {
         if caller.is_none() && self.app.needs_login() {
-            return sign_in::SIGN_IN.to_owned();
+            return routes::SIGN_IN.to_owned();
         }
         sign_in::open_path(&self.app.access.new_token(caller))
     }
@@ -114,7 +114,7 @@ impl Console {
     pub fn setup_path(&self) -> String {
         format!(
             "{}?token={}",
-            sign_in::SETUP,
+            routes::SETUP,
             self.app.access.new_setup_token()
         )
     }
@@ -126,10 +126,10 @@ impl Console {
 }
 
 fn make_pages(app: App) -> Router {
-    let home = || async { Redirect::to(HOME) };
+    let home = || async { Redirect::to(routes::HOME) };
     Router::new()
-        .route("/", get(home))
-        .route("/console", get(home))
+        .route(routes::ROOT, get(home))
+        .route(routes::CONSOLE, get(home))
         .merge(assets::routes())
         .merge(crate::shell::manual::routes())
         .merge(journeys::routes())

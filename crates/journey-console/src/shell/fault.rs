@@ -8,6 +8,7 @@ use journey_edit::EditError;
 use journey_transport::MemoryError;
 use maud::html;
 
+use crate::routes;
 use crate::shell::page::{Page, Section};
 use crate::widgets::links::learn_more;
 use crate::widgets::prose::prose;
@@ -103,7 +104,7 @@ impl From<ClientError> for Fault {
         } else if error.is_permission_denied() {
             (StatusCode::FORBIDDEN, "Access denied", None)
         } else if error.is_unauthenticated() {
-            let link = ("Sign in", "/console/sign-in".to_owned());
+            let link = ("Sign in", routes::SIGN_IN.to_owned());
             (StatusCode::UNAUTHORIZED, "Session ended", Some(link))
         } else if error.is_retryable() {
             (

@@ -11,22 +11,19 @@ use axum::response::{IntoResponse as _, Redirect, Response};
 use axum::routing::get;
 use maud::html;
 
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::page::{Page, Section};
 use crate::shell::visit::Visit;
 use crate::widgets::links::{self, MANUAL_INDEX};
 
-/// The start of the URL of every file. The manual needs no session, because it also explains failed
-/// sign-ins.
-pub(crate) const PREFIX: &str = "/console/docs";
-
 pub(crate) fn routes() -> Router<App> {
     let index = get(|| async { Redirect::to(&links::manual(MANUAL_INDEX)) });
     Router::new()
-        .route(PREFIX, index.clone())
-        .route(&format!("{PREFIX}/"), index)
-        .route(&format!("{PREFIX}/{{*path}}"), get(show))
+        .route(routes::MANUAL, index.clone())
+        .route(routes::MANUAL_DIRECTORY, index)
+        .route(routes::MANUAL_FILE, get(show))
 }
 
 /// This is no live view, so that a reader without a session cannot occupy the update streams.

@@ -8,10 +8,11 @@ use journey_client::partial_result_text;
 use maud::{DOCTYPE, Html, html};
 
 pub(crate) use self::navigation::Section;
+use crate::routes;
 use crate::shell::assets;
 use crate::shell::limits::LOOK_INTERVAL;
 use crate::shell::notices::Notice;
-use crate::widgets::links::{self, HOME};
+use crate::widgets::links;
 use crate::widgets::ui::{Icon, icon};
 
 /// A page, without its frame.
@@ -89,7 +90,7 @@ impl Page {
         if let Some(text) = partial_result_text(missing) {
             self.main = html! {
                 p #partial .notice.warn role="status" {
-                    "Partial result: " (text) ". " a href="/console/cluster" { "Cluster status" }
+                    "Partial result: " (text) ". " a href=(routes::CLUSTER) { "Cluster status" }
                 }
                 (self.main)
             };
@@ -125,7 +126,7 @@ impl Page {
                 body.bare[is_bare] {
                     a.skip href="#main" { "Skip to content" }
                     header {
-                        a.brand href=(HOME) {
+                        a.brand href=(routes::HOME) {
                             img src=(assets::ICON.address()) alt="" width="26" height="26"; "journeyd"
                         }
                         @if !is_bare { (tools(self.user.as_deref(), may_change)) }
@@ -150,14 +151,14 @@ impl Page {
 
 fn tools(user: Option<&str>, may_change: bool) -> Html {
     html! {
-        form.search action="/console/customers" role="search" aria-label="Customers" {
+        form.search action=(routes::CUSTOMERS) role="search" aria-label="Customers" {
             input type="search" name="id" placeholder="Find a customer by name or email"
                 aria-label="Search customers" accesskey="s";
             button { (icon(Icon::Search)) span.visually-hidden { "Search" } }
         }
         @if let Some(user) = user {
-            form.account method="post" action="/console/sign-out" {
-                a href="/console/account" title="Account" { (user) } button { "Sign out" }
+            form.account method="post" action=(routes::SIGN_OUT) {
+                a href=(routes::ACCOUNT) title="Account" { (user) } button { "Sign out" }
             }
         }
         @if !may_change {

@@ -21,18 +21,14 @@ use journey_client::wire::SignInMethod;
 use journey_client::{ClientError, wire};
 use serde::Deserialize;
 
-use self::pages::{Attempt, OPEN};
-pub(crate) use self::pages::{SIGN_IN, reason_of};
-pub(crate) use self::password::SETUP;
+use self::pages::Attempt;
+pub(crate) use self::pages::reason_of;
+use crate::routes::{self, Need};
 use crate::shell::access::provider::ProviderError;
 use crate::shell::access::{Access, Session};
 use crate::shell::callers::Pages;
 use crate::shell::fault::Fault;
-use crate::widgets::links::HOME;
 
-const SIGN_OUT: &str = "/console/sign-out";
-/// Sets the user's name on a node without authentication.
-pub(crate) const SET_NAME: &str = "/console/user-name";
 /// Maximum length of the address to return to. It is stored in a cookie during a sign-in.
 const NEXT_SIZE_BYTES_MAX: usize = 2_000;
 /// How long a sign-out waits for the cluster to end the session: longer than an election.
@@ -56,10 +52,10 @@ struct Fields {
 
 pub(crate) fn routes() -> Router<Arc<Pages>> {
     Router::new()
-        .route(OPEN, get(open_link).post(submit_token))
-        .route(SIGN_IN, get(show).post(password::submit))
-        .route(SIGN_OUT, post(sign_out))
-        .route(SET_NAME, post(set_name))
+        .route(routes::SIGN_IN_LINK, get(open_link).post(submit_token))
+        .route(routes::SIGN_IN, get(show).post(password::submit))
+        .route(routes::SIGN_OUT, post(sign_out))
+        .route(routes::SET_USER_NAME, post(set_name))
         .merge(account::routes())
         .merge(open_id::routes())
         .merge(password::routes())
@@ -67,16 +63,13 @@ pub(crate) fn routes() -> Router<Arc<Pages>> {
 
 /// The path of a sign-in link.
 pub(crate) fn open_path(token: &str) -> String {
-    format!("{OPEN}?token={token}")
+    format!("{}?token={token}", routes::SIGN_IN_LINK)
 }
 
 /// Whether a path needs no session.
 pub(crate) fn is_public(path: &str) -> bool {
-    [OPEN, SIGN_IN, SIGN_OUT].contains(&path)
-        || password::PATHS.contains(&path)
-        || path.starts_with("/console/assets/")
-        || path.starts_with(crate::shell::manual::PREFIX)
-        || path.starts_with("/console/oidc/")
+    let mut needs = [Method::GET, Method::POST].into_iter();
+    needs.any(|method| matches!(routes::need_of(&method, path), Some(Need::Public)))
 }
 
 /// The page to show after a sign-in: `next` if it is a page of the console, or else the home page.
@@ -86,7 +79,7 @@ fn destination(next: &str) -> &str {
         && !is_public(path)
         && next.len() <= NEXT_SIZE_BYTES_MAX
         && next.bytes().all(|byte| byte.is_ascii_graphic());
-    if is_page { next } else { HOME }
+    if is_page { next } else { routes::HOME }
 }
 
 /// Responds to a request that needs a session and has none. `ended` is the reason why the token of a
@@ -122,7 +115,7 @@ pub(crate) async fn required(
 
 async fn show(State(pages): State<Arc<Pages>>, Query(fields): Query<Fields>) -> Response {
     if !pages.needs_login() {
-        return Redirect::to(HOME).into_response();
+        return Redirect::to(routes::HOME).into_response();
     }
     let provider = pages.access().provider.as_deref();
     match fields.signed_out.as_str() {
@@ -148,7 +141,7 @@ async fn open_link(
     let client = password::client_of(&pages, &extensions, &headers);
     let Some(mut session) = pages.access().open_session(&fields.token) else {
         if current.is_some() {
-            return Redirect::to(HOME).into_response();
+            return Redirect::to(routes::HOME).into_response();
         }
         if pages.needs_login() {
             audit::report(&pages, SignInMethod::Link, client, None).await;
@@ -164,7 +157,7 @@ async fn open_link(
         session = session.of(&caller);
         audit::report(&pages, SignInMethod::Link, client, Some(&token)).await;
     }
-    begin(&pages, &headers, &session, HOME)
+    begin(&pages, &headers, &session, routes::HOME)
 }
 
 async fn submit_token(
@@ -239,7 +232,7 @@ async fn sign_out(
         // Signing out must also work while the provider is down.
         tokio::spawn(async move { provider.revoke(&token).await });
     }
-    let next = Redirect::to(&format!("{SIGN_IN}?signed_out={how}"));
+    let next = Redirect::to(&format!("{}?signed_out={how}", routes::SIGN_IN));
     (access.remove(&headers), next).into_response()
 }
 

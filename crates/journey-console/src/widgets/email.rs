@@ -5,7 +5,7 @@ mod frames;
 use journey_content::Rendered;
 use maud::{Html, html};
 
-pub(crate) use self::frames::{FRAMES, Frames};
+pub(crate) use self::frames::Frames;
 
 /// The fields that are shown as the subject or the body. All others are listed by name.
 const MAIN_FIELDS: [&str; 5] = ["subject", "body", "body_format", "html", "text"];

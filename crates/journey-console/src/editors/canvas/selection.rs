@@ -2,7 +2,8 @@
 
 use journey_edit::journey::Edge;
 
-use crate::shell::address::{path, with_query};
+use crate::routes;
+use crate::shell::address::with_query;
 use crate::shell::visit::Visit;
 use crate::widgets::graph::Diagram;
 
@@ -110,7 +111,7 @@ impl<'c> Canvas<'c> {
 
     /// The target of a form, such as `/save`, that is sent with this selection.
     pub(super) fn action(self, gesture: &str, selection: &Selection) -> String {
-        let address = path(&["console", "drafts", self.draft, "canvas"]) + gesture;
+        let address = routes::canvas(self.draft) + gesture;
         let address = with_query(address, &[("journey", self.journey)]);
         with_query(address, &selection.query())
     }

@@ -6,9 +6,6 @@ use super::OpenDraft;
 use crate::shell::address::{path, with_query};
 use crate::widgets::graph::{Diagram, Subjects};
 
-/// The list of drafts.
-pub(crate) const DRAFTS: &str = "/console/drafts";
-
 /// A view of a draft.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Editor<'a> {

@@ -6,7 +6,7 @@ use maud::{Html, html};
 
 use super::editor::{Editor, address, is_broadcast, kind_name, main_document, name_of};
 use super::{OpenDraft, all};
-use crate::shell::address::path;
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::page::{Page, Section};
@@ -19,7 +19,7 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     let mut drafts = all(&app).await?;
     drafts.sort_by_key(|it| Reverse(it.updated_at.as_ref().map(|at| (at.seconds, at.nanos))));
     let create = html! {
-        @if visit.may_change() { a.button.first href="/console/new" { "Create journey" } }
+        @if visit.may_change() { a.button.first href=(routes::GALLERY) { "Create journey" } }
     };
     let subtitle = "Work in progress. Customers see nothing of a draft until it is published.";
     let main = html! {
@@ -68,7 +68,7 @@ fn row(draft: &OpenDraft, may_change: bool) -> Html {
             @if !draft.updated_by.is_empty() { span.quiet { " by " (draft.updated_by) } }
         }
         td.n { @if may_change {
-            a href=(path(&["console", "drafts", &draft.id, "discard"])) {
+            a href=(routes::draft_discard(&draft.id)) {
                 "Discard" span.visually-hidden { " " (name) }
             }
         } }

@@ -7,12 +7,13 @@ use axum::routing::get;
 use journey_client::wire;
 use maud::html;
 
-use super::editor::{DRAFTS, Editor, address, name_of};
-use super::toolbar::{EDIT, revision_field};
+use super::editor::{Editor, address, name_of};
+use super::toolbar::revision_field;
 use super::{
     OpenDraft, delete, explained, last_change, list, open, open_unchanged, published, revision_of,
 };
 use crate::marketing::broadcasts::{self, wizard::Step};
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::live::{Done, change, view};
@@ -25,14 +26,14 @@ pub(crate) fn routes() -> Router<App> {
         draft.map(|draft| Redirect::to(&list::first_address(&draft)))
     };
     Router::new()
-        .route(DRAFTS, view(list::page))
-        .route(EDIT, change(edit))
-        .route("/console/drafts/{draft}", get(first_editor))
-        .route("/console/drafts/{draft}/include", change(include))
-        .route("/console/drafts/{draft}/undo", change(undo))
-        .route("/console/drafts/{draft}/redo", change(redo))
+        .route(routes::DRAFTS, view(list::page))
+        .route(routes::EDIT_DOCUMENT, change(edit))
+        .route(routes::DRAFT, get(first_editor))
+        .route(routes::DRAFT_INCLUDE, change(include))
+        .route(routes::DRAFT_UNDO, change(undo))
+        .route(routes::DRAFT_REDO, change(redo))
         .route(
-            "/console/drafts/{draft}/discard",
+            routes::DRAFT_DISCARD,
             view(confirm_discard).merge(change(discard)),
         )
 }
@@ -156,5 +157,5 @@ async fn discard(app: App, sent: Sent) -> Result<Done, Fault> {
     if super::find(&app, &sent.visit).await?.is_some() {
         delete(&app, &open_unchanged(&app, &sent).await?).await?;
     }
-    Ok(Done::well(DRAFTS, "The draft was discarded."))
+    Ok(Done::well(routes::DRAFTS, "The draft was discarded."))
 }

@@ -6,12 +6,12 @@ use super::OpenDraft;
 use super::editor::{
     Editor, address, document_names, is_broadcast, kind_name, main_document, name_of,
 };
+use crate::routes;
 use crate::shell::address::{path, with_query};
 use crate::widgets::format::instant;
 use crate::widgets::links::form_address;
 use crate::widgets::ui::{Icon, icon, tabs};
 
-pub(super) const EDIT: &str = "/console/drafts/edit";
 const FORM: &str = "draft-actions";
 
 /// Maximum length of a document's name in a tab, so that several tabs fit in one row.
@@ -59,7 +59,7 @@ pub(crate) fn toolbar(draft: &OpenDraft, current: Editor<'_>, may_change: bool) 
             div.actions {
                 @if may_change { (actions(draft, current)) }
                 @if documents.iter().any(|it| is_broadcast(draft, it)) {
-                    a.button.first href=(path(&["console", "drafts", &draft.id])) { "Continue broadcast" }
+                    a.button.first href=(routes::draft(&draft.id)) { "Continue broadcast" }
                 } @else if current != Editor::Review {
                     a.button.first href=(address(&draft.id, Editor::Review)) {
                         @if may_change { "Review and publish" } @else { "Review" }
@@ -99,7 +99,7 @@ fn shortened(name: &str) -> String {
 /// Opens the draft of a published document, and creates the draft if there is none.
 pub(crate) fn edit_button(kind: &str, id: &str) -> Html {
     html! {
-        form.inline method="post" action=(with_query(EDIT, &[("kind", kind), ("id", id)])) {
+        form.inline method="post" action=(with_query(routes::EDIT_DOCUMENT, &[("kind", kind), ("id", id)])) {
             button.first { (icon(Icon::Edit)) "Edit" }
         }
     }
@@ -108,7 +108,7 @@ pub(crate) fn edit_button(kind: &str, id: &str) -> Html {
 /// Adds a published document to the draft and opens its editor. The button submits the toolbar's
 /// form, so unsaved input in the form around it is saved first.
 pub(crate) fn include_button(draft: &OpenDraft, kind: &str, id: &str, label: &str) -> Html {
-    let action = path(&["console", "drafts", &draft.id, "include"]);
+    let action = routes::draft_include(&draft.id);
     let action = with_query(action, &[("kind", kind), ("id", id)]);
     html! { button form=(FORM) formaction=(action) { (label) } }
 }

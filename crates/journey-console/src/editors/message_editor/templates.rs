@@ -19,8 +19,6 @@ use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::widgets::ui::field;
 
-/// Lists the templates that the caller may read.
-pub(super) const ADDRESS: &str = "/console/email-templates";
 const PREFIX: &str = "template/";
 
 /// The MJML of each template by name. A draft takes precedence over the published version.

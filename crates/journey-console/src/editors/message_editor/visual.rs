@@ -7,8 +7,9 @@ use maud::{Html, html};
 use serde_json::json;
 
 use super::conversion::EMPTY_DOCUMENT;
+use super::tools;
 use super::variants::text_of;
-use super::{templates, tools};
+use crate::routes;
 
 /// The brand of the content's workspace.
 pub(super) fn brand_of<'c>(catalog: &'c Catalog, content: &Value) -> &'c Brand {
@@ -37,7 +38,7 @@ pub(super) fn editor(source: &Html, brand: &Brand, traits: &[&str], has_public_u
         "traits": traits.collect::<Vec<_>>(),
         "hasPublicUrl": has_public_url,
         "emptyDocument": EMPTY_DOCUMENT,
-        "templatesUrl": templates::ADDRESS,
+        "templatesUrl": routes::EMAIL_TEMPLATES,
     });
     html! { div #visual data-settings=(settings.to_string()) {
         (source)

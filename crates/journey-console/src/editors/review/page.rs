@@ -20,6 +20,7 @@ use crate::editors::yaml::state::WriteState;
 use crate::editors::yaml::verdicts;
 use crate::marketing::forecast;
 use crate::marketing::journeys::comparison::difference;
+use crate::routes;
 use crate::shell::address::{path, with_query};
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
@@ -68,7 +69,7 @@ pub(super) async fn show(state: Arc<WriteState>, app: App, visit: Visit) -> Resu
             (empty(
                 "Nothing to publish",
                 "This draft changes nothing in the live version. Comments and formatting are published together with the next change.",
-                &html! { a.button href=(path(&["console", "drafts", &draft.id])) { "Keep editing" } },
+                &html! { a.button href=(routes::draft(&draft.id)) { "Keep editing" } },
             ))
         } @else {
             div.split.review {

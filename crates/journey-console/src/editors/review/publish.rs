@@ -8,10 +8,10 @@ use journey_client::wire;
 use super::assessment::{Assessment, plan_request};
 use super::choice::{Choice, Rollout};
 use super::compared::Compared;
-use crate::editors::drafts::{self, DRAFTS, Editor, OpenDraft};
+use crate::editors::drafts::{self, Editor, OpenDraft};
 use crate::editors::yaml::draft::files_of;
 use crate::editors::yaml::state::WriteState;
-use crate::shell::address::path;
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::live::Done;
@@ -20,11 +20,12 @@ use crate::shell::visit::Sent;
 pub(super) async fn publish(state: Arc<WriteState>, app: App, sent: Sent) -> Result<Done, Fault> {
     let (kind, id) = (sent.field("kind"), sent.field("document"));
     let next = match kind {
-        "journey" => path(&["console", "journeys", id]),
-        "content" => path(&["console", "messages", id]),
-        "segment" => path(&["console", "segments", id]),
-        "touchpoint_map" => path(&["console", "atlas", "maps", id]),
-        _ => crate::widgets::links::form_address(kind, id).unwrap_or_else(|| DRAFTS.to_owned()),
+        "journey" => routes::journey(id),
+        "content" => routes::message(id),
+        "segment" => routes::segment(id),
+        "touchpoint_map" => routes::touchpoint_map(id),
+        _ => crate::widgets::links::form_address(kind, id)
+            .unwrap_or_else(|| routes::DRAFTS.to_owned()),
     };
     let Some(draft) = drafts::find(&app, &sent.visit).await? else {
         return Ok(Done::well(
@@ -45,7 +46,7 @@ pub(super) async fn publish(state: Arc<WriteState>, app: App, sent: Sent) -> Res
             format!("{text} The draft is still there: {}", fault.text()),
         ),
     };
-    let address = path(&["console", "operations", &operation.to_string()]);
+    let address = routes::operation(&operation.to_string());
     Ok(match operation {
         0 => done,
         _ => done.with_link("View the operation", address),
@@ -132,7 +133,7 @@ pub(super) async fn approve(state: Arc<WriteState>, app: App, sent: Sent) -> Res
         canary,
     };
     app.client.approve_journeys(request).await?;
-    Ok(Done::well(DRAFTS, text))
+    Ok(Done::well(routes::DRAFTS, text))
 }
 
 const LIVE_CHANGED: &str = "Somebody has published a change to the same documents";

@@ -8,6 +8,7 @@ use journey_edit::condition::{Condition, Subject};
 use journey_expression::{Expression, Position, Site};
 use maud::{Html, html};
 
+use crate::routes;
 use crate::shell::app::App;
 use crate::widgets::format::{count, counted, share};
 use crate::widgets::links::customer_address;
@@ -87,7 +88,7 @@ fn size(counts: &CountAudienceResponse, prefix: &str) -> Html {
     let (matching, scanned) = (counts.matching, counts.scanned);
     html! {
         @if scanned == 0 && is_exact {
-            p.quiet { "There are no customers yet. " a href="/console/import" { "Import a list" } }
+            p.quiet { "There are no customers yet. " a href=(routes::IMPORT) { "Import a list" } }
         } @else {
             p.size {
                 @if is_exact { (prefix) (counted(matching, "customer")) }

@@ -6,8 +6,9 @@ use maud::{Html, html};
 
 use super::meaning::Meaning;
 use super::test_send::TestSend;
-use super::{REVIEW, Written, form_address};
+use super::{Written, form_address};
 use crate::editors::drafts::{self, Editor};
+use crate::routes;
 use crate::shell::assets;
 use crate::shell::page::{Page, Section};
 
@@ -90,7 +91,7 @@ impl WriteLayout<'_> {
         html! {
             button { "Validate" } " "
             @if self.may_change {
-                button.first formaction=(REVIEW) { "Review and publish" }
+                button.first formaction=(routes::YAML_REVIEW) { "Review and publish" }
             } @else {
                 span.quiet {
                     "To publish, run " code { "journeyctl console" }

@@ -13,7 +13,8 @@ use maud::{Html, html};
 use super::draft::Draft;
 use super::seen::Seen;
 use super::state::WriteState;
-use super::{PUBLISH, address_of, findings, library};
+use super::{address_of, findings, library};
+use crate::routes;
 use crate::shell::address::with_query;
 use crate::widgets::format::{counted, instant};
 use crate::widgets::links;
@@ -117,7 +118,7 @@ fn test_problem(tested: Result<Vec<Verdict>, String>) -> Option<String> {
 
 /// Lets the author publish anyway. The button repeats an earlier decision to overwrite.
 fn ask_about_risks(problem: &str, risks: &[PublishRisk], draft: &Draft) -> Html {
-    let action = with_query(PUBLISH, &[("tests", "ignore")]);
+    let action = with_query(routes::YAML_PUBLISH, &[("tests", "ignore")]);
     html! {
         p.bad { strong { "Nothing was published." } " " (prose(problem)) }
         (crate::editors::risks::callout(risks))
@@ -139,7 +140,7 @@ fn ask_about(unseen: &[&Document]) -> Html {
             " — "
             a href=(address_of(&document.kind, &document.id)) target="_blank" { "view" }
         } } }
-        button formaction=(PUBLISH) name="over" value=(seen) { "Overwrite" }
+        button formaction=(routes::YAML_PUBLISH) name="over" value=(seen) { "Overwrite" }
     }
 }
 

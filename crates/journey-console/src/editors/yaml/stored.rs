@@ -6,7 +6,7 @@ use maud::{Html, html};
 use super::draft::Draft;
 use super::findings;
 use crate::editors::drafts::{self, Editor, OpenDraft, published};
-use crate::shell::address::path;
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::visit::Visit;
@@ -47,7 +47,7 @@ pub(super) async fn save(app: &App, visit: &Visit, typed: &Draft) -> Result<Stor
             @else { "This draft has been published or discarded." }
         }
         div.actions {
-            button formaction=(path(&["console", "drafts", &id, "yaml", "copy"])) { "Save a copy" }
+            button formaction=(routes::draft_yaml_copy(&id)) { "Save a copy" }
             @if newer.is_some() {
                 a.button data-discard href=(drafts::address(&id, Editor::Yaml)) { "Load the latest version" }
             }

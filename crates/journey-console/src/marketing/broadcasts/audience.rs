@@ -17,6 +17,7 @@ use super::step_address;
 use super::wizard::{self, Step, Wizard};
 use crate::editors::message_editor::preview::sentence;
 use crate::operations::bulk::Names;
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::live::Done;
@@ -159,11 +160,11 @@ pub(super) fn recipient_table(
             }
         }
         @if counts.scanned == 0 {
-            p.callout { "There are no customers yet. " a href="/console/import" { "Import a list" } "." }
+            p.callout { "There are no customers yet. " a href=(routes::IMPORT) { "Import a list" } "." }
         } @else if counts.matching > 0 && counts.no_consent == counts.matching {
             p.callout.warn {
                 "Nobody in this audience has opted in to “" (broadcast.purpose) "”. Choose another "
-                "purpose, or " a href="/console/import" { "import their consent" } "."
+                "purpose, or " a href=(routes::IMPORT) { "import their consent" } "."
             }
         }
         @if counts.failed > 0 {

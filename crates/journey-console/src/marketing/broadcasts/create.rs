@@ -9,10 +9,11 @@ use journey_model::Catalog;
 use journey_types::WorkspaceId;
 use maud::html;
 
+use super::draft_address;
 use super::wizard::{Step, Wizard};
-use super::{BROADCASTS, NEW_BROADCAST, draft_address};
 use crate::editors::drafts::{self, OpenDraft};
 use crate::editors::message_editor::variants::blank_content;
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::live::Done;
@@ -32,7 +33,7 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     let workspace = html! { input name="workspace" value=(workspace) required; };
     let main = html! {
         (heading("New broadcast", "Send one message to an audience, now or later.", &html! {}))
-        form.panel.fields.broadcast-form method="post" action=(NEW_BROADCAST) data-enhance {
+        form.panel.fields.broadcast-form method="post" action=(routes::NEW_BROADCAST) data-enhance {
             (field("Name", NAME_HINT, &name))
             details {
                 summary { "Another workspace" }
@@ -40,7 +41,7 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
             }
             div.actions {
                 button.first { "Create broadcast" }
-                a.button href=(BROADCASTS) { "Cancel" }
+                a.button href=(routes::BROADCASTS) { "Cancel" }
             }
         }
     };
@@ -111,7 +112,7 @@ pub(super) async fn duplicate_draft(app: App, sent: Sent) -> Result<Done, Fault>
 
 pub(super) async fn discard(app: App, sent: Sent) -> Result<Done, Fault> {
     drafts::delete(&app, &drafts::open_unchanged(&app, &sent).await?).await?;
-    Ok(Done::well(BROADCASTS, "Draft discarded."))
+    Ok(Done::well(routes::BROADCASTS, "Draft discarded."))
 }
 
 fn copy_of(mut broadcast: Broadcast) -> Broadcast {

@@ -10,7 +10,7 @@ use super::wizard::{Step, Wizard, broadcast_in};
 use super::{address_of, step_address};
 use crate::editors::drafts::{self, OpenDraft, published};
 use crate::editors::message_editor::preview::sentence;
-use crate::shell::address::path;
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::live::Done;
@@ -101,7 +101,7 @@ pub(super) async fn unpublished(app: &App, id: &str) -> Result<Vec<OpenDraft>, F
 pub(super) fn notice(draft: &OpenDraft, state: State) -> Html {
     let review = match broadcast_in(&draft.text) {
         Some(_) => step_address(&draft.id, "review"),
-        None => path(&["console", "drafts", &draft.id, "review"]),
+        None => routes::draft_review(&draft.id),
     };
     html! { p.callout.warn {
         strong { "Unpublished changes" } ", saved " (instant(draft.updated_at.as_ref()))
@@ -110,7 +110,7 @@ pub(super) fn notice(draft: &OpenDraft, state: State) -> Html {
             "The broadcast is sent without them until you publish them. "
             a href=(review) { "Review and publish" } " · "
         } @else { "They were not part of the broadcast. " }
-        a href=(path(&["console", "drafts", &draft.id, "discard"])) { "Discard changes" }
+        a href=(routes::draft_discard(&draft.id)) { "Discard changes" }
     } }
 }
 

@@ -12,10 +12,11 @@ use maud::{Html, html};
 
 use super::facts::tag;
 use super::wizard::broadcast_in;
-use super::{NEW_BROADCAST, address_of, draft_address, edit};
+use super::{address_of, draft_address, edit};
 use crate::editors::drafts;
 use crate::editors::message_editor::preview::sentence;
 use crate::marketing::journeys::report::Rates;
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::page::{Page, Section};
@@ -52,7 +53,7 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     let notes = join_all(Vec::from_iter(notes)).await;
     let missing = app.client.partitions_missing();
     let create = html! { @if visit.may_change() {
-        a.button.first href=(NEW_BROADCAST) { (icon(Icon::Plus)) "New broadcast" }
+        a.button.first href=(routes::NEW_BROADCAST) { (icon(Icon::Plus)) "New broadcast" }
     } };
     let subtitle = "Newsletters and announcements: one message to an audience, sent once.";
     let main = html! {

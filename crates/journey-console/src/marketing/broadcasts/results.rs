@@ -12,10 +12,10 @@ use maud::{Html, html};
 
 use super::audience::recipients;
 use super::facts::{facts, tag};
-use super::{BROADCASTS, address_of, edit};
+use super::{address_of, edit};
 use crate::editors::message_editor::preview::sentence;
 use crate::marketing::journeys::report::{Rates, definitions, outcome_cards};
-use crate::shell::address::path;
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::live::Done;
@@ -63,7 +63,7 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
         (controls(id, state, journey.active > 0))
     } };
     let main = html! {
-        p { a href=(BROADCASTS) { "All broadcasts" } }
+        p { a href=(routes::BROADCASTS) { "All broadcasts" } }
         (heading(settings.display_name(), "", &actions))
         p #state { (tag(state)) " " span.quiet { (explanation(state, &journey, &settings)) } }
         div { @for draft in &unpublished { (edit::notice(draft, state)) } }
@@ -75,8 +75,8 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
                 @if visit.may_change() && state.is_editable() { (edit_buttons(id, journey.entered > 0)) }
                 div.actions {
                     a.button href=(crate::marketing::messages::versions::address_of(id, if has_results { "sent" } else { "" })) { "View message" }
-                    a.button href=(path(&["console", "journeys", id, "report"])) { "Report" }
-                    a.button href=(path(&["console", "journeys", id])) { "Journey" }
+                    a.button href=(routes::journey_report(id)) { "Report" }
+                    a.button href=(routes::journey(id)) { "Journey" }
                 }
             }
             @if has_results { div.fields {
@@ -146,7 +146,7 @@ async fn read(
     let settings = Broadcast::of(&journey);
     if !settings.describes(&journey) {
         let fault = Fault::unusable("This journey has settings that a broadcast does not have.");
-        return Err(fault.with_link("Open the journey", path(&["console", "journeys", &id])));
+        return Err(fault.with_link("Open the journey", routes::journey(&id)));
     }
     Ok((found.journey.unwrap_or_default(), settings, found.warnings))
 }

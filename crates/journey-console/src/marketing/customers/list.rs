@@ -10,6 +10,7 @@ use tokio::time::Instant;
 use super::one::{name, name_and_address};
 use super::subscriptions;
 use crate::operations::bulk::Names;
+use crate::routes;
 use crate::shell::address::with_query;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
@@ -61,7 +62,7 @@ impl Choice {
 
     /// Where they are given away as a file.
     pub(crate) fn download_address(&self) -> String {
-        self.with_query("/console/customers/download")
+        self.with_query(routes::CUSTOMERS_DOWNLOAD)
     }
 
     /// The query parameters that [`Self::asked`] reads into `message`.
@@ -166,7 +167,7 @@ pub(super) async fn content(
     let page = look(app, choice, visit).await?;
     let names = Names::load(app).await;
     let content = html! {
-        (table(&page, &choice.with_query("/console/customers"), &names))
+        (table(&page, &choice.with_query(routes::CUSTOMERS), &names))
         (download::links(&choice.download_address()))
     };
     Ok((choice.title(), content))
@@ -178,7 +179,7 @@ pub(crate) fn table(page: &ListCustomersResponse, address: &str, names: &Names) 
     html! {
         @if page.customers.is_empty() && page.next_page_token.is_empty() {
             p {
-                "No customers found. " a href="/console/import" { "Import a list" }
+                "No customers found. " a href=(routes::IMPORT) { "Import a list" }
                 ", or send an event from your app."
             }
         } @else if page.customers.is_empty() {

@@ -13,6 +13,7 @@ use tokio::time::Instant;
 use super::timeline;
 use crate::marketing::messages::versions;
 use crate::operations::bulk::Names;
+use crate::routes;
 use crate::shell::address::{path, with_query};
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
@@ -23,11 +24,12 @@ use crate::widgets::email::{self, Frames};
 use crate::widgets::format::{channel_label, instant, message_status};
 use crate::widgets::links;
 
-const LOG: &str = "/console/message-log";
-
 /// The address of a customer's log.
 pub(super) fn address_of(workspace: &str, customer: &str) -> String {
-    with_query(LOG, &[("workspace", workspace), ("customer", customer)])
+    with_query(
+        routes::MESSAGE_LOG,
+        &[("workspace", workspace), ("customer", customer)],
+    )
 }
 
 /// Every status that a message can have.
@@ -71,7 +73,7 @@ pub(super) async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
     let choice = timeline::journey_choice("journey", journey, "any", journeys.as_deref(), &names);
     let main = html! {
         h1 { "Message log" }
-        form.inline action=(LOG) {
+        form.inline action=(routes::MESSAGE_LOG) {
             label { "Journey " (choice) }
             label { "Customer " input name="customer" value=(customer); }
             label { "Workspace " input name="workspace" value=(workspace); }
@@ -84,7 +86,7 @@ pub(super) async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
             button { "Filter" }
         }
         @if let Some(page) = &page {
-            (table(workspace, page, &with_query(LOG, &filters), &names))
+            (table(workspace, page, &with_query(routes::MESSAGE_LOG, &filters), &names))
         } @else { p { "Select a journey or enter a customer." } }
         p.quiet {
             "Messages are listed for as long as reports are kept. A policy with " code { "message_log" }

@@ -11,8 +11,8 @@ use tokio::time::Instant;
 
 use super::list::{self, Choice};
 use super::one;
-use crate::editors::segment_builder::NEW_SEGMENT;
 use crate::operations::bulk::Names;
+use crate::routes;
 use crate::shell::address::with_query;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
@@ -72,7 +72,7 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     };
     let suggestions = condition::suggestions(&app).await;
     let import = html! { @if visit.may_change() {
-        a.button href="/console/import" { (icon(Icon::Upload)) "Import customers" }
+        a.button href=(routes::IMPORT) { (icon(Icon::Upload)) "Import customers" }
     } };
     let main = html! {
         (heading(&title, "", &import))
@@ -132,7 +132,7 @@ impl Search<'_> {
             ("workspace", workspace),
             ("scan", "1"),
         ];
-        with_query("/console/customers", &pairs)
+        with_query(routes::CUSTOMERS, &pairs)
     }
 
     fn results(&self, customers: Vec<Customer>, next_page_token: String, note: &Html) -> Content {
@@ -160,7 +160,7 @@ impl Search<'_> {
     fn form(&self, suggestions: &Suggestions) -> Html {
         let workspace = self.choice.workspace_name();
         let legend = "Only customers who match";
-        html! { form.customer-search action="/console/customers" role="search" data-enhance {
+        html! { form.customer-search action=(routes::CUSTOMERS) role="search" data-enhance {
             input type="hidden" name="built" value="1";
             div.actions {
                 input type="search" name="id" value=(self.query) aria-label="Name, email or phone"
@@ -173,7 +173,7 @@ impl Search<'_> {
                     (condition::builder("filter", legend, self.condition, Scope::Customer, suggestions))
                     div.actions {
                         button.first { "Apply filter" }
-                        a.button href=(with_query("/console/customers", &[("workspace", workspace)])) { "Clear" }
+                        a.button href=(with_query(routes::CUSTOMERS, &[("workspace", workspace)])) { "Clear" }
                         label { "Workspace " input name="workspace" value=(workspace) size="10"; }
                     }
                 }
@@ -183,7 +183,7 @@ impl Search<'_> {
 
     fn segment_form(&self) -> Html {
         let hint = "A segment has the filter's conditions. You can count, export and message it.";
-        html! { form.panel.fields method="post" action=(NEW_SEGMENT) {
+        html! { form.panel.fields method="post" action=(routes::NEW_SEGMENT) {
             input type="hidden" name="when" value=(self.condition);
             (field("Segment name", hint, &html! { input name="name" required autocomplete="off"; }))
             button { "Save as segment" }

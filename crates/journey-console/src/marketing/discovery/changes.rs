@@ -3,7 +3,8 @@
 use journey_client::wire::{Change, ListChangesRequest};
 use maud::{Html, html};
 
-use super::{CHANGES, heading};
+use super::heading;
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::page::{Page, Section};
@@ -18,7 +19,7 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     };
     let listed = app.client.list_changes(request).await?;
     let main = html! {
-        (heading(CHANGES, workspace))
+        (heading(routes::ANOMALIES, workspace))
         form.question data-keep {
             label { "Workspace" input name="workspace" value=(workspace) placeholder="default"; }
             button { "Show" }

@@ -12,8 +12,9 @@ use tokio::task::spawn_blocking;
 
 use super::question::{Field, Question};
 use super::reading::Kept;
-use super::{MAP, heading, refused};
+use super::{heading, refused};
 use crate::editors::yaml::library::Library;
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::limits::{CASES_NAMED_MAX, DISCOVERED_ROWS_MAX, MAP_DRAWN_MAX};
@@ -63,7 +64,7 @@ impl State {
 pub(super) async fn show(state: Arc<State>, app: App, visit: Visit) -> Result<Page, Fault> {
     let question = Question::of(&visit, &FIELDS);
     let page = page(&state, &app, &visit, &question).await;
-    Ok(page.unwrap_or_else(|fault| refused(MAP, &question, &fault)))
+    Ok(page.unwrap_or_else(|fault| refused(routes::PROCESS_MAP, &question, &fault)))
 }
 
 async fn page(state: &State, app: &App, visit: &Visit, question: &Question) -> Result<Page, Fault> {
@@ -89,7 +90,7 @@ async fn page(state: &State, app: &App, visit: &Visit, question: &Question) -> R
     let heard = state.touchpoints(app).await?;
     let picture = app.layouts.draw_lived(map, detail).await;
     let main = html! {
-        (heading(MAP, workspace))
+        (heading(routes::PROCESS_MAP, workspace))
         (question.form())
         (answer.caveat())
         @if map.cases == 0 { p { "No archived events match." } } @else {
@@ -246,7 +247,7 @@ fn draft(map: &Map) -> Html {
         h2 { "Draft journey" }
         @match draft {
             Ok(yaml) => {
-                p { "The draft follows the common path. Copy it to the " a href="/console/write" { "editor" } " to test and publish it." }
+                p { "The draft follows the common path. Copy it to the " a href=(routes::YAML) { "editor" } " to test and publish it." }
                 pre { (yaml) }
             }
             Err(reason) => p { "No draft: " (prose(reason)) "." },

@@ -7,7 +7,8 @@ use maud::{Html, html};
 
 use super::question::Question;
 use super::reading::Kept;
-use super::{ZONES, heading, refused};
+use super::{heading, refused};
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::limits::DISCOVERED_ROWS_MAX;
@@ -21,11 +22,11 @@ pub(super) async fn show(kept: Arc<State>, app: App, visit: Visit) -> Result<Pag
     let question = Question::of(&visit, &[]);
     let answer = match kept.answer(&app, &question, ZoneStudy::default()).await {
         Ok(answer) => answer,
-        Err(fault) => return Ok(refused(ZONES, &question, &fault)),
+        Err(fault) => return Ok(refused(routes::HEAT_MAP, &question, &fault)),
     };
     let pages = &answer.report;
     let main = html! {
-        (heading(ZONES, question.workspace()))
+        (heading(routes::HEAT_MAP, question.workspace()))
         (question.form())
         (answer.caveat())
         @if pages.is_empty() {

@@ -16,6 +16,7 @@ use super::numbers::{
     PARKED_HINT, ROWS_MAX, SAMPLING_TIME_MAX, WEEK_DAYS, amount, basis, estimate_card, more,
     number, signed, workspace_name,
 };
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::page::{Page, Section};
@@ -23,7 +24,6 @@ use crate::shell::visit::Sent;
 use crate::widgets::prose::prose;
 use crate::widgets::ui;
 
-pub(super) const ADDRESS: &str = "/console/forecast/change";
 /// The period of a review's forecast.
 const DAYS: u32 = 30;
 /// The number of days that are listed as changing most.
@@ -64,7 +64,7 @@ fn deferred(request: &ForecastRequest) -> Html {
     let id = format!("forecast-{:08x}", crc32fast::hash(request.as_bytes()));
     html! { section.panel.forecast id=(id) data-keep {
         h2 { "Forecast" }
-        form method="post" action=(ADDRESS) data-load aria-live="polite" {
+        form method="post" action=(routes::FORECAST_CHANGE) data-load aria-live="polite" {
             input type="hidden" name="request" value=(request);
             p.quiet.needs-script { "Calculating. You do not have to wait." }
             button.no-script { "Show forecast" }

@@ -8,7 +8,8 @@ use journey_client::{ClientError, FindingSubject, wire};
 use maud::{Html, html};
 
 use crate::marketing::journeys::list::Row;
-use crate::shell::address::{path, with_query};
+use crate::routes;
+use crate::shell::address::with_query;
 use crate::shell::app::App;
 use crate::widgets::format::counted;
 use crate::widgets::prose::prose;
@@ -45,7 +46,7 @@ pub(super) fn of_journey(row: &Row) -> Option<Problem> {
         .as_ref()
         .map(|it| ("Paused", it.reason.as_str()));
     let (state, cause) = row.problem().or(paused)?;
-    let address = path(&["console", "journeys", &journey.id]);
+    let address = routes::journey(&journey.id);
     Some(warning(format!("{state}: {name}"), cause, address))
 }
 
@@ -64,7 +65,7 @@ pub(super) async fn of_cluster(app: &App) -> Vec<Problem> {
     let has_outage = status.as_ref().is_ok_and(has_outage);
     let mut problems = findings(status);
     for text in &delivery {
-        problems.push(warning("Delivery problem", text, "/console/delivery"));
+        problems.push(warning("Delivery problem", text, routes::DELIVERY));
     }
     // During an outage, these calls would delay the page until they time out.
     if !has_outage {
@@ -82,7 +83,7 @@ fn of_rejected_events(page: &wire::ListRejectedEventsResponse) -> Option<Problem
         title.insert_str(0, "At least ");
         text.push_str(" The count does not include all nodes.");
     }
-    (page.total > 0).then(|| warning(title, &text, "/console/events/rejected"))
+    (page.total > 0).then(|| warning(title, &text, routes::REJECTED_EVENTS))
 }
 
 /// Whether a partition with customers has no leader. The totals alone cannot show this, because
@@ -110,15 +111,11 @@ async fn of_partitions(app: &App) -> Vec<Problem> {
     let mut problems = Vec::new();
     let changes = changes.iter().flat_map(|it| &it.changes);
     for change in changes.filter(|it| !it.is_over) {
-        problems.push(warning(
-            "Anomaly",
-            &change.text,
-            "/console/discovery/changes",
-        ));
+        problems.push(warning("Anomaly", &change.text, routes::ANOMALIES));
     }
     let queues = queues.iter().flat_map(|it| &it.queues);
     for (name, queue) in queues.filter(|(_, queue)| queue.overdue > 0) {
-        let address = with_query("/console/queues", &[("queue", name)]);
+        let address = with_query(routes::QUEUES, &[("queue", name)]);
         let text = format!("In the queue {name}");
         problems.push(warning(
             counted(queue.overdue, "overdue task"),
@@ -132,7 +129,7 @@ async fn of_partitions(app: &App) -> Vec<Problem> {
         problems.push(warning(
             counted(n_letters, "dead letter"),
             text,
-            "/console/dead-letters",
+            routes::DEAD_LETTERS,
         ));
     }
     problems
@@ -147,7 +144,7 @@ fn findings(status: Result<wire::GetStatusResponse, ClientError>) -> Vec<Problem
         ..warning(
             format!("Cluster: {}", finding.subject),
             &finding.text,
-            "/console/cluster",
+            routes::CLUSTER,
         )
     };
     findings.map(problem).collect()

@@ -6,9 +6,9 @@ use journey_model::Catalog;
 use journey_types::WorkspaceId;
 use maud::{Html, html};
 
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::limits::CHECKLIST_TIME_MAX;
-use crate::widgets::links::{PROVIDERS, RULES, SENDER, TEAM};
 
 /// A step of the checklist.
 struct Task {
@@ -20,32 +20,32 @@ struct Task {
 const PROVIDER: Task = Task {
     title: "Add an email provider",
     text: "Connect the service that delivers your emails.",
-    address: PROVIDERS,
+    address: routes::PROVIDERS,
 };
 const BRAND: Task = Task {
     title: "Set your sender and brand",
     text: "Marketing email needs your postal address.",
-    address: SENDER,
+    address: routes::SENDER,
 };
 const PUBLIC_URL: Task = Task {
     title: "Set the public URL",
     text: "Unsubscribe links need an https:// address that your customers can reach.",
-    address: SENDER,
+    address: routes::SENDER,
 };
 const TRACKING: Task = Task {
     title: "Turn on tracking",
     text: "Count opens and clicks in your reports.",
-    address: RULES,
+    address: routes::RULES,
 };
 const REPUTATION: Task = Task {
     title: "Protect your reputation",
     text: "Suppression and the safety brake stop email that bounces or is reported as spam.",
-    address: RULES,
+    address: routes::RULES,
 };
 const LOGIN: Task = Task {
     title: "Require a login",
     text: "Only your team can then open the console.",
-    address: TEAM,
+    address: routes::TEAM,
 };
 
 /// The checklist of the caller's workspace. Empty once the setup is complete.
@@ -121,7 +121,7 @@ mod tests {
             list(&[check], None, true).into_string()
         };
         let missing = html(Step::Email, Status::Missing);
-        assert!(missing.contains(PROVIDERS) && !missing.contains(RULES));
+        assert!(missing.contains(routes::PROVIDERS) && !missing.contains(routes::RULES));
         assert_eq!(html(Step::Email, Status::Unchecked), "");
         assert_eq!(html(Step::Login, Status::Missing), "");
     }

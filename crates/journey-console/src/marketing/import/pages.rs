@@ -6,11 +6,10 @@ use journey_edit::condition::{Condition, Row};
 use journey_event_files::{ImportDoubt, ImportRole};
 use maud::{Html, html};
 
-use super::IMPORT;
 use super::columns::doubt;
 use super::tally::{Reading, Tally};
 use super::uploads::{Choices, LIST_SIZE_BYTES_MAX, ROWS_MAX, Stage, Upload, UploadState};
-use crate::editors::segment_builder::NEW_SEGMENT;
+use crate::routes;
 use crate::shell::address::with_query;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
@@ -62,7 +61,7 @@ pub(super) async fn start(app: App, visit: Visit) -> Result<Page, Fault> {
         html! { input type="file" name="file" required accept=".csv,.tsv,.txt,.json,.jsonl,.gz"; };
     let uploads = app.uploads.of(&owner);
     let content = html! {
-        form.panel.fields method="post" action=(IMPORT) enctype="multipart/form-data" data-enhance {
+        form.panel.fields method="post" action=(routes::IMPORT) enctype="multipart/form-data" data-enhance {
             div.drop { (field("CSV file", &hint, &input)) }
             button.first { "Upload" }
         }
@@ -230,14 +229,14 @@ fn result(state: &UploadState, erased: &BTreeSet<u64>) -> Html {
         (totals(tally, if state.choices.suppression.is_some() { "Suppressed" } else { "Imported" }))
         div.actions {
             @if let Some(when) = when {
-                form method="post" action=(NEW_SEGMENT) {
+                form method="post" action=(routes::NEW_SEGMENT) {
                     input type="hidden" name="name" value=(list_name);
                     input type="hidden" name="when" value=(when);
                     button.first { "Create segment from list" }
                 }
             }
-            a.button href=(with_query("/console/customers", &[("workspace", state.reading.options.workspace.as_str())])) { "Show customers" }
-            a.button href=(IMPORT) { "Import another file" }
+            a.button href=(with_query(routes::CUSTOMERS, &[("workspace", state.reading.options.workspace.as_str())])) { "Show customers" }
+            a.button href=(routes::IMPORT) { "Import another file" }
         }
         (problems(tally, erased))
     }

@@ -11,8 +11,8 @@ use journey_types::Timestamp;
 use parking_lot::Mutex;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-use super::IMPORT;
 use super::tally::{Reading, Tally};
+use crate::routes;
 use crate::shell::access::random;
 
 /// Maximum size of a file, and of its text after decompression: about 300,000 typical rows.
@@ -100,7 +100,7 @@ impl Upload {
     /// The address of the upload's page, or of a page below it.
     pub(super) fn address(&self, page: &str) -> String {
         let slash = if page.is_empty() { "" } else { "/" };
-        format!("{IMPORT}/{}{slash}{page}", self.id)
+        format!("{}{slash}{page}", routes::import_status(&self.id))
     }
 
     fn is_running(&self) -> bool {

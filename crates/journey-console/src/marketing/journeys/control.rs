@@ -6,6 +6,7 @@ use maud::{Html, html};
 
 use super::{address_of, standing};
 use crate::operations::bulk::{Action, Proposal, Requester, start};
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::live::Done;
@@ -37,7 +38,7 @@ fn title(journey: &wire::Journey) -> String {
 }
 
 pub(super) fn tiles(journey: &wire::Journey) -> Html {
-    let history = html! { a.button href="/console/operations" { "Past operations" } };
+    let history = html! { a.button href=(routes::OPERATIONS) { "Past operations" } };
     html! {
         p { a href=(address_of(&journey.id)) { "Back to journey" } }
         (ui::heading(&title(journey), "Each operation shows a dry run before it changes anything.", &history))

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use journey_client::wire::{EntryCounts, JourneyCounts, ObstacleCount};
 use maud::{Html, html};
 
-use crate::shell::address::path;
+use crate::routes;
 use crate::widgets::format::{count, instant, message_status, share};
 use crate::widgets::graph::Diagram;
 use crate::widgets::links::customer;
@@ -173,7 +173,7 @@ pub(super) fn messages(counts: &JourneyCounts, diagram: &Diagram) -> Html {
                 tbody { @for lines in messages { tr {
                     @let content = &lines[0].content;
                     th scope="row" {
-                        a href=(path(&["console", "messages", content])) { (subject(content)) }
+                        a href=(routes::message(content)) { (subject(content)) }
                     }
                     td { @if lines[0].channel.is_empty() { span.quiet { "none" } } (lines[0].channel) }
                     td { div.statuses { @for line in lines {

@@ -10,6 +10,7 @@ use crate::editors::drafts;
 use crate::marketing::archive;
 use crate::marketing::trends;
 use crate::operations::bulk;
+use crate::routes;
 use crate::shell::address::with_query;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
@@ -107,8 +108,8 @@ pub(super) fn head(journey: &wire::Journey, actions: &Html, may_change: bool) ->
         ("journey", &*journey.id),
         ("workspace", &*journey.workspace),
     ];
-    let log = with_query("/console/message-log", &of_journey);
-    let yaml = with_query("/console/write", &of_journey[..1]);
+    let log = with_query(routes::MESSAGE_LOG, &of_journey);
+    let yaml = with_query(routes::YAML, &of_journey[..1]);
     let mut tabs = vec![
         ("Overview", address.clone(), true),
         ("Report", format!("{address}/report"), false),

@@ -14,6 +14,7 @@ use super::health::{Condition, Health, PARKED};
 use super::{address_of, standing};
 use crate::marketing::broadcasts::is_broadcast;
 use crate::marketing::trends::{DAYS, Trends};
+use crate::routes;
 use crate::shell::address::with_query;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
@@ -21,7 +22,6 @@ use crate::shell::limits::{JOURNEY_PAGES_MAX, JOURNEYS_PER_PAGE, LISTED_AT_ONCE}
 use crate::shell::page::{Page, Section};
 use crate::shell::visit::Visit;
 use crate::widgets::format::count;
-use crate::widgets::links::{GALLERY, JOURNEYS};
 use crate::widgets::prose::prose;
 use crate::widgets::ui::{Icon, empty, heading, icon};
 
@@ -54,7 +54,8 @@ pub(super) async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
     let n_pages = rows.len().div_ceil(JOURNEYS_PER_PAGE).max(1);
     let page = visit.asked("page").parse().unwrap_or(1).clamp(1, n_pages);
     let rows = page_of(&app.client, rows, page, &skip_reasons).await?;
-    let create = html! { a.button.first href=(GALLERY) { (icon(Icon::Plus)) "Create journey" } };
+    let create =
+        html! { a.button.first href=(routes::GALLERY) { (icon(Icon::Plus)) "Create journey" } };
     let main = html! {
         (heading("Journeys", "", &create))
         (tools(find))
@@ -62,12 +63,12 @@ pub(super) async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
             (empty(
                 "No journeys yet",
                 "A journey defines the steps that a customer takes after an event, such as a purchase.",
-                &html! { a.button href=(GALLERY) { "Browse templates" } },
+                &html! { a.button href=(routes::GALLERY) { "Browse templates" } },
             ))
         } @else if rows.is_empty() {
             p {
                 "No journey has “" (find) "” in its title, id or owner. "
-                a href=(JOURNEYS) { "Show all" } "."
+                a href=(routes::JOURNEYS) { "Show all" } "."
             }
         } @else {
             (table(&rows))
@@ -214,8 +215,8 @@ pub(super) fn tools(find: &str) -> Html {
                     aria-label="Filter journeys" placeholder="Title, id or owner";
                 button { "Filter" }
             }
-            a href="/console/write" { "YAML editor" }
-            a href=(crate::marketing::archive::ARCHIVED) { "Archived" }
+            a href=(routes::YAML) { "YAML editor" }
+            a href=(routes::ARCHIVED) { "Archived" }
         }
     }
 }
@@ -267,8 +268,12 @@ fn line(row: &Row) -> Html {
 }
 
 pub(super) fn pages(page: usize, n_pages: usize, find: &str) -> Html {
-    let address =
-        |page: usize| with_query(JOURNEYS, &[("find", find), ("page", &page.to_string())]);
+    let address = |page: usize| {
+        with_query(
+            routes::JOURNEYS,
+            &[("find", find), ("page", &page.to_string())],
+        )
+    };
     html! {
         nav.pages aria-label="Pages" {
             @if page > 1 { a href=(address(page - 1)) rel="prev" { "Previous" } }

@@ -5,7 +5,7 @@ use journey_client::wire::{JourneyCounts, ObstacleCount};
 use journey_edit::Value;
 
 use super::health::{PARKED, is_failure};
-use crate::shell::address::path;
+use crate::routes;
 use crate::widgets::format::{count, share};
 use crate::widgets::graph::{Diagram, EdgeMark, Mark, Marks, Subjects, Trouble};
 
@@ -28,7 +28,7 @@ pub(super) fn marks(
         let of_step = counts.steps.get(id).copied().unwrap_or_default();
         let trouble = trouble_at(id, of_step.now, counts);
         let mark = Mark {
-            address: Some(path(&["console", "journeys", journey, "steps", id])),
+            address: Some(routes::step(journey, id)),
             now: Some(of_step.now),
             entered: Some(of_step.entered),
             trouble: trouble.map(|text| Trouble {

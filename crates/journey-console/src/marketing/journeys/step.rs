@@ -9,7 +9,8 @@ use super::report::Rates;
 use super::{address_of, people};
 use crate::marketing::customers::{self, Choice, table_if_available};
 use crate::operations::bulk::{Names, step_buttons};
-use crate::shell::address::{path, with_query};
+use crate::routes;
+use crate::shell::address::with_query;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::limits::RETRY_LOOK_MAX;
@@ -36,7 +37,7 @@ impl Place {
     }
 
     fn address(&self) -> String {
-        path(&["console", "journeys", &self.journey, "steps", &self.step])
+        routes::step(&self.journey, &self.step)
     }
 
     fn retry_address(&self) -> String {

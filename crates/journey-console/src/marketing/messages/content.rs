@@ -9,16 +9,16 @@ use maud::{Html, html};
 use tokio::task::spawn_blocking;
 
 use super::headline::headline;
-use super::tabs::{MESSAGES, head};
+use super::tabs::head;
 use super::versions::Version;
 use crate::editors::drafts;
-use crate::editors::message_editor::NEW_MESSAGE;
 use crate::editors::message_editor::variants::channel_name;
 use crate::editors::yaml;
 use crate::editors::yaml::example::Example;
 use crate::editors::yaml::messages::Cards;
 use crate::editors::yaml::test_send::TestSend;
-use crate::shell::address::{path, with_query};
+use crate::routes;
+use crate::shell::address::with_query;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::live::Done;
@@ -28,19 +28,19 @@ use crate::widgets::prose::prose;
 use crate::widgets::ui::{Icon, empty, heading, icon};
 
 fn address_of(id: &str) -> String {
-    path(&["console", "messages", id])
+    routes::message(id)
 }
 
 pub(super) async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
     let catalog = app.published.compiled(&app.client).await?.catalog;
     let create = html! { @if visit.may_change() {
-        form method="post" action=(NEW_MESSAGE) data-enhance {
+        form method="post" action=(routes::NEW_MESSAGE) data-enhance {
             input name="name" required aria-label="Name of the new message" placeholder="Name";
             button.first { (icon(Icon::Plus)) "New message" }
         }
     } };
     let main = html! {
-        (head(MESSAGES, &create))
+        (head(routes::MESSAGES, &create))
         @if catalog.contents.is_empty() {
             (empty(
                 "No messages yet",
@@ -98,7 +98,7 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
         }
     };
     let main = html! {
-        p { a href=(MESSAGES) { "All messages" } }
+        p { a href=(routes::MESSAGES) { "All messages" } }
         (heading(&title, id, &actions))
         form.previews action=(address_of(id)) {
             div {

@@ -17,7 +17,8 @@ use maud::{Html, html};
 use serde_json::{Value, json};
 use tokio::time::{Instant, timeout_at};
 
-use super::tabs::{IMAGES, head};
+use super::tabs::head;
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::live::{Done, change, view};
@@ -29,8 +30,6 @@ use crate::widgets::ui;
 
 /// How long the page waits for the usage of the workspaces.
 const USAGE_WAIT_MAX: Duration = Duration::from_secs(1);
-const HIDE: &str = "/console/images/hide";
-const DELETE: &str = "/console/images/delete";
 
 pub(super) fn routes() -> Router<App> {
     let list = async |State(app): State<App>| respond(list(&app).await);
@@ -38,11 +37,11 @@ pub(super) fn routes() -> Router<App> {
         respond(upload(&app, &visit, body).await)
     };
     Router::new()
-        .route(IMAGES, view(show))
-        .route("/console/images/list", get(list))
-        .route("/console/images/upload", post(upload))
-        .route(HIDE, change(hide))
-        .route(DELETE, change(delete))
+        .route(routes::IMAGES, view(show))
+        .route(routes::IMAGE_LIST, get(list))
+        .route(routes::IMAGE_UPLOAD, post(upload))
+        .route(routes::IMAGE_HIDE, change(hide))
+        .route(routes::IMAGE_DELETE, change(delete))
 }
 
 fn respond(result: Result<Value, Fault>) -> Response {
@@ -136,7 +135,7 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
         None
     };
     let main = html! {
-        (head(IMAGES, &html! {}))
+        (head(routes::IMAGES, &html! {}))
         @if !listed.warning.is_empty() { p.callout.warn { (with_capital(&listed.warning)) "." } }
         @if may_edit { (ui::image_upload("Upload images", None)) }
         @if let Some(usage) = usage { (usage) }
@@ -185,14 +184,14 @@ fn card(image: &wire::Image, may_edit: bool, may_delete: bool) -> Html {
         input readonly value=(image.url) aria-label={ "URL of " (image.name) };
         div.actions {
             button.needs-script type="button" data-copy-url { "Copy URL" }
-            @if may_edit { form method="post" action=(HIDE) data-enhance {
+            @if may_edit { form method="post" action=(routes::IMAGE_HIDE) data-enhance {
                 (id)
                 @if image.hidden { button name="unhide" value="on" { "Unhide" } } @else { button { "Hide" } }
             } }
         }
         @if may_delete { details.revoke {
             summary { "Delete" span.visually-hidden { " " (image.name) } }
-            form method="post" action=(DELETE) data-enhance {
+            form method="post" action=(routes::IMAGE_DELETE) data-enhance {
                 (id)
                 p { "The image also disappears from sent emails. You cannot undo this." }
                 button.danger { "Delete permanently" }
@@ -206,14 +205,14 @@ async fn hide(app: App, sent: Sent) -> Result<Done, Fault> {
     let request = wire::HideImageRequest { id, unhide };
     let name = app.client.hide_image(request).await?.name;
     let text = format!("{name} is hidden. Its URL keeps working.");
-    Ok(Done::well(IMAGES, if unhide { "" } else { &text }))
+    Ok(Done::well(routes::IMAGES, if unhide { "" } else { &text }))
 }
 
 async fn delete(app: App, sent: Sent) -> Result<Done, Fault> {
     let id = sent.field("id").to_owned();
     let request = wire::DeleteImageRequest { id };
     app.client.delete_image(request).await?;
-    Ok(Done::well(IMAGES, "The image is deleted."))
+    Ok(Done::well(routes::IMAGES, "The image is deleted."))
 }
 
 #[cfg(test)]

@@ -3,7 +3,8 @@
 use journey_client::wire::{GetInboxEmailRequest, InboxEmail, ListInboxEmailsRequest};
 use maud::{Html, html};
 
-use super::tabs::{INBOX, head};
+use super::tabs::head;
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::page::{Page, Section};
@@ -19,9 +20,9 @@ pub(super) async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
     };
     let listed = app.client.list_inbox_emails(request).await?;
     let main = html! {
-        (head(INBOX, &html! {}))
+        (head(routes::INBOX, &html! {}))
         @if listed.enabled {
-            form.inline action=(INBOX) data-keep {
+            form.inline action=(routes::INBOX) data-keep {
                 label { "Recipient or subject" input type="search" name="search" value=(search); }
                 button { "Filter" }
             }
@@ -49,7 +50,7 @@ fn table(emails: &[InboxEmail]) -> Html {
     html! { div.scroll tabindex="0" { table.stacked.inbox {
         thead { tr { th { "Subject" } th { "To" } th { "Received" } } }
         tbody { @for email in emails { tr {
-            th scope="row" { a href={ (INBOX) "/" (email.id) } { (subject(email)) } }
+            th scope="row" { a href={ (routes::INBOX) "/" (email.id) } { (subject(email)) } }
             td { (email.recipient) }
             td { (instant(email.received_at.as_ref())) }
         } } }
@@ -67,7 +68,7 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
         text: &email.text,
     };
     let main = html! {
-        p { a href=(INBOX) { "Back to inbox" } }
+        p { a href=(routes::INBOX) { "Back to inbox" } }
         h1 { (subject(&email)) }
         dl.facts {
             dt { "From" } dd { (email.sender) }

@@ -2,19 +2,15 @@
 
 use maud::{Html, html};
 
+use crate::routes;
 use crate::widgets::ui::{heading, tabs};
-
-pub(super) const MESSAGES: &str = "/console/messages";
-pub(super) const TRANSACTIONAL: &str = "/console/transactional";
-pub(super) const IMAGES: &str = "/console/images";
-pub(super) const INBOX: &str = "/console/inbox";
 
 pub(super) fn head(current: &str, actions: &Html) -> Html {
     let lists = [
-        ("Published", MESSAGES),
-        ("Transactional", TRANSACTIONAL),
-        ("Images", IMAGES),
-        ("Development inbox", INBOX),
+        ("Published", routes::MESSAGES),
+        ("Transactional", routes::TRANSACTIONAL),
+        ("Images", routes::IMAGES),
+        ("Development inbox", routes::INBOX),
     ];
     let lists = lists.map(|(name, address)| (name, address.to_owned(), address == current));
     html! {

@@ -7,10 +7,11 @@ use journey_types::JourneyId;
 use journey_types::report::{Dimension, Interval, Metric};
 use maud::html;
 
-use super::tabs::{TRANSACTIONAL, head};
+use super::tabs::head;
 use crate::marketing::journeys::report::number;
 use crate::marketing::trends::DAYS;
-use crate::shell::address::{path, with_query};
+use crate::routes;
+use crate::shell::address::with_query;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::page::{Page, Section};
@@ -47,10 +48,10 @@ pub(super) async fn list(app: App, _: Visit) -> Result<Page, Fault> {
     }
     let log_of = |content: &str| {
         let journey = format!("{prefix}{content}");
-        with_query("/console/message-log", &[("journey", journey.as_str())])
+        with_query(routes::MESSAGE_LOG, &[("journey", journey.as_str())])
     };
     let main = html! {
-        (head(TRANSACTIONAL, &html! {}))
+        (head(routes::TRANSACTIONAL, &html! {}))
         @if rows.is_empty() {
             (empty(
                 "No transactional messages",
@@ -65,7 +66,7 @@ pub(super) async fn list(app: App, _: Visit) -> Result<Page, Fault> {
                     th { span.visually-hidden { "Actions" } }
                 } }
                 tbody { @for (content, row) in &rows { tr {
-                    th scope="row" { a href=(path(&["console", "messages", content])) { (content) } }
+                    th scope="row" { a href=(routes::message(content)) { (content) } }
                     @for (metric, label) in COLUMNS {
                         @let total = row.get(&metric).copied().unwrap_or(0);
                         td.n data-label=(label) { (number(metric, total.into())) }

@@ -6,7 +6,8 @@ use journey_model::DocumentKind;
 use maud::{Html, html};
 use tokio::task::spawn_blocking;
 
-use crate::shell::address::{path, with_query};
+use crate::routes;
+use crate::shell::address::with_query;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::limits::CUSTOMERS_PER_PAGE;
@@ -14,7 +15,7 @@ use crate::shell::visit::Visit;
 
 /// The page of one version of a content. `sent` selects a version that its broadcast has sent.
 pub(crate) fn address_of(id: &str, version: &str) -> String {
-    with_query(path(&["console", "messages", id]), &[("version", version)])
+    with_query(routes::message(id), &[("version", version)])
 }
 
 /// A version of a content, among the published documents.

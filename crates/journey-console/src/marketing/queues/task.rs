@@ -4,13 +4,10 @@ use journey_client::wire::Task;
 use maud::{Html, html};
 
 use super::result_form;
+use crate::routes;
 use crate::shell::address::encoded;
 use crate::widgets::format::instant;
 use crate::widgets::links;
-
-pub(super) const CLAIM: &str = "/console/queues/claim";
-pub(super) const RELEASE: &str = "/console/queues/release";
-pub(super) const DONE: &str = "/console/queues/done";
 
 /// `list` has the query fields of the page, starting with the workspace.
 pub(super) fn card(task: &Task, list: &[(&str, &str); 3], may_change: bool) -> Html {
@@ -74,17 +71,17 @@ fn actions(task: &Task, list: &[(&str, &str)], is_mine: bool) -> Html {
         input type="hidden" name="id" value=(task.id);
         @for (name, value) in list { input type="hidden" name=(name) value=(value); }
     };
-    let result = html! { form.fields method="post" action=(DONE) data-enhance {
+    let result = html! { form.fields method="post" action=(routes::TASK_COMPLETE) data-enhance {
         (hidden)
         (result_form::fields(&task.result_fields))
         div.actions {
             button.first disabled[task.is_paused] { "Complete" }
-            @if is_mine { button formaction=(RELEASE) formnovalidate { "Release" } }
+            @if is_mine { button formaction=(routes::TASK_RELEASE) formnovalidate { "Release" } }
         }
     } };
     html! {
         @if is_mine { (result) } @else {
-            form method="post" action=(CLAIM) data-enhance {
+            form method="post" action=(routes::TASK_CLAIM) data-enhance {
                 (hidden)
                 @if let Some(claim) = &task.claim {
                     input type="hidden" name="replaces" value=(claim.agent_id);

@@ -19,14 +19,15 @@ use crate::editors::panel::document::DocumentForm;
 use crate::editors::yaml;
 use crate::editors::yaml::draft::files_of;
 use crate::marketing::forms::new_topics;
-use crate::shell::address::{path, with_query};
+use crate::routes;
+use crate::shell::address::with_query;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::limits::LISTED_AT_ONCE;
 use crate::shell::live::{Done, change, view};
 use crate::shell::page::Page;
 use crate::shell::visit::{Sent, Visit};
-use crate::widgets::links::{RULES, SENDER, form_address};
+use crate::widgets::links::form_address;
 use crate::widgets::ui;
 
 /// A tab that edits the documents of one kind.
@@ -39,11 +40,11 @@ pub(crate) struct Tab {
 const TABS: [Tab; 2] = [
     Tab {
         kind: "brand",
-        address: SENDER,
+        address: routes::SENDER,
     },
     Tab {
         kind: "policy",
-        address: RULES,
+        address: routes::RULES,
     },
 ];
 
@@ -259,7 +260,7 @@ fn draft_notice(edited: &Edited, may_change: bool) -> Html {
         "This form shows a draft, which is not published yet. "
         a href=(drafts::address(&draft.id, Editor::Review)) { "Review the changes" }
         @if may_change {
-            " or " a href=(path(&["console", "drafts", &draft.id, "discard"])) { "discard them" }
+            " or " a href=(routes::draft_discard(&draft.id)) { "discard them" }
         }
         "."
     } } }

@@ -11,7 +11,7 @@ use journey_client::{ClientError, wire};
 use maud::{Html, html};
 
 use self::presets::ProviderPreset;
-use super::PROVIDERS;
+use crate::routes;
 use crate::shell::address::with_query;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
@@ -20,24 +20,18 @@ use crate::shell::page::Page;
 use crate::shell::visit::{Sent, Visit};
 use crate::widgets::ui;
 
-const NEW: &str = "/console/settings/providers/new";
-const DETAILS: &str = "/console/settings/providers/details";
-const SAVE: &str = "/console/settings/providers/save";
-const TEST: &str = "/console/settings/providers/test";
-const DELETE: &str = "/console/settings/providers/delete";
-
 pub(super) fn routes() -> Router<App> {
     Router::new()
-        .route(PROVIDERS, view(list))
-        .route(NEW, view(new))
-        .route(DETAILS, view(show))
-        .route(SAVE, change(save))
-        .route(TEST, post(test))
-        .route(DELETE, change(delete))
+        .route(routes::PROVIDERS, view(list))
+        .route(routes::NEW_PROVIDER, view(new))
+        .route(routes::PROVIDER, view(show))
+        .route(routes::PROVIDER_SAVE, change(save))
+        .route(routes::PROVIDER_TEST, post(test))
+        .route(routes::PROVIDER_DELETE, change(delete))
 }
 
 fn page(content: &Html) -> Page {
-    super::page(PROVIDERS, content).help("docs/channels/delivery.md#add-a-provider")
+    super::page(routes::PROVIDERS, content).help("docs/channels/delivery.md#add-a-provider")
 }
 
 async fn load(app: &App) -> Result<Vec<wire::Connector>, ClientError> {
@@ -49,13 +43,13 @@ async fn load(app: &App) -> Result<Vec<wire::Connector>, ClientError> {
 async fn find(app: &App, name: &str) -> Result<wire::Connector, Fault> {
     let found = load(app).await?.into_iter().find(|it| it.name == name);
     let missing = || Fault::not_found(format!("There is no provider named “{name}”."));
-    found.ok_or_else(|| missing().with_link("All providers", PROVIDERS))
+    found.ok_or_else(|| missing().with_link("All providers", routes::PROVIDERS))
 }
 
 fn find_preset(id: &str) -> Result<ProviderPreset, Fault> {
     let found = ProviderPreset::all().find(|provider| provider.preset.id == id);
     let missing = || Fault::not_found("There is no such kind of provider.");
-    found.ok_or_else(|| missing().with_link("All providers", PROVIDERS))
+    found.ok_or_else(|| missing().with_link("All providers", routes::PROVIDERS))
 }
 
 fn title(connector: &wire::Connector) -> &'static str {
@@ -63,7 +57,7 @@ fn title(connector: &wire::Connector) -> &'static str {
 }
 
 fn address_of(name: &str) -> String {
-    with_query(DETAILS, &[("name", name)])
+    with_query(routes::PROVIDER, &[("name", name)])
 }
 
 async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
@@ -93,7 +87,7 @@ async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
             @for (heading, is_email) in [("Add an email provider", true), ("Add another provider", false)] {
                 h2 { (heading) }
                 div.tiles { @for preset in presets::listed(is_email) {
-                    a.tile href=(with_query(NEW, &[("preset", preset.id)])) {
+                    a.tile href=(with_query(routes::NEW_PROVIDER, &[("preset", preset.id)])) {
                         h3 { (preset.title) }
                         p { (preset.summary) }
                     }
@@ -123,7 +117,7 @@ async fn new(app: App, visit: Visit) -> Result<Page, Fault> {
     // Nobody should type credentials into a form that they cannot save.
     load(&app).await?;
     Ok(page(&html! { div.provider {
-        p { a href=(PROVIDERS) { "All providers" } }
+        p { a href=(routes::PROVIDERS) { "All providers" } }
         h2 { "Add " (provider.preset.title) }
         @if visit.may_change() {
             p.quiet { "Messages that are waiting for this provider are sent as soon as you save." }
@@ -174,5 +168,5 @@ async fn delete(app: App, sent: Sent) -> Result<Done, Fault> {
     let text = format!("Provider {name} is deleted.");
     let request = wire::DeleteConnectorRequest { name };
     app.client.delete_connector(request).await?;
-    Ok(Done::well(PROVIDERS, text))
+    Ok(Done::well(routes::PROVIDERS, text))
 }

@@ -6,8 +6,9 @@ use axum::routing::post;
 use journey_client::wire::{self, Role};
 use maud::{Html, html};
 
-use super::{TEAM, page};
+use super::page;
 use crate::operations::keys::{ROLES, needs_role};
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::live::{Done, change, view};
@@ -16,19 +17,15 @@ use crate::shell::page::{Page, Section};
 use crate::shell::visit::{Sent, Visit};
 use crate::widgets::ui::{self, field};
 
-const INVITE: &str = "/console/settings/team/invite";
-const SET_ROLES: &str = "/console/settings/team/roles";
-const RESET: &str = "/console/settings/team/reset";
-const REMOVE: &str = "/console/settings/team/remove";
 const HELP: &str = "docs/operations/security.md#users";
 
 pub(super) fn routes() -> Router<App> {
     Router::new()
-        .route(TEAM, view(show))
-        .route(INVITE, post(invite))
-        .route(SET_ROLES, change(set_roles))
-        .route(RESET, post(reset))
-        .route(REMOVE, change(remove))
+        .route(routes::TEAM, view(show))
+        .route(routes::USER_INVITE, post(invite))
+        .route(routes::USER_ROLES, change(set_roles))
+        .route(routes::USER_RESET, post(reset))
+        .route(routes::USER_REMOVE, change(remove))
 }
 
 async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
@@ -56,7 +53,7 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
             } }
         }
         @if may_change {
-            form.panel.fields method="post" action=(INVITE) data-enhance {
+            form.panel.fields method="post" action=(routes::USER_INVITE) data-enhance {
                 h2 { "Invite a colleague" }
                 (field("Name", "", &html! { input name="name" required maxlength="64" autocomplete="off"; }))
                 (field("Email", "", &html! { input type="email" name="email" required autocomplete="off"; }))
@@ -66,7 +63,7 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
             }
         }
     } };
-    Ok(page(TEAM, &content).help(HELP))
+    Ok(page(routes::TEAM, &content).help(HELP))
 }
 
 fn role_choice(chosen: &[i32]) -> Html {
@@ -96,12 +93,12 @@ fn row(user: &wire::User, may_change: bool) -> Html {
             @if !user.has_password { "Invited" } @else if user.has_totp { "Password and code" } @else { "Password" }
         }
         td { @if may_change {
-            (action("Change roles", SET_ROLES, html! { (role_choice(&user.roles)) button { "Save roles" } }))
-            (action("Reset", RESET, html! {
+            (action("Change roles", routes::USER_ROLES, html! { (role_choice(&user.roles)) button { "Save roles" } }))
+            (action("Reset", routes::USER_RESET, html! {
                 p { "Removes the password and the second factor, and creates a new link." }
                 button { "Create link" }
             }))
-            (action("Remove", REMOVE, html! {
+            (action("Remove", routes::USER_REMOVE, html! {
                 p { "API tokens that this user has created stay valid." }
                 button.danger { "Remove user" }
             }))
@@ -151,9 +148,9 @@ fn link_page(sent: &Sent, link: wire::PasswordLink, text: &str) -> Html {
         h2 { "Password link for " (link.user.unwrap_or_default().name) }
         p { (text) " It works once, within seven days." }
         code.secret #link { (link.url) }
-        div.actions { a.button href=(TEAM) { "Back to the team" } }
+        div.actions { a.button href=(routes::TEAM) { "Back to the team" } }
     } };
-    let page = page(TEAM, &content).help(HELP);
+    let page = page(routes::TEAM, &content).help(HELP);
     page.for_user(sent.visit.user()).into_html(None, true)
 }
 
@@ -166,10 +163,13 @@ async fn set_roles(app: App, sent: Sent) -> Result<Done, Fault> {
         "{} has the new roles, and must sign in again.",
         user.await?.name
     );
-    Ok(Done::well(TEAM, text))
+    Ok(Done::well(routes::TEAM, text))
 }
 
 async fn remove(app: App, sent: Sent) -> Result<Done, Fault> {
     let user = app.client.remove_user(address_of(&sent)).await?;
-    Ok(Done::well(TEAM, format!("{} is removed.", user.name)))
+    Ok(Done::well(
+        routes::TEAM,
+        format!("{} is removed.", user.name),
+    ))
 }

@@ -8,6 +8,7 @@ use journey_client::{Pages, timestamp_to_wire, wire};
 use maud::{Html, html};
 
 use crate::operations::bulk::{Counts, Names, PAGE_INTERVAL, now, parse_local_time};
+use crate::routes;
 use crate::shell::address::with_query;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
@@ -17,7 +18,6 @@ use crate::shell::visit::{Sent, Visit};
 use crate::widgets::format::{count, counted, instant};
 use crate::widgets::ui;
 
-pub(super) const ADDRESS: &str = "/console/backups/restore";
 const TITLE: &str = "Review the restore";
 
 /// The pages of a review so far.
@@ -36,7 +36,7 @@ pub(super) fn notice(hold: &wire::RestoreHold) -> Html {
             " Its newest data is from " (instant(hold.backup_at.as_ref())) ". It fires no timers and sends nothing"
             @if hold.drill { "." } @else { " until you release it." }
         }
-        p { a.button href=(ADDRESS) { (TITLE) } }
+        p { a.button href=(routes::RESTORE) { (TITLE) } }
     } }
 }
 
@@ -56,7 +56,7 @@ fn with_stop(path: String, visit: &Visit) -> String {
 
 /// Starts a new count, under a URL of its own.
 pub(super) fn open(visit: Visit) -> std::future::Ready<Redirect> {
-    let address = with_stop(format!("{ADDRESS}/{}", now().unix_ms()), &visit);
+    let address = with_stop(routes::restore_review(&now().unix_ms().to_string()), &visit);
     std::future::ready(Redirect::to(&address))
 }
 
@@ -69,7 +69,7 @@ pub(super) async fn review(
         .client
         .get_backup_status(wire::GetBackupStatusRequest {});
     let Some(hold) = status.await?.hold else {
-        let back = html! { a.button href=(super::ADDRESS) { "Backups" } };
+        let back = html! { a.button href=(routes::BACKUPS) { "Backups" } };
         let main = html! {
             h1 { (TITLE) }
             (ui::empty("The cluster is not held", "There is no restore to review.", &back))
@@ -78,7 +78,7 @@ pub(super) async fn review(
             .help("docs/operations/backup.md#review-and-release"));
     };
     let key = crate::shell::address::encoded(visit.part("key"));
-    let address = with_stop(format!("{ADDRESS}/{key}"), &visit);
+    let address = with_stop(routes::restore_review(&key.to_string()), &visit);
     let (review, _) = counts.get(&address);
     let mut review = review.lock().await;
     if !review.is_complete {
@@ -95,7 +95,7 @@ pub(super) async fn review(
     }
     let names = Names::load(&app).await;
     let main = html! {
-        p { a href=(super::ADDRESS) { "Backups" } }
+        p { a href=(routes::BACKUPS) { "Backups" } }
         (ui::heading(TITLE, "The old cluster may have sent some of the messages that are due now.", &html! {}))
         div.split {
             div.stack {
@@ -154,7 +154,7 @@ fn facts(hold: &wire::RestoreHold, visit: &Visit) -> Html {
             dt { "Restored" } dd { (instant(hold.restored_at.as_ref())) }
             dt { "Sources" } dd { @if hold.reads_sources { "Running" } @else { "Held" } }
         }
-        form #stopped .fields action=(ADDRESS) data-keep {
+        form #stopped .fields action=(routes::RESTORE) data-keep {
             (ui::field("Old cluster stopped at", "Optional. Messages that became due later are not duplicates.", &date))
             (ui::field("Time zone", "", &zone))
             button { "Count again" }
@@ -169,7 +169,7 @@ fn release_form(hold: &wire::RestoreHold, visit: &Visit) -> Html {
             small.hint { (hint) }
         } }
     };
-    html! { form #release .panel.fields method="post" action=(ADDRESS) data-keep {
+    html! { form #release .panel.fields method="post" action=(routes::RESTORE) data-keep {
         @for name in ["stopped", "zone"] { input type="hidden" name=(name) value=(visit.asked(name)); }
         fieldset.options {
             legend { "Release" }
@@ -203,7 +203,7 @@ pub(super) async fn release(app: App, sent: Sent) -> Result<Done, Fault> {
     } else {
         "The cluster was already released.".to_owned()
     };
-    Ok(Done::well(super::ADDRESS, text))
+    Ok(Done::well(routes::BACKUPS, text))
 }
 
 /// If the request is interrupted, the cluster stays held, and a repeat skips the rest.

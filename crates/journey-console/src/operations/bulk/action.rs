@@ -4,7 +4,7 @@ use journey_client::wire;
 use journey_types::{DefinitionVersion, TimeSpan, Verb};
 
 use super::Proposal;
-use crate::shell::address::path;
+use crate::routes;
 use crate::widgets::ui::Icon;
 
 /// An action has one button and one form, and stands for one or more verbs.
@@ -153,6 +153,6 @@ impl Action {
     }
 
     pub(super) fn form_address(self, journey: &str) -> String {
-        path(&["console", "journeys", journey, "operations", self.name()])
+        routes::journey_operation(journey, self.name())
     }
 }

@@ -13,6 +13,7 @@ use super::count::{Count, Counts, PAGE_INTERVAL};
 use super::start::{name_field, operation_id};
 use super::{Action, Names, Proposal, address_of, detail, journey_address, words};
 use crate::marketing::forecast;
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::page::{Page, Section};
@@ -32,12 +33,7 @@ pub(super) async fn open(visit: Visit) -> Result<Redirect, Fault> {
 }
 
 fn own_address(proposal: &Proposal, key: &str) -> String {
-    proposal.at(&crate::shell::address::path(&[
-        "console",
-        "operations",
-        "new",
-        key,
-    ]))
+    proposal.at(&routes::operation_dry_run(key))
 }
 
 /// What the page shows.

@@ -6,7 +6,8 @@ use maud::{Html, html};
 
 use super::list::{self, State};
 use super::start::{Requester, name_field};
-use super::{ADDRESS, Names, Proposal, address_of, words};
+use super::{Names, Proposal, address_of, words};
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::live::Done;
@@ -17,7 +18,7 @@ use crate::widgets::ui::{self, Icon, icon};
 
 fn not_found() -> Fault {
     Fault::not_found("This operation does not exist, or is no longer retained.")
-        .with_link("All operations", ADDRESS)
+        .with_link("All operations", routes::OPERATIONS)
 }
 
 /// The number in the path.
@@ -64,7 +65,7 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     } };
     let title = format!("Operation {number}: {}", list::kind(&directives));
     let main = html! {
-        p { a href=(ADDRESS) { "All operations" } }
+        p { a href=(routes::OPERATIONS) { "All operations" } }
         (ui::heading(&title, "", &actions))
         div.split {
             div.stack {

@@ -6,12 +6,12 @@ use maud::{Html, html};
 
 use super::count::n_customers;
 use super::{Names, address_of, words};
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::page::{Page, Section};
 use crate::shell::visit::Visit;
 use crate::widgets::format::instant;
-use crate::widgets::links;
 use crate::widgets::ui;
 
 /// Directives of a change set that a row shows. The operation's page shows all of them.
@@ -123,7 +123,7 @@ pub(super) async fn page(app: App, _: Visit) -> Result<Page, Fault> {
     let (listed, names) = futures::join!(listed, Names::load(&app));
     let operations = listed?.operations;
     let states = states(&app, &operations).await;
-    let atlas = html! { a.button href="/console/atlas" { "Recommendations" } };
+    let atlas = html! { a.button href=(routes::RECOMMENDATIONS) { "Recommendations" } };
     let main = html! {
         (ui::heading("Operations", "Changes to many customers at once, newest first.", &atlas))
         @if operations.is_empty() {
@@ -131,7 +131,7 @@ pub(super) async fn page(app: App, _: Visit) -> Result<Page, Fault> {
                 "No operations yet",
                 "Open a journey to pause, accelerate, reschedule or launch it. Each operation starts \
                  with a dry run, and can be reverted here.",
-                &html! { a.button.first href=(links::JOURNEYS) { "Choose a journey" } },
+                &html! { a.button.first href=(routes::JOURNEYS) { "Choose a journey" } },
             ))
         } @else {
             div.scroll tabindex="0" { table.stacked.operations {

@@ -3,6 +3,7 @@
 use journey_client::{directive_from_wire, directive_to_wire, wire};
 use journey_types::{DirectiveText, Verb};
 
+use crate::routes;
 use crate::shell::address::with_query;
 use crate::shell::fault::Fault;
 use crate::shell::visit::Visit;
@@ -54,7 +55,7 @@ impl Proposal {
 
     /// The link that opens the confirmation.
     pub(crate) fn address(&self) -> String {
-        self.at("/console/operations/new")
+        self.at(routes::NEW_OPERATION)
     }
 
     /// A path with the proposal as its query.

@@ -8,7 +8,8 @@ use journey_client::wire::{
 use maud::{Html, html};
 
 use super::words::{partition_link, reasons, state_meaning, state_word};
-use super::{CLUSTER, node_change, nodes};
+use super::{node_change, nodes};
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::limits::REMARKS_SHOWN_MAX;
@@ -53,7 +54,7 @@ pub(super) fn render(
     let leads = partitions.iter().filter(|it| it.leader_node == node.node);
     let leads: Vec<_> = leads.map(|it| it.partition).collect();
     Ok(html! {
-        p { a href=(CLUSTER) { "Back to cluster" } }
+        p { a href=(routes::CLUSTER) { "Back to cluster" } }
         h1 { "Node " (node.node) }
         p { span.tag { (state_word(node.state())) } " " (state_meaning(node.state())) }
         @for finding in findings {

@@ -5,8 +5,9 @@ use journey_client::wire::{AcceptClockRequest, ChangeNodeRequest, ClusterNode, G
 use maud::{Html, html};
 
 use super::node::asked;
+use super::node_address;
 use super::words::{node_link, state_word};
-use super::{CLUSTER, node_address};
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::live::Done;
@@ -162,7 +163,10 @@ pub(super) async fn carry_out(app: App, sent: Sent) -> Result<Done, Fault> {
         Choice::Undrain => client.undrain_node(request).await?,
         Choice::Remove => {
             client.remove_node(request).await?;
-            return Ok(Done::well(CLUSTER, format!("Node {node} was removed.")));
+            return Ok(Done::well(
+                routes::CLUSTER,
+                format!("Node {node} was removed."),
+            ));
         }
         Choice::AcceptClock => {
             let accepted = client.accept_clock(AcceptClockRequest {}).await?;

@@ -3,8 +3,9 @@
 use journey_client::wire::{DescribePartitionRequest, Partition, PartitionReplica};
 use maud::{Html, html};
 
+use super::leadership;
 use super::words::{activity_word, health_tag, node_link, role_word};
-use super::{CLUSTER, leadership};
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::page::{Page, Section};
@@ -31,7 +32,7 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
 
 pub(super) fn render(partition: &Partition, may_change: bool) -> Html {
     html! {
-        p { a href=(CLUSTER) { "Back to cluster" } }
+        p { a href=(routes::CLUSTER) { "Back to cluster" } }
         h1 { "Partition " (partition.partition) }
         p {
             (health_tag(partition.health())) " "

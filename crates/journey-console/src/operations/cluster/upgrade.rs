@@ -10,7 +10,7 @@ use journey_types::StoredFormat;
 use maud::{Html, html};
 
 use super::words::node_link;
-use super::{CLUSTER, UPGRADE};
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::{Fault, READ_ONLY};
 use crate::shell::live::Done;
@@ -42,7 +42,7 @@ pub(super) fn line(upgrade: &Upgrade) -> Html {
     let releases = releases.into_iter().collect::<Vec<_>>().join(" and ");
     html! {
         (releases) ": "
-        a href=(UPGRADE) {
+        a href=(routes::UPGRADE) {
             @if is_ready(upgrade) { "ready to finalize" }
             @else if upgrade.newest_format > upgrade.format { "upgrade in progress" }
             @else if !upgrade.journeys_without_purpose.is_empty() { "journeys need a choice" }
@@ -64,7 +64,7 @@ pub(super) fn render(upgrade: &Upgrade, may_change: bool) -> Html {
     let is_choice_left =
         upgrade.newest_format == upgrade.format && !upgrade.journeys_without_purpose.is_empty();
     html! {
-        p { a href=(CLUSTER) { "Back to cluster" } }
+        p { a href=(routes::CLUSTER) { "Back to cluster" } }
         h1 { "Upgrade" }
         p.sentence { (prose(&upgrade.note)) "." }
         @if upgrade.partitions_behind > 0 {
@@ -157,12 +157,12 @@ pub(super) async fn finalize(app: App, sent: Sent) -> Result<Done, Fault> {
         Err(error) if error.is_failed_precondition() => {
             let upgrade = app.client.get_upgrade(GetUpgradeRequest {}).await?;
             let text = missing_answer(&upgrade, &request).ok_or(error)?;
-            return Ok(Done::badly(UPGRADE, text));
+            return Ok(Done::badly(routes::UPGRADE, text));
         }
         finalized => finalized?,
     };
     let text = format!("Format {} is now active.", upgrade.format);
-    Ok(Done::well(UPGRADE, text))
+    Ok(Done::well(routes::UPGRADE, text))
 }
 
 /// The error for a form that was loaded before a caller or a journey appeared.

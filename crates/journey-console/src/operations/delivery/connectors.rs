@@ -5,14 +5,13 @@ use journey_client::wire::connector_status::Breaker;
 use journey_client::wire::connector_test_stage::Outcome;
 use maud::{Html, html};
 
-use super::{ADDRESS, on_node};
+use super::on_node;
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::live::Done;
 use crate::shell::visit::Sent;
 use crate::widgets::format::{count, instant};
-
-pub(super) const TEST_ADDRESS: &str = "/console/delivery/test";
 
 /// The `class` of a failure, in words.
 fn cause(class: &str) -> &str {
@@ -50,7 +49,7 @@ pub(super) fn table(connectors: &[wire::ConnectorStatus], may_change: bool) -> H
     html! { @if connectors.is_empty() {
         p.panel.quiet.none {
             "No connectors are configured. A connector sends email through your provider, or calls a webhook. "
-            a href=(crate::widgets::links::PROVIDERS) { "Add a provider" }
+            a href=(routes::PROVIDERS) { "Add a provider" }
         }
     } @else {
         div.scroll tabindex="0" { table.stacked.delivery {
@@ -93,7 +92,7 @@ fn row(connector: &wire::ConnectorStatus, may_change: bool) -> Html {
             @if !failure.reason.is_empty() { div.quiet { (failure.reason) } }
             div.quiet { (instant(failure.at.as_ref())) }
         } }
-        @if may_change { td.n { form method="post" action=(TEST_ADDRESS) {
+        @if may_change { td.n { form method="post" action=(routes::DELIVERY_TEST) {
             input type="hidden" name="name" value=(connector.name);
             input type="hidden" name="node" value=(connector.node);
             button aria-label={ "Test " (connector.name) @if connector.node > 0 { " on node " (connector.node) } } { "Test" }
@@ -123,8 +122,8 @@ pub(super) async fn test(app: App, sent: Sent) -> Result<Done, Fault> {
         };
     }
     Ok(if has_failed {
-        Done::badly(ADDRESS, text)
+        Done::badly(routes::DELIVERY, text)
     } else {
-        Done::well(ADDRESS, text)
+        Done::well(routes::DELIVERY, text)
     })
 }

@@ -4,14 +4,10 @@ use journey_client::received_words::{customer_text, sender_text};
 use journey_client::wire::{ReceivedEvent, ReceivedEventFilter};
 use maud::{Html, html};
 
-use crate::shell::address::{path, with_query};
+use crate::routes;
+use crate::shell::address::with_query;
 use crate::widgets::format::instant;
 use crate::widgets::links;
-
-pub(super) const LIVE: &str = "/console/events";
-pub(super) const REJECTED: &str = "/console/events/rejected";
-pub(super) const REPLAY: &str = "/console/events/replay";
-pub(super) const DISCARD: &str = "/console/events/discard";
 
 /// Reads a filter from a query or a form.
 pub(super) fn filter_from<'v>(value: impl Fn(&str) -> &'v str) -> ReceivedEventFilter {
@@ -42,7 +38,7 @@ pub(super) fn head(current: &str, filter: &ReceivedEventFilter, more_fields: Htm
     html! {
         h1 { "Events" }
         nav.tools aria-label="Event views" {
-            @for (address, name) in [(LIVE, "Live"), (REJECTED, "Rejected events")] {
+            @for (address, name) in [(routes::EVENTS, "Live"), (routes::REJECTED_EVENTS, "Rejected events")] {
                 @let is_current = (address == current).then_some("page");
                 a href=(with_query(address, &pairs(filter))) aria-current=[is_current] { (name) }
             }
@@ -69,7 +65,7 @@ pub(super) fn address_of(received: &ReceivedEvent) -> String {
         .event
         .as_ref()
         .map_or("", |it| it.workspace.as_str());
-    let address = path(&["console", "events", "rejected", &received.id]);
+    let address = routes::rejected_event(&received.id);
     with_query(address, &[("workspace", workspace)])
 }
 

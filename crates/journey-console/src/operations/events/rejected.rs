@@ -10,9 +10,9 @@ use maud::{Html, html};
 use tokio::time::Instant;
 
 use super::parts::{
-    DISCARD, REJECTED, REPLAY, address_of, content, customer, filter_from, head, name_of, notes,
-    origin_cells, pairs,
+    address_of, content, customer, filter_from, head, name_of, notes, origin_cells, pairs,
 };
+use crate::routes;
 use crate::shell::address::with_query;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
@@ -37,7 +37,7 @@ pub(super) async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
         page_token: visit.asked("from").to_owned(),
     };
     let page = app.client.list_rejected_events(request).await?;
-    let next = with_query(REJECTED, &pairs(&filter));
+    let next = with_query(routes::REJECTED_EVENTS, &pairs(&filter));
     let next = with_query(next, &[("from", &page.next_page_token)]);
     let total = counted(page.total, "rejected event");
     // Only ids can exclude later events, and the ids on other pages are not known.
@@ -50,7 +50,7 @@ pub(super) async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
         )
     };
     let main = html! {
-        (head(REJECTED, &filter, html! {}))
+        (head(routes::REJECTED_EVENTS, &filter, html! {}))
         (notes(&page.notes))
         @if page.total == 0 {
             p { "No rejected events. Events that are rejected over HTTP are stored here for 7 days." }
@@ -94,11 +94,11 @@ fn action(
 ) -> Html {
     let (address, verb, consequence) = match kind {
         Change::Replay => (
-            REPLAY,
+            routes::EVENTS_REPLAY,
             "replay",
             "Accepted events can trigger journeys and messages.",
         ),
-        Change::Discard => (DISCARD, "discard", "This cannot be undone."),
+        Change::Discard => (routes::EVENTS_DISCARD, "discard", "This cannot be undone."),
     };
     html! { details {
         summary { (label) }
@@ -125,7 +125,7 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     let event = received.event.clone().unwrap_or_default();
     let selected = std::slice::from_ref(&received);
     let main = html! {
-        p { a href=(with_query(REJECTED, &pairs(&filter))) { "Back to list" } }
+        p { a href=(with_query(routes::REJECTED_EVENTS, &pairs(&filter))) { "Back to list" } }
         h1 { "Rejected: " (name_of(&received)) }
         p.bad { (prose(&received.message)) }
         @if !received.replayable {
@@ -189,7 +189,7 @@ fn outcome(kind: Change, filter: &ReceivedEventFilter, sum: &ChangeRejectedEvent
     };
     let (mut text, next) = (
         change_text(sum, done) + ".",
-        with_query(REJECTED, &pairs(filter)),
+        with_query(routes::REJECTED_EVENTS, &pairs(filter)),
     );
     if !sum.next_page_token.is_empty() {
         text.push_str(" More events remain. Repeat the action, or use journeyctl.");

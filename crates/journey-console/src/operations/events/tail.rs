@@ -5,7 +5,8 @@ use journey_client::wire::{ReceivedEvent, TailEventsRequest};
 use journey_types::{Value, json_of_map, read_json};
 use maud::{Html, html};
 
-use super::parts::{LIVE, address_of, content, filter_from, head, name_of, notes, origin_cells};
+use super::parts::{address_of, content, filter_from, head, name_of, notes, origin_cells};
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::limits::{EVENT_PREVIEW_SIZE_BYTES_MAX, EVENTS_PER_PAGE};
@@ -28,7 +29,7 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
         label { input type="checkbox" name="rejected" value="yes" checked[rejected_only]; "Only rejected" }
     };
     let main = html! {
-        (head(LIVE, &filter, checkbox))
+        (head(routes::EVENTS, &filter, checkbox))
         div {
             (notes(&tailed.notes))
             @if tailed.skipped > 0 {

@@ -6,8 +6,8 @@ use journey_client::{Client, ClientError};
 use journey_types::EffectId;
 use maud::{Html, html};
 
-use super::LETTERS;
 use super::letter::address_of;
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::limits::FOLLOWED_MAX;
@@ -41,7 +41,7 @@ fn parsed(id: &str) -> Result<EffectId, Fault> {
 pub(super) async fn of_one(client: &Client, id: &str) -> Result<Html, Fault> {
     let (id, happened) = fate(client, parsed(id)?).await?;
     Ok(html! {
-        p { a href=(LETTERS) { "Back to list" } }
+        p { a href=(routes::DEAD_LETTERS) { "Back to list" } }
         h1 { "Dead letter removed" }
         p { "It was replayed, was discarded or expired after 14 days. Customer: " (customer(&id)) "." }
         @if !happened.is_empty() {
@@ -61,7 +61,7 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
 
 pub(super) fn render(fates: &[Fate]) -> Html {
     html! {
-        p { a href=(LETTERS) { "Back to list" } }
+        p { a href=(routes::DEAD_LETTERS) { "Back to list" } }
         h1 { "Replayed" }
         p { "Live status of the replayed dead letters. A large replay shows only the first ones." }
         div.scroll tabindex="0" { table.stacked {

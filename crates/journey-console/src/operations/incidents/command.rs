@@ -4,9 +4,9 @@ use journey_client::read_map;
 use journey_client::wire::{GetQuarantinedRequest, QuarantinedCommand};
 use maud::{Html, html};
 
+use super::confirmation;
 use super::operation::IncidentOperation;
-use super::{COMMANDS, confirmation};
-use crate::shell::address::path;
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::page::{Page, Section};
@@ -15,7 +15,7 @@ use crate::widgets::format::instant;
 use crate::widgets::links;
 
 pub(super) fn address_of(id: &str) -> String {
-    path(&["console", "quarantine", id])
+    routes::quarantined_command(id)
 }
 
 pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
@@ -57,7 +57,7 @@ pub(super) fn render(command: &QuarantinedCommand, may_change: bool) -> Html {
         &[IncidentOperation::DiscardCommands]
     };
     html! {
-        p { a href=(COMMANDS) { "Back to list" } }
+        p { a href=(routes::QUARANTINE) { "Back to list" } }
         h1 { "Quarantined: " (what(command)) }
         p.bad { "Processing failed: " (command.reason) }
         @if may_change { (confirmation::buttons(operations, &command.id)) }

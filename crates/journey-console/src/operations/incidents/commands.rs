@@ -8,7 +8,8 @@ use maud::{Html, html};
 
 use super::command::{address_of, what};
 use super::operation::IncidentOperation;
-use super::{COMMANDS, LETTERS, choice, confirmation, held};
+use super::{choice, confirmation, held};
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::limits::INCIDENTS_PER_PAGE;
@@ -41,9 +42,9 @@ pub(super) fn render(
     filter: &SetAsideFilter,
     may_change: bool,
 ) -> Html {
-    let more = choice::address(COMMANDS, filter, &page.next_page_token);
+    let more = choice::address(routes::QUARANTINE, filter, &page.next_page_token);
     html! {
-        p { a href=(LETTERS) { "Dead letters" } }
+        p { a href=(routes::DEAD_LETTERS) { "Dead letters" } }
         h1 { "Quarantine" }
         p {
             "Events and other commands that the node failed to process. Their customers continued "
@@ -51,7 +52,7 @@ pub(super) fn render(
         }
         (held(page.held.unwrap_or_default(), "quarantined command"))
         (parked(&page.parked, may_change))
-        form.tools action=(COMMANDS) role="search" {
+        form.tools action=(routes::QUARANTINE) role="search" {
             label { "Customer" input name="customer" value=(filter.customer_id); }
             label { "Workspace" input name="workspace" value=(filter.workspace) placeholder="default"; }
             button { "Filter" }
@@ -60,7 +61,7 @@ pub(super) fn render(
             @if choice::is_everything(filter) {
                 p { "No quarantined commands. No action is needed." }
             } @else {
-                p { "No quarantined commands" (choice::words(filter)) ". " a href=(COMMANDS) { "Show all" } }
+                p { "No quarantined commands" (choice::words(filter)) ". " a href=(routes::QUARANTINE) { "Show all" } }
             }
         } @else {
             @let list = table(&page.commands, may_change);

@@ -6,8 +6,8 @@ use journey_types::{ChannelKind, json_of_map};
 use maud::{Html, html};
 
 use super::operation::IncidentOperation;
-use super::{LETTERS, afterwards, confirmation};
-use crate::shell::address::path;
+use super::{afterwards, confirmation};
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::page::{Page, Section};
@@ -17,7 +17,7 @@ use crate::widgets::format::{count, instant};
 use crate::widgets::links;
 
 pub(super) fn address_of(effect_id: &str) -> String {
-    path(&["console", "dead-letters", effect_id])
+    routes::dead_letter(effect_id)
 }
 
 pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
@@ -47,7 +47,7 @@ pub(super) fn render(
     may_change: bool,
 ) -> Html {
     html! {
-        p { a href=(LETTERS) { "Back to list" } }
+        p { a href=(routes::DEAD_LETTERS) { "Back to list" } }
         h1 { "Not delivered: " (what(letter)) }
         p.bad { "Failure reason: " (letter.reason) }
         @if may_change { (confirmation::buttons(&[IncidentOperation::ReplayLetters, IncidentOperation::DiscardLetters], &letter.effect_id)) }

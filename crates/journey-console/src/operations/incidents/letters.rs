@@ -8,7 +8,8 @@ use maud::{Html, html};
 
 use super::letter::address_of;
 use super::operation::IncidentOperation;
-use super::{COMMANDS, LETTERS, choice, confirmation, held};
+use super::{choice, confirmation, held};
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::limits::INCIDENTS_PER_PAGE;
@@ -54,7 +55,7 @@ pub(super) fn render(
     n_commands: u64,
     may_change: bool,
 ) -> Html {
-    let more = choice::address(LETTERS, filter, &page.next_page_token);
+    let more = choice::address(routes::DEAD_LETTERS, filter, &page.next_page_token);
     html! {
         h1 { "Dead letters" }
         p {
@@ -63,7 +64,7 @@ pub(super) fn render(
         }
         (held(page.held.unwrap_or_default(), "dead letter"))
         p {
-            a href=(COMMANDS) { "Quarantine: " (counted(n_commands, "command")) }
+            a href=(routes::QUARANTINE) { "Quarantine: " (counted(n_commands, "command")) }
             " that the node failed to process"
         }
         (stopped(&page.stopped_queues))
@@ -72,7 +73,7 @@ pub(super) fn render(
             @if choice::is_everything(filter) {
                 p { "No dead letters. Everything was delivered or is still being attempted." }
             } @else {
-                p { "No dead letters" (choice::words(filter)) ". " a href=(LETTERS) { "Show all" } }
+                p { "No dead letters" (choice::words(filter)) ". " a href=(routes::DEAD_LETTERS) { "Show all" } }
             }
         } @else {
             @let list = table(&page.dead_letters, may_change);
@@ -99,7 +100,7 @@ fn stopped(queues: &[StoppedQueue]) -> Html {
 
 fn search(filter: &SetAsideFilter) -> Html {
     html! {
-        form.tools action=(LETTERS) role="search" {
+        form.tools action=(routes::DEAD_LETTERS) role="search" {
             label { "Channel or queue" input name="destination" value=(filter.destination) placeholder="email"; }
             label { "Journey" input name="journey" value=(filter.journey); }
             label { "Customer" input name="customer" value=(filter.customer_id); }

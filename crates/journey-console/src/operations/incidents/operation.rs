@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use journey_client::wire::{SetAsideReport, SetAsideRequest};
 use journey_client::{Client, ClientError};
 
-use super::{AFTERWARDS, COMMANDS, LETTERS, choice};
+use super::choice;
+use crate::routes;
 use crate::shell::address::with_query;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
@@ -33,8 +34,8 @@ impl IncidentOperation {
     /// The list that shows what it is done to.
     pub(super) const fn list(self) -> &'static str {
         match self {
-            Self::ReplayLetters | Self::DiscardLetters => LETTERS,
-            Self::ReplayCommands | Self::DiscardCommands => COMMANDS,
+            Self::ReplayLetters | Self::DiscardLetters => routes::DEAD_LETTERS,
+            Self::ReplayCommands | Self::DiscardCommands => routes::QUARANTINE,
         }
     }
 
@@ -113,7 +114,7 @@ impl IncidentOperation {
             .collect();
         let next = match self {
             Self::ReplayLetters if !followed.is_empty() => {
-                with_query(AFTERWARDS, &[("ids", &followed.join(","))])
+                with_query(routes::REPLAY_RESULTS, &[("ids", &followed.join(","))])
             }
             Self::ReplayLetters
             | Self::DiscardLetters

@@ -4,6 +4,7 @@ use journey_client::wire::{BadOutcomeReport, GetLearnedRequest};
 use journey_model::{BAD_OUTCOMES, Catalog, DocumentKind};
 use maud::{Html, html};
 
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::page::{Page, Section};
@@ -25,7 +26,7 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     let subtitle = "Shows which events and detectors predict each bad outcome of a policy.";
     let main = html! {
         (ui::heading(TITLE, subtitle, &html! {}))
-        form.inline action=(links::BAD_OUTCOMES) {
+        form.inline action=(routes::BAD_OUTCOMES) {
             label { "Workspace " input name="workspace" value=(workspace) placeholder="default"; }
             button { "Show" }
         }

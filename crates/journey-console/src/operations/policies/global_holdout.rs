@@ -5,6 +5,7 @@ use journey_model::{Catalog, DocumentKind};
 use maud::{Html, html};
 
 use crate::marketing::journeys::experiments;
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::page::{Page, Section};
@@ -25,7 +26,7 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     let subtitle = "Compares the customers who get messages with a control group that gets none.";
     let main = html! {
         (ui::heading(TITLE, subtitle, &html! {}))
-        form.inline action=(links::GLOBAL_HOLDOUT) {
+        form.inline action=(routes::GLOBAL_HOLDOUT) {
             label { "Workspace " input name="workspace" value=(workspace) placeholder="default"; }
             button { "Show" }
         }
@@ -43,7 +44,7 @@ fn periods(periods: &[GlobalHoldoutPeriod]) -> Html {
     let hint = "Add global_holdout to a policy to measure the lift of all journeys and broadcasts.";
     html! {
         @if periods.is_empty() {
-            (ui::empty("No global holdout", hint, &html! { a href=(super::POLICIES) { "Policies" } }))
+            (ui::empty("No global holdout", hint, &html! { a href=(routes::POLICIES) { "Policies" } }))
         }
         @for found in periods { (period(found)) }
     }

@@ -5,8 +5,8 @@ use journey_client::{Client, ClientError};
 use journey_types::TimeSpan;
 use maud::{Html, html};
 
-use super::{FACTS, POLICIES};
 use crate::editors::yaml;
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::live::Done;
@@ -66,7 +66,7 @@ fn row(fact: &ContextFact, may_change: bool) -> Html {
 fn form(fact: &ContextFact) -> Html {
     let label = |what: &str| format!("{}: {what}", fact.name);
     html! {
-        form.inline method="post" action=(FACTS) data-keep {
+        form.inline method="post" action=(routes::GLOBAL_VARIABLES) data-keep {
             input type="hidden" name="name" value=(fact.name);
             input type="hidden" name="type" value=(fact.r#type);
             @if fact.r#type == "bool" {
@@ -108,7 +108,7 @@ pub(super) async fn set(app: App, sent: Sent) -> Result<Done, Fault> {
     };
     let fact = app.client.set_context(request).await?;
     Ok(Done::well(
-        POLICIES,
+        routes::POLICIES,
         format!("{} is now {}.", fact.name, fact.value_json),
     ))
 }

@@ -4,7 +4,7 @@ use journey_client::wire::{JourneyObstacle, ListObstaclesRequest, ObstacleCount}
 use journey_client::{Client, ClientError, wire_to_timestamp};
 use maud::{Html, html};
 
-use super::HELD_BACK;
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::visit::Visit;
@@ -51,7 +51,7 @@ pub(super) fn section(skip_reasons: &[JourneyObstacle]) -> Html {
         @if !earlier.is_empty() {
             details { summary { "Before today" } (table(&earlier)) }
         }
-        @if !skip_reasons.is_empty() { (download::links(HELD_BACK)) }
+        @if !skip_reasons.is_empty() { (download::links(routes::SKIPPED_DOWNLOAD)) }
     }
 }
 

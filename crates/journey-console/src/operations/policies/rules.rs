@@ -12,8 +12,8 @@ use journey_types::{CatalogRevision, Channel, ChannelKind, WorkspaceId};
 use maud::{Html, html};
 
 use crate::editors::yaml;
+use crate::routes;
 use crate::widgets::format::{counted, instant};
-use crate::widgets::links;
 
 /// The policies that are published.
 pub(super) struct Published {
@@ -78,7 +78,7 @@ pub(super) fn section(published: &Published) -> Html {
                 "All others require an opt-in."
             }
         }
-        p { a href=(links::RULES) { "Set frequency caps, quiet hours and tracking" } }
+        p { a href=(routes::RULES) { "Set frequency caps, quiet hours and tracking" } }
         @match &published.catalog {
             Ok(catalog) => { (super::global_holdout::rules(catalog)) (super::bad_outcomes::rules(catalog)) (rules(&catalog.policies)) }
             Err(error) => p.trouble { (error) }

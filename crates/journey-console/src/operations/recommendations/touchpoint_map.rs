@@ -12,7 +12,8 @@ use super::curve;
 use crate::editors::drafts::edit_button;
 use crate::marketing::archive;
 use crate::operations::bulk::Names;
-use crate::shell::address::{path, with_query};
+use crate::routes;
+use crate::shell::address::with_query;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::page::{Page, Section};
@@ -31,7 +32,7 @@ const PERIODS: [(&str, &str); 3] = [
 ];
 
 fn address(id: &str) -> String {
-    path(&["console", "atlas", "maps", id])
+    routes::touchpoint_map(id)
 }
 
 /// Links to the published maps, for the Reports page.

@@ -17,10 +17,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::{Accounts, Session, now, random};
+use crate::routes;
 use crate::shell::address::{encoded, with_query};
 
-/// The path to which the provider redirects the browser.
-pub(crate) const CALLBACK: &str = "/console/oidc/callback";
 /// How long the result of a renewal is reused. A refresh token may work only once, and requests that
 /// were already under way still carry the old one.
 const RENEWAL_KEPT_SECONDS: i64 = 60;
@@ -50,7 +49,7 @@ pub struct OpenIdOptions {
 
 impl OpenIdOptions {
     /// The path of the redirect URL.
-    pub const CALLBACK_PATH: &str = CALLBACK;
+    pub const CALLBACK_PATH: &str = routes::SSO_CALLBACK;
 }
 
 impl fmt::Debug for OpenIdOptions {
@@ -120,7 +119,9 @@ impl Provider {
 
     /// The scheme and host at which users reach the console.
     pub(crate) fn console_origin(&self) -> &str {
-        self.options.redirect_url.trim_end_matches(CALLBACK)
+        self.options
+            .redirect_url
+            .trim_end_matches(routes::SSO_CALLBACK)
     }
 
     /// The metadata is not cached, so a sign-in notices an outage before the user leaves the console.

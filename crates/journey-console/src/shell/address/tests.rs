@@ -4,6 +4,7 @@ use axum::extract::Query;
 use axum::http::Uri;
 
 use super::{arrived, path, with_query};
+use crate::routes;
 
 const TYPED: [&str; 17] = [
     "ann", "a/b", "a?b=c", "a#b", "100%", "%2F", "Ann B", "ä", "🦊", "a+b&c", "<script>", "\\",
@@ -18,7 +19,7 @@ fn asked(address: &str) -> Vec<(String, String)> {
 #[test]
 fn parts_keep_apart_from_one_another() {
     assert_eq!(
-        path(&["console", "customers", "north/west", "a?b#c 100% ä"]),
+        routes::customer("north/west", "a?b#c 100% ä"),
         "/console/customers/north%2Fwest/a%3Fb%23c%20100%25%20%C3%A4"
     );
     // An encoded dot is still a dot to browsers.

@@ -2,6 +2,7 @@
 
 use maud::{Html, html};
 
+use crate::routes;
 use crate::widgets::ui::{Icon, icon};
 
 /// The section that a page belongs to.
@@ -146,7 +147,7 @@ mod tests {
         ] {
             let html = sidebar(section).into_string();
             assert_eq!(html.matches("aria-current").count(), 1, "{html}");
-            assert_eq!(html.contains("/console/import"), has_import, "{html}");
+            assert_eq!(html.contains(routes::IMPORT), has_import, "{html}");
             assert_eq!(html.contains("<details open"), has_open_tools, "{html}");
         }
     }

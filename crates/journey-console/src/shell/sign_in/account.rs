@@ -16,6 +16,7 @@ use qrcode::render::svg;
 use super::pages::{alert, code_field, new_password_field, password_field, reason_of};
 use super::password::begin_user_session;
 use super::{Fields, caller_of};
+use crate::routes;
 use crate::shell::access::{Session, random};
 use crate::shell::address::encoded;
 use crate::shell::callers::Pages;
@@ -23,15 +24,13 @@ use crate::shell::fault::Fault;
 use crate::shell::page::{Page, Section};
 use crate::widgets::ui;
 
-const ACCOUNT: &str = "/console/account";
-
 #[derive(serde::Deserialize)]
 struct Saved {
     saved: Option<String>,
 }
 
 pub(super) fn routes() -> Router<Arc<Pages>> {
-    Router::new().route(ACCOUNT, get(show).post(update))
+    Router::new().route(routes::ACCOUNT, get(show).post(update))
 }
 
 async fn show(
@@ -61,7 +60,12 @@ async fn update(
         code: fields.code,
     };
     Ok(match client.update_account(request).await {
-        Ok(started) => begin_user_session(&pages, &headers, started, &format!("{ACCOUNT}?saved=1")),
+        Ok(started) => begin_user_session(
+            &pages,
+            &headers,
+            started,
+            &format!("{}?saved=1", routes::ACCOUNT),
+        ),
         Err(error) => {
             let notice = alert("Not saved", Some(&reason_of(&error)));
             let page = page(&pages, &session, &notice, fields.totp_secret).await?;
@@ -86,7 +90,7 @@ async fn page(
         (notice)
         @if let Some(user) = &user {
             div.keys {
-                form.panel.fields method="post" action=(ACCOUNT) aria-label="Password" {
+                form.panel.fields method="post" action=(routes::ACCOUNT) aria-label="Password" {
                     h2 { "Password" }
                     (password_field("Current password"))
                     (new_password_field("New password"))
@@ -106,7 +110,7 @@ async fn page(
 fn totp_form(user: &wire::User, secret: Option<String>) -> Html {
     let secret = secret.filter(|it| !it.is_empty());
     let secret = secret.unwrap_or_else(|| BASE32_NOPAD.encode(&random::<20>()));
-    html! { form.panel.fields method="post" action=(ACCOUNT) aria-label="Two-factor authentication" {
+    html! { form.panel.fields method="post" action=(routes::ACCOUNT) aria-label="Two-factor authentication" {
         h2 { "Two-factor authentication" }
         @if user.has_totp {
             p { "On. Signing in needs a code from your authenticator app." }

@@ -9,7 +9,7 @@ use data_encoding::HEXLOWER;
 use journey_client::wire;
 use ring::digest::{SHA256, digest};
 
-use super::pages::SIGN_IN;
+use crate::routes;
 use crate::shell::access::Access;
 use crate::shell::access::cookies::cookie;
 
@@ -35,7 +35,7 @@ pub(super) fn remember(
     response: &mut Response,
 ) {
     let device = Cookie::build((cookie_name(&user.email), user.device_token.as_str()))
-        .path(SIGN_IN)
+        .path(routes::SIGN_IN)
         .same_site(SameSite::Strict)
         .max_age(LIFETIME);
     let line = access.set_cookie(request, device);

@@ -14,11 +14,12 @@ use cookie::{Cookie, SameSite};
 use journey_client::wire::{Role, SignInMethod};
 use serde::{Deserialize, Serialize};
 
-use super::pages::{self, END_SESSION, SIGN_IN, START};
+use super::pages;
 use super::password::client_of;
 use super::{audit, caller_of, destination};
+use crate::routes;
 use crate::shell::access::cookies::cookie;
-use crate::shell::access::provider::{CALLBACK, Challenge, Provider};
+use crate::shell::access::provider::{Challenge, Provider};
 use crate::shell::access::{Access, Session, now};
 use crate::shell::callers::Pages;
 
@@ -71,9 +72,9 @@ impl Outcome {
 
 pub(super) fn routes() -> Router<Arc<Pages>> {
     Router::new()
-        .route(START, get(start))
-        .route(CALLBACK, get(callback))
-        .route(END_SESSION, get(end_session))
+        .route(routes::SSO_START, get(start))
+        .route(routes::SSO_CALLBACK, get(callback))
+        .route(routes::SSO_SIGN_OUT, get(end_session))
 }
 
 /// Each sign-in has its own cookie, so that several tabs can sign in at once.
@@ -89,7 +90,7 @@ fn pending_cookie(access: &Access, headers: &HeaderMap, state: &str, value: &str
         _ => SIGN_IN_SECONDS_MAX,
     };
     let cookie = Cookie::build((cookie_name(state), value))
-        .path(CALLBACK)
+        .path(routes::SSO_CALLBACK)
         .same_site(SameSite::Lax)
         .max_age(Duration::seconds(seconds));
     access.set_cookie(headers, cookie)
@@ -103,7 +104,7 @@ async fn start(
 ) -> Response {
     let (access, next) = (pages.access(), destination(&parameters.next));
     let Some(provider) = &access.provider else {
-        return Redirect::to(SIGN_IN).into_response();
+        return Redirect::to(routes::SIGN_IN).into_response();
     };
     let is_switch = !parameters.switch.is_empty();
     // A link from another site arrives without the session's cookie, although the browser has one.
@@ -135,7 +136,7 @@ async fn callback(
 ) -> Response {
     let (access, state) = (pages.access(), parameters.state.as_str());
     let Some(provider) = &access.provider else {
-        return Redirect::to(SIGN_IN).into_response();
+        return Redirect::to(routes::SIGN_IN).into_response();
     };
     let pending = cookie(&headers, &cookie_name(state))
         .and_then(|text| access.decrypt::<Pending>(PURPOSE, &text))
@@ -192,7 +193,7 @@ async fn finish(
 
 async fn end_session(State(pages): State<Arc<Pages>>) -> Response {
     let Some(provider) = &pages.access().provider else {
-        return Redirect::to(SIGN_IN).into_response();
+        return Redirect::to(routes::SIGN_IN).into_response();
     };
     match provider.sign_out_url().await {
         Ok(url) => Redirect::to(&url).into_response(),

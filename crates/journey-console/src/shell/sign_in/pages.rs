@@ -6,24 +6,19 @@ use axum::response::{IntoResponse as _, Response};
 use journey_client::ClientError;
 use maud::{Html, html};
 
-use super::password::FORGOT;
+use crate::routes;
 use crate::shell::access::Access;
 use crate::shell::access::provider::{Provider, ProviderError};
 use crate::shell::address::with_query;
 use crate::shell::page::{Page, Section};
-use crate::widgets::links::{HOME, learn_more};
+use crate::widgets::links::learn_more;
 use crate::widgets::ui::{Icon, field, icon};
-
-pub(super) const OPEN: &str = "/console/open";
-pub(crate) const SIGN_IN: &str = "/console/sign-in";
-pub(super) const START: &str = "/console/oidc/start";
-pub(super) const END_SESSION: &str = "/console/oidc/sign-out";
 
 /// The link that starts single sign-on. It names the host of the redirect URL, which must get the
 /// cookie. A form could not lead to the provider, because of the content security policy.
 pub(super) fn start_url(provider: &Provider, next: &str, is_switch: bool) -> String {
     let switch = if is_switch { "1" } else { "" };
-    let url = format!("{}{START}", provider.console_origin());
+    let url = format!("{}{}", provider.console_origin(), routes::SSO_START);
     with_query(url, &[("next", next), ("switch", switch)])
 }
 
@@ -111,7 +106,7 @@ pub(super) fn sign_in(access: &Access, next: &str, attempt: Attempt<'_>) -> Html
     };
     let is_token_first = provider.is_none() && !has_users;
     let token_form = html! {
-        form.fields method="post" action=(OPEN) {
+        form.fields method="post" action=(routes::SIGN_IN_LINK) {
             (alert("Sign-in failed", token_error))
             input type="hidden" name="next" value=(next);
             (field("Token", "", &html! {
@@ -131,14 +126,14 @@ pub(super) fn sign_in(access: &Access, next: &str, attempt: Attempt<'_>) -> Html
             a.button.first href=(start_url(provider, next, false)) { "Continue with " (provider.options.name) }
         }
         @if has_users {
-            form.fields method="post" action=(SIGN_IN) {
+            form.fields method="post" action=(routes::SIGN_IN) {
                 (alert("Sign-in failed", password_error))
                 input type="hidden" name="next" value=(next);
                 (email_field(email))
                 (password_field("Password"))
                 button.first[provider.is_none()] { "Sign in" }
             }
-            a href=(FORGOT) { "Forgot your password?" }
+            a href=(routes::FORGOT_PASSWORD) { "Forgot your password?" }
         }
         @if is_token_first { (token_form) } @else {
             details open[token_error.is_some()] { summary { "Use a token" } (token_form) }
@@ -152,9 +147,9 @@ pub(super) fn signed_out(provider: Option<&Provider>) -> Html {
         @if let Some(provider) = provider {
             p.quiet { "You are still signed in to " (provider.options.name) ". On a shared computer, sign out there too." }
         } @else { p.quiet { "This browser no longer has access to the console." } }
-        a.button.first href=(SIGN_IN) { "Sign in again" }
+        a.button.first href=(routes::SIGN_IN) { "Sign in again" }
         @if let Some(provider) = provider {
-            a.button href=(END_SESSION) { "Sign out of " (provider.options.name) }
+            a.button href=(routes::SSO_SIGN_OUT) { "Sign out of " (provider.options.name) }
         }
     };
     card(Icon::Check, "You are signed out", &content)
@@ -170,13 +165,13 @@ pub(super) fn signed_in(next: &str) -> Response {
 
 /// Keeps the fields of a form that was submitted without a session, so that no input is lost.
 pub(super) fn resubmit(action: &str, fields: Option<&[(String, String)]>) -> Response {
-    let fields = fields.filter(|_| action != HOME);
+    let fields = fields.filter(|_| action != routes::HOME);
     let content = html! {
         p.quiet role="alert" {
             "Nothing was changed. Sign in from a new tab. Then return to this tab and "
             @if fields.is_some() { "submit your input again." } @else { "reload it." }
         }
-        a.button.first href=(SIGN_IN) target="_blank" { "Sign in" }
+        a.button.first href=(routes::SIGN_IN) target="_blank" { "Sign in" }
         @if let Some(fields) = fields {
             form.fields method="post" action=(action) {
                 @for (name, value) in fields { input type="hidden" name=(name) value=(value); }
@@ -195,7 +190,7 @@ fn failure(status: StatusCode, title: &str, advice: &str, detail: &str, action: 
         @if !detail.is_empty() { p.detail { (detail) } }
         (action)
         (learn_more("docs/operations/security.md#single-sign-on"))
-        a href=(SIGN_IN) { "Back to sign-in" }
+        a href=(routes::SIGN_IN) { "Back to sign-in" }
     };
     (status, card(Icon::Warning, title, &content)).into_response()
 }
@@ -237,7 +232,7 @@ pub(super) fn denied(provider: &Provider, error: &str, description: &str, next: 
 
 pub(super) fn expired(provider: &Provider) -> Response {
     let advice = "This sign-in is too old, was already used, or was started in another browser.";
-    let (status, retry) = (StatusCode::BAD_REQUEST, retry(provider, HOME));
+    let (status, retry) = (StatusCode::BAD_REQUEST, retry(provider, routes::HOME));
     failure(status, "Sign-in has expired", advice, "", &retry)
 }
 

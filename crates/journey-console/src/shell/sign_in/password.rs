@@ -12,21 +12,16 @@ use journey_client::{Client, ClientError, wire};
 use maud::{Html, html};
 
 use super::pages::{
-    Attempt, SIGN_IN, alert, card, code_field, email_field, new_password_field, reason_of, sign_in,
+    Attempt, alert, card, code_field, email_field, new_password_field, reason_of, sign_in,
 };
 use super::{Fields, begin, destination, device};
+use crate::routes;
 use crate::shell::access::{Session, now, peer_of};
 use crate::shell::callers::Pages;
 use crate::shell::lockout;
 use crate::shell::visit::origin_of;
-use crate::widgets::links::HOME;
 use crate::widgets::ui::{Icon, field};
 
-pub(crate) const SETUP: &str = "/console/setup";
-pub(super) const FORGOT: &str = "/console/forgot-password";
-/// The node writes this path into password links.
-const SET_PASSWORD: &str = "/console/password";
-pub(super) const PATHS: [&str; 3] = [SETUP, FORGOT, SET_PASSWORD];
 /// The purpose with which a password is encrypted while the user looks up the code.
 const PENDING: &str = "second factor";
 /// The time that a user has to enter the code.
@@ -35,9 +30,12 @@ const CODE_SECONDS_MAX: i64 = 10 * 60;
 pub(super) fn routes() -> Router<Arc<Pages>> {
     let show_link = async |Query(fields): Query<Fields>| password_page(&fields.token, None);
     Router::new()
-        .route(SETUP, get(show_setup).post(set_up))
-        .route(FORGOT, get(async || forgot_page()).post(request_reset))
-        .route(SET_PASSWORD, get(show_link).post(set_password))
+        .route(routes::SETUP, get(show_setup).post(set_up))
+        .route(
+            routes::FORGOT_PASSWORD,
+            get(async || forgot_page()).post(request_reset),
+        )
+        .route(routes::SET_PASSWORD, get(show_link).post(set_password))
 }
 
 /// The address of the browser, which differs from the peer behind a trusted proxy.
@@ -112,7 +110,7 @@ pub(super) fn begin_user_session(
 fn code_page(pages: &Pages, sent: &wire::SignInRequest, next: &str, error: Option<&str>) -> Html {
     let pending = (&sent.password, now() + CODE_SECONDS_MAX);
     let content = html! {
-        form.fields method="post" action=(SIGN_IN) {
+        form.fields method="post" action=(routes::SIGN_IN) {
             (alert("Sign-in failed", error))
             input type="hidden" name="next" value=(next);
             input type="hidden" name="email" value=(sent.email);
@@ -120,7 +118,7 @@ fn code_page(pages: &Pages, sent: &wire::SignInRequest, next: &str, error: Optio
             (code_field())
             button.first { "Sign in" }
         }
-        a href=(SIGN_IN) { "Back to sign-in" }
+        a href=(routes::SIGN_IN) { "Back to sign-in" }
     };
     card(Icon::Lock, "Enter your code", &content)
 }
@@ -153,7 +151,7 @@ async fn setup_page(
     });
     let content = html! {
         p.quiet { "Create the first administrator. From then on, the console needs a login, and the API needs a token." }
-        form.fields method="post" action=(SETUP) {
+        form.fields method="post" action=(routes::SETUP) {
             (alert("Not created", reason.as_deref()))
             input type="hidden" name="token" value=(fields.token);
             (field("Name", "", &html! {
@@ -171,7 +169,7 @@ async fn setup_page(
 fn setup_over() -> Response {
     let content = html! {
         p.quiet { "This link was already used or is more than a day old. Until an administrator exists, each start of a new node prints a link." }
-        a.button.first href=(SIGN_IN) { "Sign in" }
+        a.button.first href=(routes::SIGN_IN) { "Sign in" }
     };
     let page = card(Icon::Lock, "The setup link has expired", &content);
     (StatusCode::BAD_REQUEST, page).into_response()
@@ -235,7 +233,7 @@ async fn use_link(
         device_token: user.device_token.clone(),
         ..Default::default()
     };
-    let mut response = attempt(pages, headers, client, request, HOME).await;
+    let mut response = attempt(pages, headers, client, request, routes::HOME).await;
     if user.has_totp {
         // The browser must already be known when it submits the code.
         device::remember(pages.access(), headers, &user, &mut response);
@@ -245,13 +243,13 @@ async fn use_link(
 
 fn password_page(token: &str, error: Option<&str>) -> Html {
     let content = html! {
-        form.fields method="post" action=(SET_PASSWORD) {
+        form.fields method="post" action=(routes::SET_PASSWORD) {
             (alert("Not saved", error))
             input type="hidden" name="token" value=(token);
             (new_password_field("Password"))
             button.first { "Save and sign in" }
         }
-        a href=(FORGOT) { "Get a new link" }
+        a href=(routes::FORGOT_PASSWORD) { "Get a new link" }
     };
     card(Icon::Lock, "Choose your password", &content)
 }
@@ -278,11 +276,11 @@ async fn set_password(
 
 fn forgot_page() -> Html {
     let content = html! {
-        form.fields method="post" action=(FORGOT) {
+        form.fields method="post" action=(routes::FORGOT_PASSWORD) {
             (email_field(""))
             button.first { "Send link" }
         }
-        a href=(SIGN_IN) { "Back to sign-in" }
+        a href=(routes::SIGN_IN) { "Back to sign-in" }
     };
     card(Icon::Mail, "Reset your password", &content)
 }
@@ -305,6 +303,6 @@ async fn request_reset(State(pages): State<Arc<Pages>>, Form(fields): Form<Field
         ),
         Err(error) => ("Nothing was sent", reason_of(&error)),
     };
-    let content = html! { p.quiet { (text) } a href=(SIGN_IN) { "Back to sign-in" } };
+    let content = html! { p.quiet { (text) } a href=(routes::SIGN_IN) { "Back to sign-in" } };
     card(Icon::Mail, title, &content)
 }

@@ -1,7 +1,7 @@
 //! The page that a sign-in returns to.
 
 use super::destination;
-use crate::widgets::links::HOME;
+use crate::routes;
 
 #[test]
 fn a_sign_in_returns_only_to_a_page_of_the_console() {
@@ -23,6 +23,6 @@ fn a_sign_in_returns_only_to_a_page_of_the_console() {
         "/console/sign-in",
         &long,
     ] {
-        assert_eq!(destination(other), HOME, "{other}");
+        assert_eq!(destination(other), routes::HOME, "{other}");
     }
 }

@@ -7,9 +7,9 @@ use journey_model::{Catalog, DocumentKind, Plan, SERVICE_PURPOSE, TrackingPolicy
 use journey_types::{ContentId, JourneyId};
 use maud::{Html, html};
 
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
-use crate::widgets::links::RULES;
 
 /// Template syntax with which a message can produce a link that its source does not show.
 const DYNAMIC_LINKS: [&str; 4] = ["({{", "=\"{{", "://{{", "{%"];
@@ -121,7 +121,7 @@ fn lacking_results(catalog: &Catalog, id: &str) -> Option<(String, &'static str)
 
 /// The link to the form that turns tracking on.
 pub(crate) fn settings_link() -> Html {
-    html! { a href=(RULES) { "Tracking settings" } }
+    html! { a href=(routes::RULES) { "Tracking settings" } }
 }
 
 /// The messages that a journey sends.

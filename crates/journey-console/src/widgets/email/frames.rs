@@ -14,10 +14,9 @@ use ring::hmac;
 use ring::rand::SystemRandom;
 use tokio::time::Instant;
 
+use crate::routes;
 use crate::shell::limits::{FRAME_LIFETIME, FRAMES_MAX, FRAMES_SIZE_BYTES_MAX};
 
-/// The path below which frames are served.
-pub(crate) const FRAMES: &str = "/console/frames";
 /// An email has no scripts, no forms and no access to the console. Its links open new tabs.
 pub(super) const SANDBOX: &str = "allow-popups allow-popups-to-escape-sandbox";
 /// An email loads images and fonts, as it does in a mail client.
@@ -56,7 +55,7 @@ impl Frames {
     /// Returns the address of the HTML. It is stable, so a live page does not reload its frames.
     pub(crate) fn keep(&self, html: &str) -> String {
         let id = HEXLOWER.encode(&hmac::sign(&self.key, html.as_bytes()).as_ref()[..16]);
-        let address = format!("{FRAMES}/{id}");
+        let address = routes::email_frame(&id);
         let mut kept = self.kept.lock();
         kept.retain(|frame| frame.id != id && frame.shown_at.elapsed() < FRAME_LIFETIME);
         kept.push_back(Frame {

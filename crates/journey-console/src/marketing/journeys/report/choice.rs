@@ -10,10 +10,10 @@ use journey_types::report::{Dimension, Interval, InvalidReport, ReportRange};
 use maud::{Html, html};
 
 use super::customer_links::ALL;
+use crate::routes;
 use crate::shell::address::{path, with_query};
 use crate::shell::fault::Fault;
 use crate::shell::visit::Visit;
-use crate::widgets::links::REPORTS;
 
 /// The query parameters besides the filters, which have the names of their dimensions.
 const PARAMETERS: [&str; 6] = ["from", "to", "time_zone", "interval", "by", "sort"];
@@ -147,7 +147,7 @@ impl Choice {
         let values = self.values.iter().map(|(name, it)| (*name, it.as_str()));
         let values: BTreeMap<&str, &str> = values.chain(changes.iter().copied()).collect();
         let path = match page {
-            "report" if self.journey == ALL => REPORTS.to_owned(),
+            "report" if self.journey == ALL => routes::REPORTS.to_owned(),
             _ => path(&["console", "journeys", &self.journey, page]),
         };
         with_query(path, &Vec::from_iter(values))

@@ -5,9 +5,9 @@ use journey_types::report::{Dimension, Metric};
 use maud::{Html, html};
 
 use super::tables::total;
+use crate::routes;
 use crate::shell::address::with_query;
 use crate::widgets::format::share;
-use crate::widgets::links::RECIPIENTS;
 
 /// Selects all journeys.
 pub(super) const ALL: &str = "*";
@@ -18,7 +18,10 @@ pub(super) fn customers_address(
     metric: &str,
     filter: &[(Dimension, &str)],
 ) -> String {
-    let mut address = with_query(RECIPIENTS, &[("sent_by", journey), ("metric", metric)]);
+    let mut address = with_query(
+        routes::RECIPIENTS,
+        &[("sent_by", journey), ("metric", metric)],
+    );
     for (dimension, label) in filter {
         address = with_query(address, &[(&format!("sent_{dimension}"), label)]);
     }

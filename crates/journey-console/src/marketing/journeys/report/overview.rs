@@ -13,13 +13,13 @@ use super::rates::Rate;
 use super::tables::{definitions, metric_title, number, percent, title, total};
 use crate::operations::bulk::Names;
 use crate::operations::recommendations::touchpoint_map;
-use crate::shell::address::{path, with_query};
+use crate::routes;
+use crate::shell::address::with_query;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::page::{Page, Section};
 use crate::shell::visit::Visit;
 use crate::widgets::format::count;
-use crate::widgets::links::GALLERY;
 use crate::widgets::prose::prose;
 use crate::widgets::ui::{empty, heading};
 
@@ -112,7 +112,7 @@ impl View<'_> {
     fn journeys(&self) -> Html {
         let rows = &self.overview.journeys;
         if rows.is_empty() {
-            let create = html! { a.button.first href=(GALLERY) { "Create a journey" } };
+            let create = html! { a.button.first href=(routes::GALLERY) { "Create a journey" } };
             return empty(
                 "No results in this range",
                 "Journeys and broadcasts appear here once customers have entered them.",
@@ -143,7 +143,7 @@ impl View<'_> {
     }
 
     fn journey(&self, row: &JourneyRow, has_holdouts: bool) -> Html {
-        let report = path(&["console", "journeys", &row.journey, "report"]);
+        let report = routes::journey_report(&row.journey);
         let range = ["from", "to", "time_zone"].map(|name| (name, self.choice.get(name)));
         html! { tr {
             th scope="row" { a href=(with_query(report, &range)) { (self.names.journey(&row.journey)) } }
@@ -245,7 +245,7 @@ fn caused(journey: &str, revenue: CausedRevenue) -> Html {
     let amount = |value: f64| number(Metric::Revenue, (value * 1e6) as i128);
     html! { @match revenue.interval {
         Some((low, high)) => {
-            a href=(path(&["console", "journeys", journey])) { (amount(revenue.value)) }
+            a href=(routes::journey(journey)) { (amount(revenue.value)) }
             small.quiet { (amount(low)) " to " (amount(high)) }
         }
         None => { span.quiet { "Too few customers" } }

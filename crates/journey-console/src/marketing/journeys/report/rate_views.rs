@@ -7,7 +7,7 @@ use maud::{Html, html};
 use super::customer_links::{conversion_rates, customers_address, linked_total};
 use super::rates::{RATES, Rate, Rates};
 use super::tables::{title, total};
-use crate::widgets::format::{channel_label, count, counted, share};
+use crate::widgets::format::{channel_label, count, counted};
 use crate::widgets::ui::stat;
 
 impl Rates {

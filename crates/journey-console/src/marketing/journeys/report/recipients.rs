@@ -7,16 +7,14 @@ use maud::{Html, html};
 use super::customer_links::ALL;
 use super::rates::{Labels, Rates};
 use super::tables::metric_title;
-use crate::editors::segment_builder::NEW_SEGMENT;
 use crate::marketing::customers::{self, Choice, table_if_available};
 use crate::operations::bulk::Names;
-use crate::shell::address::path;
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::page::{Page, Section};
 use crate::shell::visit::Visit;
 use crate::widgets::format::counted;
-use crate::widgets::links::{RECIPIENTS, REPORTS};
 use crate::widgets::ui::{field, heading};
 
 pub(crate) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
@@ -44,7 +42,7 @@ pub(crate) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     if choice.workspace.is_empty() {
         names.workspace(journey).clone_into(&mut choice.workspace);
     }
-    let address = choice.with_query(RECIPIENTS);
+    let address = choice.with_query(routes::RECIPIENTS);
     let table = table_if_available(&app, &choice, &visit, |page| {
         html! { @if page.customers.is_empty() && page.next_page_token.is_empty() {
             p { "No customers found in workspace " (choice.workspace_name()) "." }
@@ -58,13 +56,13 @@ pub(crate) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
         (
             label,
             Section::Reports,
-            html! { a href=(REPORTS) { "Back to Reports" } },
+            html! { a href=(routes::REPORTS) { "Back to Reports" } },
         )
     } else {
         let (section, back) = super::home_of(journey);
         let links = html! {
             a href=(back) { "Back to " (names.journey(journey)) }
-            a href=(path(&["console", "journeys", journey, "report"])) { "Report" }
+            a href=(routes::journey_report(journey)) { "Report" }
         };
         (
             format!("{label}: {}", names.journey(journey)),
@@ -92,13 +90,13 @@ pub(crate) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
 fn forms(choice: &Choice, name: &str, condition: Option<String>) -> Html {
     html! { div.recipient-forms {
         @if let Some(condition) = condition {
-            form.inline method="post" action=(NEW_SEGMENT) data-enhance {
+            form.inline method="post" action=(routes::NEW_SEGMENT) data-enhance {
                 input type="hidden" name="when" value=(condition);
                 (field("Segment name", "", &html! { input name="name" value=(name) required; }))
                 button.first { "Save as segment" }
             }
         }
-        form.inline action=(RECIPIENTS) {
+        form.inline action=(routes::RECIPIENTS) {
             @for (name, value) in choice.message_parameters() { input type="hidden" name=(name) value=(value); }
             (field("Workspace", "", &html! { input name="workspace" value=(choice.workspace_name()); }))
             button { "Show" }

@@ -5,9 +5,9 @@ use journey_client::wire::connector_test_stage::Outcome;
 use maud::{Html, html};
 
 use super::presets::ProviderPreset;
-use super::{DELETE, TEST, form, title};
+use super::{form, title};
+use crate::routes;
 use crate::shell::page::Page;
-use crate::widgets::links::PROVIDERS;
 use crate::widgets::prose::prose;
 use crate::widgets::ui;
 
@@ -20,7 +20,7 @@ pub(super) fn page(
 ) -> Page {
     let provider = ProviderPreset::of(&connector.settings);
     super::page(&html! { div.provider {
-        p { a href=(PROVIDERS) { "All providers" } }
+        p { a href=(routes::PROVIDERS) { "All providers" } }
         h2 { (title(connector)) " " span.quiet { (connector.name) } }
         @if !connector.url_host.is_empty() { p { "Sends to " code { (connector.url_host) } "." } }
         @if !connector.problem.is_empty() {
@@ -35,7 +35,7 @@ pub(super) fn page(
             @if let Some(provider) = provider { (form::render(provider, connector)) }
             details.revoke {
                 summary { "Delete provider" }
-                form method="post" action=(DELETE) {
+                form method="post" action=(routes::PROVIDER_DELETE) {
                     input type="hidden" name="name" value=(connector.name);
                     p { "Its messages will wait until you add another provider. You cannot undo this." }
                     button.danger { "Confirm" }
@@ -47,7 +47,7 @@ pub(super) fn page(
 
 fn test(connector: &wire::Connector, to: &str, stages: &[wire::ConnectorTestStage]) -> Html {
     let has = |outcome: Outcome| stages.iter().any(|it| it.outcome() == outcome);
-    html! { form.panel.fields method="post" action=(TEST) data-enhance {
+    html! { form.panel.fields method="post" action=(routes::PROVIDER_TEST) data-enhance {
         h2 { "Test" }
         input type="hidden" name="name" value=(connector.name);
         @if !connector.channels.is_empty() {

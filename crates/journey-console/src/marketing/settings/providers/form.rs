@@ -6,8 +6,8 @@ use journey_client::{ClientError, wire};
 use journey_delivery::{FormField, Key, ValueType};
 use maud::{Html, html};
 
-use super::SAVE;
 use super::presets::ProviderPreset;
+use crate::routes;
 use crate::shell::fault::Fault;
 use crate::shell::visit::Sent;
 use crate::widgets::ui;
@@ -26,7 +26,7 @@ pub(super) fn render(provider: ProviderPreset, connector: &wire::Connector) -> H
             }
         }
     };
-    html! { form.panel.fields method="post" action=(SAVE) data-enhance {
+    html! { form.panel.fields method="post" action=(routes::PROVIDER_SAVE) data-enhance {
         h2 { "Connection" }
         input type="hidden" name="preset" value=(preset.id);
         input type="hidden" name="version" value=(connector.version);
