@@ -67,7 +67,7 @@ fn no_journey(draft: &OpenDraft, title: &str, text: &str) -> Html {
 
 async fn editor(app: &App, visit: &Visit, draft: &OpenDraft, documents: &[Document]) -> Html {
     let journeys: Vec<&Document> = documents.iter().filter(|it| it.kind == "journey").collect();
-    let asked = journeys.iter().find(|it| it.id == visit.asked("journey"));
+    let asked = journeys.iter().find(|it| it.id == visit.query("journey"));
     let Some(&journey) = asked.or(journeys.first()) else {
         let text = "The canvas shows journeys. Use the tabs above to edit this draft's documents.";
         return no_journey(draft, "No journey in this draft", text);
@@ -104,7 +104,7 @@ async fn editor(app: &App, visit: &Visit, draft: &OpenDraft, documents: &[Docume
     };
     // A journey that was never published has no counts.
     let counts = counts.ok().and_then(|it| it.counts);
-    let marks = marks(&aside, &selection, counts.as_ref(), visit.asked("focus"));
+    let marks = marks(&aside, &selection, counts.as_ref(), visit.query("focus"));
     let picture = app.layouts.draw(&diagram, &marks).await;
     html! {
         @if journeys.len() > 1 { (journey_tabs(canvas, &journeys)) }

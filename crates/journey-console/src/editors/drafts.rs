@@ -35,7 +35,7 @@ pub(crate) async fn open(app: &App, visit: &Visit) -> Result<OpenDraft, Fault> {
 
 /// Like [`open`], but `None` if the draft was published or discarded.
 pub(crate) async fn find(app: &App, visit: &Visit) -> Result<Option<OpenDraft>, ClientError> {
-    let id = visit.part("draft").to_owned();
+    let id = visit.param("draft").to_owned();
     match app.client.get_draft(wire::GetDraftRequest { id }).await {
         Err(error) if error.is_not_found() => Ok(None),
         read => read.map(Some),

@@ -70,12 +70,12 @@ fn tile(template: &Template, is_checked: bool) -> Html {
 
 async fn create(app: App, sent: Sent) -> Result<Done, Fault> {
     let template = TEMPLATES.iter().find(|it| it.key == sent.field("template"));
-    let template = template.ok_or_else(|| Fault::unusable("Choose a template."))?;
+    let template = template.ok_or_else(|| Fault::bad_request("Choose a template."))?;
     let words: Vec<&str> = sent.field("name").split_whitespace().collect();
     let name = words.join(" ");
     if name.chars().count() > NAME_LENGTH_MAX {
         let text = format!("The name is too long. Use at most {NAME_LENGTH_MAX} characters.");
-        return Err(Fault::unusable(text));
+        return Err(Fault::bad_request(text));
     }
     let (journeys, contents) = try_join!(
         drafts::taken_ids(&app, "journey"),

@@ -45,10 +45,10 @@ struct Selection<'s> {
 impl<'s> Selection<'s> {
     fn of(visit: &'s Visit) -> Self {
         Self {
-            draft: visit.part("draft"),
-            content: visit.asked("id"),
-            variant: visit.asked("variant").parse().unwrap_or(0),
-            shows_source: visit.asked("view") == "source",
+            draft: visit.param("draft"),
+            content: visit.query("id"),
+            variant: visit.query("variant").parse().unwrap_or(0),
+            shows_source: visit.query("view") == "source",
         }
     }
 

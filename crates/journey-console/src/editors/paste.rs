@@ -19,8 +19,8 @@ pub(crate) fn routes() -> Router<App> {
 
 async fn paste(sent: Sent) -> Result<Html, Fault> {
     let translated = tokio::task::spawn_blocking(move || report(&sent)).await;
-    let translated = translated.map_err(|error| Fault::unusable(error.to_string()))?;
-    translated.map_err(|error| Fault::unusable(format!("Not translated: {error}.")))
+    let translated = translated.map_err(|error| Fault::bad_request(error.to_string()))?;
+    translated.map_err(|error| Fault::bad_request(format!("Not translated: {error}.")))
 }
 
 /// The report on the text `pasted`, with its translation. Empty if the text needs none.

@@ -58,8 +58,8 @@ impl Published {
             return Ok(latest);
         }
         let compiled = spawn_blocking(move || Compiled::of(documents)).await;
-        let compiled = compiled.map_err(|error| Fault::unusable(error.to_string()))?;
-        let compiled = compiled.map_err(|error| Fault::unusable(error.to_string()))?;
+        let compiled = compiled.map_err(|error| Fault::bad_request(error.to_string()))?;
+        let compiled = compiled.map_err(|error| Fault::bad_request(error.to_string()))?;
         self.latest.lock().clone_from(&compiled);
         Ok(compiled)
     }
@@ -87,7 +87,7 @@ impl Published {
             alone.with(&files).unwrap_or(alone)
         });
         let compiled = compiling.await;
-        let compiled = compiled.map_err(|error| Fault::unusable(error.to_string()))?;
+        let compiled = compiled.map_err(|error| Fault::bad_request(error.to_string()))?;
         *self.latest_draft.lock() = Some(WithDraft {
             published,
             text: text.to_owned(),

@@ -84,7 +84,7 @@ fn text_of(segment: &Document, key: &str) -> String {
 }
 
 async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
-    let (draft, id) = (drafts::open(&app, &visit).await?, visit.asked("id"));
+    let (draft, id) = (drafts::open(&app, &visit).await?, visit.query("id"));
     let segment = journey_edit::document(&draft.text, KIND, id).map_err(|error| {
         Fault::from(error).with_link("Open the YAML", drafts::address(&draft.id, Editor::Yaml))
     })?;
@@ -93,7 +93,7 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
         .unwrap_or_default();
     let own_workspace = text_of(&segment, "workspace");
     let workspace = match own_workspace.as_str() {
-        "" => visit.asked("workspace"),
+        "" => visit.query("workspace"),
         own => own,
     };
     let (suggestions, estimate) = Box::pin(side_panel(&app, workspace, &when)).await;
@@ -156,7 +156,7 @@ fn workspace_field(workspace: &str, is_shared: bool) -> Html {
 }
 
 async fn save(app: App, sent: Sent) -> Result<Done, Fault> {
-    let (id, when) = (sent.visit.asked("id"), condition::read(&sent, "when")?);
+    let (id, when) = (sent.visit.query("id"), condition::read(&sent, "when")?);
     let draft = drafts::change(&app, &sent, |text| {
         let mut segment = journey_edit::document(text, KIND, id)?;
         let titles = ["title", "public_title"].map(|key| (key, sent.field(key)));

@@ -127,7 +127,7 @@ impl Written {
 }
 
 async fn open(state: Arc<WriteState>, app: App, visit: Visit) -> Result<Page, Fault> {
-    if visit.part("draft").is_empty() {
+    if visit.param("draft").is_empty() {
         let (name, draft) = opening::open(&app.client, &visit).await?;
         return Ok(page(&state, &app, &visit, &name, &Written::alone(draft)).await);
     }
@@ -159,7 +159,7 @@ async fn submit(
     action: Action,
 ) -> Result<Response, Fault> {
     let mut written = Written::alone(draft);
-    if !visit.part("draft").is_empty() && !matches!(action, Action::Copy) {
+    if !visit.param("draft").is_empty() && !matches!(action, Action::Copy) {
         written.stored = Some(stored::save(app, visit, &written.draft).await?);
     }
     let draft = &mut written.draft;
@@ -190,7 +190,7 @@ async fn submit(
             }
         },
         Action::Publish => {
-            let accepts_risks = visit.asked("tests") == "ignore";
+            let accepts_risks = visit.query("tests") == "ignore";
             let said = publishing::publish(&app.client, state, draft, accepts_risks);
             written.said = Some(said.await);
         }

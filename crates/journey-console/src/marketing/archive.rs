@@ -30,7 +30,7 @@ pub(crate) fn address_of(kind: &str, id: &str) -> String {
 
 async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
     let request = ListDocumentsRequest {
-        page_token: visit.asked("from").to_owned(),
+        page_token: visit.query("from").to_owned(),
         ..Default::default()
     };
     let answer = app.client.list_archived_documents(request).await?;
@@ -65,7 +65,7 @@ async fn choices(app: App, visit: Visit) -> Result<Page, Fault> {
     if !visit.may_change() {
         return Err(Fault::not_allowed());
     }
-    let (kind, id) = (visit.part("kind"), visit.part("id"));
+    let (kind, id) = (visit.param("kind"), visit.param("id"));
     let request = GetDocumentRequest {
         kind: kind.to_owned(),
         id: id.to_owned(),
@@ -119,7 +119,7 @@ async fn choices(app: App, visit: Visit) -> Result<Page, Fault> {
 }
 
 async fn carry_out(app: App, sent: Sent) -> Result<Done, Fault> {
-    let (kind, id) = (sent.visit.part("kind"), sent.visit.part("id"));
+    let (kind, id) = (sent.visit.param("kind"), sent.visit.param("id"));
     let request = ChangeDocumentsRequest {
         kind: kind.to_owned(),
         ids: vec![id.to_owned()],
@@ -130,13 +130,13 @@ async fn carry_out(app: App, sent: Sent) -> Result<Done, Fault> {
         "restore" => (app.client.restore_documents(request).await, "restored"),
         "delete" => (app.client.delete_documents(request).await, "deleted"),
         _ => {
-            return Err(Fault::unusable(
+            return Err(Fault::bad_request(
                 "The form has no valid action. Reload the page.",
             ));
         }
     };
     Ok(match answer {
-        Ok(_) => Done::well(routes::ARCHIVED, format!("The {kind} {id} is {done}.")),
-        Err(error) => Done::badly(address_of(kind, id), error.to_string()),
+        Ok(_) => Done::success(routes::ARCHIVED, format!("The {kind} {id} is {done}.")),
+        Err(error) => Done::failure(address_of(kind, id), error.to_string()),
     })
 }

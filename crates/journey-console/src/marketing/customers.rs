@@ -27,7 +27,7 @@ use crate::shell::app::App;
 use crate::shell::live::{change, view};
 use crate::widgets::download::file;
 
-pub(crate) use self::list::{Choice, link, table, table_if_available};
+pub(crate) use self::list::{CustomerFilter, link, table, table_if_available};
 
 pub(crate) fn routes() -> Router<App> {
     Router::new()

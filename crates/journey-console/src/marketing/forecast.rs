@@ -43,9 +43,9 @@ pub(crate) fn routes() -> Router<App> {
 }
 
 async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
-    let period = DAYS.into_iter().find(|it| it.0 == visit.asked("days"));
+    let period = DAYS.into_iter().find(|it| it.0 == visit.query("days"));
     let (days, _) = period.unwrap_or(DAYS[0]);
-    let (workspace, repeats) = (visit.asked("workspace"), visit.asked("repeat") == "yes");
+    let (workspace, repeats) = (visit.query("workspace"), visit.query("repeat") == "yes");
     let request = ForecastRequest {
         workspace: workspace.to_owned(),
         days: days.parse().unwrap_or_default(),

@@ -87,7 +87,7 @@ async fn create(app: App, sent: Sent) -> Result<Done, Fault> {
 }
 
 async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
-    let (id, edited) = (visit.asked("id"), Edited::read(TAB, &app, &visit).await?);
+    let (id, edited) = (visit.query("id"), Edited::read(TAB, &app, &visit).await?);
     let form = journey_edit::document(&edited.text, TAB.kind, id)?.value;
     let text = |key| form.get(key).and_then(Value::as_text).unwrap_or_default();
     let workspace = WorkspaceId::new(text("workspace"));

@@ -74,10 +74,10 @@ fn busy() -> Fault {
 async fn upload(State(app): State<App>, visit: Visit, form: Multipart) -> Result<Redirect, Fault> {
     let owner = owner(&app, &visit).await?;
     if !owner.may_import() {
-        return Err(Fault::unusable(pages::NEEDS_ROLE));
+        return Err(Fault::bad_request(pages::NEEDS_ROLE));
     }
     let permit = app.uploads.permit().ok_or_else(busy)?;
-    let too_slow = |_| Fault::unusable("The upload took too long. Try a smaller file.");
+    let too_slow = |_| Fault::bad_request("The upload took too long. Try a smaller file.");
     let file = timeout(UPLOAD_TIME_MAX, receive(form))
         .await
         .map_err(too_slow)??;
@@ -103,7 +103,7 @@ async fn upload(State(app): State<App>, visit: Visit, form: Multipart) -> Result
 
 async fn receive(mut form: Multipart) -> Result<InputFile, Fault> {
     let unreadable = |error: axum::extract::multipart::MultipartError| {
-        Fault::unusable(if error.status() == StatusCode::PAYLOAD_TOO_LARGE {
+        Fault::bad_request(if error.status() == StatusCode::PAYLOAD_TOO_LARGE {
             format!(
                 "The file is larger than {} MiB. Split it into several files.",
                 LIST_SIZE_BYTES_MAX >> 20
@@ -114,11 +114,11 @@ async fn receive(mut form: Multipart) -> Result<InputFile, Fault> {
     };
     let field = form.next_field().await.map_err(unreadable)?;
     let field = field.filter(|it| it.file_name().is_some_and(|name| !name.is_empty()));
-    let field = field.ok_or_else(|| Fault::unusable("Choose a file to upload."))?;
+    let field = field.ok_or_else(|| Fault::bad_request("Choose a file to upload."))?;
     let name = field.file_name().unwrap_or_default().to_owned();
     let bytes = field.bytes().await.map_err(unreadable)?;
     if WORKBOOK_SIGNATURES.iter().any(|it| bytes.starts_with(it)) {
-        return Err(Fault::unusable(format!(
+        return Err(Fault::bad_request(format!(
             "{name} is a workbook or an archive. Save the sheet as CSV, and upload that file."
         )));
     }
@@ -127,7 +127,9 @@ async fn receive(mut form: Multipart) -> Result<InputFile, Fault> {
 
 async fn find(app: &App, visit: &Visit) -> Result<Arc<Upload>, Fault> {
     let uploads = app.uploads.of(&owner(app, visit).await?);
-    let found = uploads.into_iter().find(|it| it.id == visit.part("upload"));
+    let found = uploads
+        .into_iter()
+        .find(|it| it.id == visit.param("upload"));
     found.ok_or_else(|| {
         Fault::not_found("This upload has expired or was discarded.")
             .with_link("Upload a file", routes::IMPORT)
@@ -186,7 +188,7 @@ async fn start(app: App, sent: Sent) -> Result<Done, Fault> {
 async fn discard(app: App, sent: Sent) -> Result<Done, Fault> {
     let upload = find(&app, &sent.visit).await?;
     if app.uploads.remove_idle(&upload.id) {
-        Ok(Done::well(
+        Ok(Done::success(
             routes::IMPORT,
             format!("Discarded {}.", upload.name),
         ))

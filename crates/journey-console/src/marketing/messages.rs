@@ -18,7 +18,7 @@ use crate::shell::live::{change, view};
 use crate::shell::visit::Visit;
 
 pub(crate) fn routes() -> Router<App> {
-    let frame = async |State(app): State<App>, visit: Visit| app.frames.respond(visit.part("id"));
+    let frame = async |State(app): State<App>, visit: Visit| app.frames.respond(visit.param("id"));
     images::routes()
         .route(routes::MESSAGES, view(content::list))
         .route(routes::MESSAGE, view(content::show))

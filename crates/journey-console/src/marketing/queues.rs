@@ -101,7 +101,7 @@ async fn own_workspace(app: &App) -> Option<String> {
 
 /// The page is not live: each list reads many customers, and a list that moves is hard to work from.
 async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
-    let mut selection = Selection::of(|name| visit.asked(name));
+    let mut selection = Selection::of(|name| visit.query(name));
     let own = match selection.workspace {
         "" => own_workspace(&app).await,
         _ => None,
@@ -205,11 +205,11 @@ fn return_address(sent: &Sent) -> String {
 /// After a lost race, the list is shown again with the task's current state.
 fn outcome<T>(sent: &Sent, result: Result<T, ClientError>, text: &str) -> Result<Done, Fault> {
     match result {
-        Ok(_) => Ok(Done::well(return_address(sent), text)),
+        Ok(_) => Ok(Done::success(return_address(sent), text)),
         Err(error) if error.is_retryable() => Err(error.into()),
         Err(error) => {
             let text = format!("Nothing was changed: {}.", reason_of(&error));
-            Ok(Done::badly(return_address(sent), text))
+            Ok(Done::failure(return_address(sent), text))
         }
     }
 }
@@ -232,5 +232,5 @@ async fn complete(app: App, sent: Sent) -> Result<Done, Fault> {
     };
     app.client.complete_task(request).await?;
     let text = "Task completed. Its journey continues.";
-    Ok(Done::well(return_address(&sent), text))
+    Ok(Done::success(return_address(&sent), text))
 }

@@ -7,7 +7,7 @@ use maud::{Html, html};
 
 use crate::editors::drafts::edit_button;
 use crate::editors::segment_builder::EVERYONE;
-use crate::marketing::customers::{self, Choice};
+use crate::marketing::customers::{self, CustomerFilter};
 use crate::operations::bulk::Names;
 use crate::routes;
 use crate::shell::address::with_query;
@@ -30,7 +30,7 @@ pub(crate) fn routes() -> Router<App> {
 async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
     let request = ListSegmentsRequest {
         page_size: 0,
-        page_token: visit.asked("from").to_owned(),
+        page_token: visit.query("from").to_owned(),
         ..Default::default()
     };
     let answer = app.client.list_segments(request).await?;
@@ -82,10 +82,10 @@ fn still_counting(segment: &Segment) -> Html {
 }
 
 async fn one(app: App, visit: Visit) -> Result<Page, Fault> {
-    let id = visit.part("id");
-    let choice = Choice {
+    let id = visit.param("id");
+    let choice = CustomerFilter {
         segment: id.to_owned(),
-        ..Choice::asked(&visit)
+        ..CustomerFilter::from_query(&visit)
     };
     let segment = find(&app.client, id).await?.ok_or_else(|| {
         Fault::not_found(format!(

@@ -83,10 +83,10 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
         }
     };
     let filter = Filter {
-        user: visit.asked("user"),
-        area: visit.asked("area"),
-        text: visit.asked("text"),
-        before: visit.asked("before").parse().ok(),
+        user: visit.query("user"),
+        area: visit.query("area"),
+        text: visit.query("text"),
+        before: visit.query("before").parse().ok(),
     };
     Ok(Page::new(Section::Audit, TITLE, render(&entries, &filter)))
 }

@@ -204,21 +204,21 @@ async fn create(app: App, _: Sent) -> Result<Done, Fault> {
     let result = tokio::time::timeout(RESULT_WAIT_MAX, tokio::spawn(finish(progress))).await;
     let Ok(Ok(result)) = result else {
         let text = "The backup has started. It continues if you close this page.";
-        return Ok(Done::well(routes::BACKUPS, text));
+        return Ok(Done::success(routes::BACKUPS, text));
     };
     Ok(match result {
         Ok(Some(backup)) => {
             let customers = counted(backup.customers, "customer");
-            Done::well(
+            Done::success(
                 routes::BACKUPS,
                 format!("The backup of {customers} is complete."),
             )
         }
-        Ok(None) => Done::badly(
+        Ok(None) => Done::failure(
             routes::BACKUPS,
             "The node stopped before the backup was complete.",
         ),
-        Err(error) => Done::badly(routes::BACKUPS, format!("The backup failed: {error}")),
+        Err(error) => Done::failure(routes::BACKUPS, format!("The backup failed: {error}")),
     })
 }
 

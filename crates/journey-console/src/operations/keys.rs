@@ -180,11 +180,13 @@ fn request_of(sent: &Sent) -> Result<CreateTokenRequest, Fault> {
     let roles = sent.all("role").filter_map(Role::from_str_name);
     let roles: Vec<i32> = roles.map(i32::from).collect();
     if roles.is_empty() {
-        return Err(Fault::unusable("Choose at least one role for the token."));
+        return Err(Fault::bad_request(
+            "Choose at least one role for the token.",
+        ));
     }
     let lifetime = Some(sent.field("lifetime")).filter(|it| !it.is_empty());
     let lifetime = lifetime.map(TimeSpan::parse).transpose();
-    let lifetime = lifetime.map_err(|_| Fault::unusable("Choose when the token expires."))?;
+    let lifetime = lifetime.map_err(|_| Fault::bad_request("Choose when the token expires."))?;
     let now = Timestamp::from_unix_ms(jiff::Timestamp::now().as_millisecond());
     let workspaces = sent.field("workspaces").split(',').map(str::trim);
     let workspaces = workspaces.filter(|it| !it.is_empty());
@@ -216,7 +218,7 @@ async fn revoke(app: App, sent: Sent) -> Result<Done, Fault> {
     let id = sent.field("id").to_owned();
     let revoked = app.client.revoke_token(RevokeTokenRequest { id }).await?;
     let name = revoked.token.unwrap_or_default().name;
-    Ok(Done::well(
+    Ok(Done::success(
         routes::TOKENS,
         format!("Token {name} is revoked."),
     ))

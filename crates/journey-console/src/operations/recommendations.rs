@@ -30,7 +30,7 @@ pub(crate) fn routes() -> Router<App> {
 
 /// The page is static, so that a button does not move while the user aims at it.
 async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
-    let from = visit.asked("from");
+    let from = visit.query("from");
     let request = GetAtlasRequest {
         page_token: from.to_owned(),
         ..Default::default()

@@ -23,7 +23,7 @@ pub(crate) fn routes() -> Router<App> {
 async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     let request = ListSourcesRequest::default();
     let listed = app.client.list_sources(request).await?;
-    let main = render(&listed, visit.asked("source"));
+    let main = render(&listed, visit.query("source"));
     Ok(Page::new(Section::Sources, "Sources", main).live())
 }
 

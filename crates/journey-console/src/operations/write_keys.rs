@@ -108,7 +108,7 @@ async fn create(State(app): State<App>, sent: Sent) -> Result<Html, Fault> {
     };
     let rate = Some(sent.field("rate").trim()).filter(|it| !it.is_empty());
     let events_per_second = rate.map(str::parse).transpose().map_err(|_| {
-        Fault::unusable("Events per second must be a whole number. Use 0 for no limit.")
+        Fault::bad_request("Events per second must be a whole number. Use 0 for no limit.")
     })?;
     let origins = sent.field("origins").split([',', ' ']);
     let origins = origins.filter(|it| !it.is_empty()).map(str::to_owned);
@@ -147,5 +147,5 @@ async fn revoke(app: App, sent: Sent) -> Result<Done, Fault> {
     let revoked = app.client.revoke_write_key(RevokeWriteKeyRequest { id });
     let name = revoked.await?.key.unwrap_or_default().name;
     let text = format!("Write key {name} is revoked.");
-    Ok(Done::well(routes::WRITE_KEYS, text))
+    Ok(Done::success(routes::WRITE_KEYS, text))
 }

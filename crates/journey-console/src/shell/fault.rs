@@ -41,7 +41,7 @@ impl Fault {
     }
 
     /// What was sent or asked for cannot be used.
-    pub(crate) fn unusable(text: impl Into<String>) -> Self {
+    pub(crate) fn bad_request(text: impl Into<String>) -> Self {
         Self {
             status: StatusCode::BAD_REQUEST,
             title: "Request failed",
@@ -97,7 +97,7 @@ impl From<ClientError> for Fault {
             help: error
                 .help_page()
                 .unwrap_or("docs/reference/reason-codes.md#api-errors"),
-            ..Self::unusable(error.to_string())
+            ..Self::bad_request(error.to_string())
         };
         let (status, title, link) = if error.is_not_found() {
             (StatusCode::NOT_FOUND, "Not found", None)
@@ -130,18 +130,18 @@ impl From<MemoryError> for Fault {
             MemoryError::Busy => Self {
                 status: StatusCode::SERVICE_UNAVAILABLE,
                 title: "Temporarily unavailable",
-                ..Self::unusable(
+                ..Self::bad_request(
                     "The node is busy with other large requests. Try again in a minute.",
                 )
             },
-            MemoryError::TooLarge { .. } => Self::unusable(error.to_string()),
+            MemoryError::TooLarge { .. } => Self::bad_request(error.to_string()),
         }
     }
 }
 
 impl From<EditError> for Fault {
     fn from(error: EditError) -> Self {
-        Self::unusable(error.to_string())
+        Self::bad_request(error.to_string())
     }
 }
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 /// a few API calls per second. Further pages fall back to polling.
 pub(crate) const STREAMS_MAX: usize = 64;
 /// Refresh interval of an open page. Users do not read faster than this.
-pub(crate) const LOOK_INTERVAL: Duration = Duration::from_secs(1);
+pub(crate) const LIVE_INTERVAL: Duration = Duration::from_secs(1);
 /// Time limit for the checks of the setup checklist. They wait for unreachable nodes, and the home
 /// page must load during an outage.
 pub(crate) const CHECKLIST_TIME_MAX: Duration = Duration::from_secs(2);

@@ -18,7 +18,7 @@ use tokio::time::{Interval, MissedTickBehavior, interval};
 
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
-use crate::shell::limits::LOOK_INTERVAL;
+use crate::shell::limits::LIVE_INTERVAL;
 use crate::shell::notices::Notice;
 use crate::shell::page::Page;
 use crate::shell::visit::{Sent, Visit};
@@ -41,7 +41,7 @@ fn view_route(view: Handler<Visit, Page>) -> MethodRouter<App> {
         if visit.wants_stream() {
             return stream_of(app, visit, view);
         }
-        let notice = app.notices.get(visit.asked("said"));
+        let notice = app.notices.get(visit.query("said"));
         match render(&view, app, visit.clone()).await {
             Ok(page) => page
                 .for_user(visit.user())
@@ -71,11 +71,11 @@ pub(crate) struct Done {
 
 impl Done {
     /// It went well.
-    pub(crate) fn well(next: impl Into<String>, text: impl Into<String>) -> Self {
+    pub(crate) fn success(next: impl Into<String>, text: impl Into<String>) -> Self {
         let (next, text) = (next.into(), text.into());
         let notice = Notice {
             text,
-            is_trouble: false,
+            is_error: false,
             link: None,
         };
         Self { next, notice }
@@ -83,7 +83,7 @@ impl Done {
 
     /// It went well, and the next page shows the result without a notice.
     pub(crate) fn quiet(next: impl Into<String>) -> Self {
-        Self::well(next, "")
+        Self::success(next, "")
     }
 
     /// Adds a link to the notice.
@@ -93,9 +93,9 @@ impl Done {
     }
 
     /// It went wrong, or in part.
-    pub(crate) fn badly(next: impl Into<String>, text: impl Into<String>) -> Self {
-        let mut done = Self::well(next, text);
-        done.notice.is_trouble = true;
+    pub(crate) fn failure(next: impl Into<String>, text: impl Into<String>) -> Self {
+        let mut done = Self::success(next, text);
+        done.notice.is_error = true;
         done
     }
 }
@@ -141,7 +141,7 @@ fn stream_of(app: App, visit: Visit, view: Handler<Visit, Page>) -> Response {
     let Ok(permit) = Arc::clone(&app.streams).try_acquire_owned() else {
         return StatusCode::SERVICE_UNAVAILABLE.into_response();
     };
-    let mut ticks = interval(LOOK_INTERVAL);
+    let mut ticks = interval(LIVE_INTERVAL);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let watched = Watched {
         needed_login: app.needs_login(),

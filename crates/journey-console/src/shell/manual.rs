@@ -28,7 +28,7 @@ pub(crate) fn routes() -> Router<App> {
 
 /// This is no live view, so that a reader without a session cannot occupy the update streams.
 async fn show(State(app): State<App>, visit: Visit) -> Result<Response, Fault> {
-    let path = visit.part("path");
+    let path = visit.param("path");
     let content = files::read(path).ok_or_else(|| {
         Fault::not_found("The manual has no such page.")
             .with_link("All pages", links::manual(MANUAL_INDEX))

@@ -19,7 +19,7 @@ pub(crate) struct Notices {
 pub(crate) struct Notice {
     pub(crate) text: String,
     /// It went wrong, or in part.
-    pub(crate) is_trouble: bool,
+    pub(crate) is_error: bool,
     /// The label and the address of a related page.
     pub(crate) link: Option<(&'static str, String)>,
 }

@@ -10,7 +10,7 @@ use maud::{DOCTYPE, Html, html};
 pub(crate) use self::navigation::Section;
 use crate::routes;
 use crate::shell::assets;
-use crate::shell::limits::LOOK_INTERVAL;
+use crate::shell::limits::LIVE_INTERVAL;
 use crate::shell::notices::Notice;
 use crate::widgets::links;
 use crate::widgets::ui::{Icon, icon};
@@ -58,7 +58,7 @@ impl Page {
 
     /// Makes the page update itself.
     pub(crate) fn live(self) -> Self {
-        self.live_every(LOOK_INTERVAL)
+        self.live_every(LIVE_INTERVAL)
     }
 
     /// Makes a page that is expensive to render update itself less often.
@@ -100,7 +100,7 @@ impl Page {
 
     /// The time between two updates of the page.
     pub(crate) fn refresh_interval(&self) -> Duration {
-        self.refresh.unwrap_or(LOOK_INTERVAL)
+        self.refresh.unwrap_or(LIVE_INTERVAL)
     }
 
     /// The content, as it is sent in a live update.
@@ -135,7 +135,7 @@ impl Page {
                     }
                     @if !is_bare { (navigation::sidebar(self.section)) }
                     div #notice role="status" { @if let Some(notice) = notice {
-                        p.notice.trouble[notice.is_trouble] {
+                        p.notice.trouble[notice.is_error] {
                             (notice.text)
                             @if let Some((label, address)) = &notice.link { " " a href=(address) { (label) } }
                         }

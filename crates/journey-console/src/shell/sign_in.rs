@@ -146,7 +146,7 @@ async fn open_link(
         if pages.needs_login() {
             audit::report(&pages, SignInMethod::Link, client, None).await;
         }
-        return Fault::unusable(
+        return Fault::bad_request(
             "This sign-in link was already used or is more than ten minutes old. Run `journeyctl \
              console` to get a new one.",
         )
@@ -192,7 +192,7 @@ async fn set_name(
             let next = destination(&fields.next);
             begin(&pages, &headers, &session.named(&fields.name), next)
         }
-        Some(_) => Fault::unusable("Your name comes from your sign-in.").into_response(),
+        Some(_) => Fault::bad_request("Your name comes from your sign-in.").into_response(),
         None => Fault::not_allowed().into_response(),
     }
 }

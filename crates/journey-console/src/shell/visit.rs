@@ -35,12 +35,12 @@ struct Asked {
 
 impl Visit {
     /// A part of the path, by its name in the route; empty where the route has none.
-    pub(crate) fn part(&self, name: &str) -> &str {
+    pub(crate) fn param(&self, name: &str) -> &str {
         arrived(of_name(&self.asked.in_path, name))
     }
 
     /// A value behind `?`; empty where there is none.
-    pub(crate) fn asked(&self, name: &str) -> &str {
+    pub(crate) fn query(&self, name: &str) -> &str {
         of_name(&self.asked.in_query, name)
     }
 
@@ -172,7 +172,7 @@ impl FromRequest<App> for Sent {
         let request = Request::from_parts(parts, body);
         let form = Form::<Vec<(String, String)>>::from_request(request, app).await;
         let unreadable = |rejection: FormRejection| {
-            Fault::unusable(format!("The form cannot be read: {rejection}")).into_response()
+            Fault::bad_request(format!("The form cannot be read: {rejection}")).into_response()
         };
         let Form(fields) = form.map_err(unreadable)?;
         Ok(Self::new(visit, fields))

@@ -243,8 +243,9 @@ fn read_list(sent: &Sent, name: &str, is_group: bool) -> Result<String, Fault> {
         if id == GROUP && !is_group {
             if field("remove").is_empty() {
                 let inner = read_list(sent, &format!("{name}.{idx}"), true);
-                let inner = inner
-                    .map_err(|it| Fault::unusable(format!("Group {}: {}", idx + 1, it.text())))?;
+                let inner = inner.map_err(|it| {
+                    Fault::bad_request(format!("Group {}: {}", idx + 1, it.text()))
+                })?;
                 condition.rows.extend((!inner.is_empty()).then(|| Row {
                     subject: Subject::Expression,
                     name: inner,

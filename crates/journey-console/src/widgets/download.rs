@@ -142,7 +142,7 @@ where
         // The rows, and the file that is packed from them.
         let size_bytes = app.memory.task_size_bytes(2 * DOWNLOAD_SIZE_BYTES_MAX);
         let memory = app.memory.reserve(size_bytes).await;
-        let download = Download::new(visit.asked("as"));
+        let download = Download::new(visit.query("as"));
         match collect(app, visit, download).await {
             Ok(download) => {
                 // Packing takes a while, and others wait for this thread.

@@ -53,7 +53,7 @@ fn join(number: &str, unit: &str) -> Result<Option<String>, Fault> {
     let is_number = decimal.ends_with(|it: char| it.is_ascii_digit());
     match TimeSpan::parse(&text) {
         Ok(_) if is_number => Ok(Some(text)),
-        _ => Err(Fault::unusable(format!(
+        _ => Err(Fault::bad_request(format!(
             "“{number}” is not a valid duration. Enter a number such as 2 or 1.5, up to 10 years."
         ))),
     }

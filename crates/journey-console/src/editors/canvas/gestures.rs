@@ -145,11 +145,11 @@ pub(super) fn subject_of(selection: &Selection) -> Option<Subject> {
 }
 
 async fn apply(app: &App, sent: &Sent, gesture: &Gesture) -> Result<(), Fault> {
-    let id = sent.visit.asked("journey");
+    let id = sent.visit.query("journey");
     let edit = |text: &str| Ok(journey::apply(text, id, gesture)?.text);
     drafts::change(app, sent, edit).await.map(drop)
 }
 
 fn nothing_selected() -> Fault {
-    Fault::unusable("The form names no part of the journey. Reload the canvas and try again.")
+    Fault::bad_request("The form names no part of the journey. Reload the canvas and try again.")
 }

@@ -34,9 +34,9 @@ const TRIGGER_FOCUS: &str = "-";
 impl Selection {
     pub(super) fn of(visit: &Visit) -> Self {
         match (
-            visit.asked("step"),
-            visit.asked("port"),
-            visit.asked("panel"),
+            visit.query("step"),
+            visit.query("port"),
+            visit.query("panel"),
         ) {
             ("", "", "trigger") => Self::Trigger,
             ("", "", "settings") => Self::Settings,
@@ -91,8 +91,8 @@ impl Selection {
 impl<'c> Canvas<'c> {
     pub(super) fn of(visit: &'c Visit) -> Self {
         Self {
-            draft: visit.part("draft"),
-            journey: visit.asked("journey"),
+            draft: visit.param("draft"),
+            journey: visit.query("journey"),
         }
     }
 

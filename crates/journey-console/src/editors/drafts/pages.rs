@@ -39,7 +39,7 @@ pub(crate) fn routes() -> Router<App> {
 }
 
 async fn edit(app: App, sent: Sent) -> Result<Done, Fault> {
-    let (kind, id) = (sent.visit.asked("kind"), sent.visit.asked("id"));
+    let (kind, id) = (sent.visit.query("kind"), sent.visit.query("id"));
     if kind == "content"
         && broadcasts::is_broadcast(id)
         && let Some(done) = broadcasts::edit::open_step(&app, id, Step::Message).await?
@@ -62,7 +62,7 @@ async fn edit(app: App, sent: Sent) -> Result<Done, Fault> {
             let text = format!(
                 "A draft could not be created, so this editor saves in your browser: {error}"
             );
-            return Ok(Done::badly(
+            return Ok(Done::failure(
                 crate::editors::yaml::address_of(kind, id),
                 text,
             ));
@@ -78,11 +78,11 @@ async fn edit(app: App, sent: Sent) -> Result<Done, Fault> {
         return Ok(Done::quiet(address(&draft.id, Editor::Yaml)));
     }
     add(&app, &draft, base).await?;
-    Ok(Done::well(next, "You are continuing an existing draft."))
+    Ok(Done::success(next, "You are continuing an existing draft."))
 }
 
 async fn include(app: App, sent: Sent) -> Result<Done, Fault> {
-    let (kind, id) = (sent.visit.asked("kind"), sent.visit.asked("id"));
+    let (kind, id) = (sent.visit.query("kind"), sent.visit.query("id"));
     let draft = open_unchanged(&app, &sent).await?;
     let base = published::base_of(published::read(&app.client, kind, id, 0).await?);
     explained(&app, &sent.visit, add(&app, &draft, base).await).await?;
@@ -157,5 +157,5 @@ async fn discard(app: App, sent: Sent) -> Result<Done, Fault> {
     if super::find(&app, &sent.visit).await?.is_some() {
         delete(&app, &open_unchanged(&app, &sent).await?).await?;
     }
-    Ok(Done::well(routes::DRAFTS, "The draft was discarded."))
+    Ok(Done::success(routes::DRAFTS, "The draft was discarded."))
 }

@@ -42,7 +42,7 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
         content: &content,
         variant: variants::get(&content, selection.variant)?,
     };
-    let rendering = Rendering::read(&app, subject, |name| visit.asked(name)).await?;
+    let rendering = Rendering::read(&app, subject, |name| visit.query(name)).await?;
     let suggestions = condition::suggestions(&app).await;
     let broadcast = wizard::sender_of(&draft.text, selection.content);
     let (form, may_change) = (
@@ -96,7 +96,7 @@ fn variant_tabs(content: &Value, selection: Selection<'_>, visit: &Visit) -> Htm
         .iter()
         .map(variants::name_of)
         .collect();
-    let kept = ["customer", "workspace", "traits", "to"].map(|name| (name, visit.asked(name)));
+    let kept = ["customer", "workspace", "traits", "to"].map(|name| (name, visit.query(name)));
     let links = names.iter().enumerate().map(|(variant, name)| {
         let address = Selection {
             variant,
@@ -129,7 +129,7 @@ impl<'f> Form<'f> {
             rendering,
             kind: kind_of(catalog, &workspace, &text_of(subject.variant, "channel")),
             format: Format::of(subject.variant, shows_source),
-            unconfirmed_format: Format::named(visit.asked("switch")),
+            unconfirmed_format: Format::named(visit.query("switch")),
             has_public_url: app.public_url.is_some() || catalog.brand.public_url.is_some(),
         }
     }
@@ -278,17 +278,17 @@ impl<'f> Form<'f> {
 
 fn customer_fields(visit: &Visit) -> Html {
     let customer = html! {
-        input name="customer" value=(visit.asked("customer")) autocomplete="off"
+        input name="customer" value=(visit.query("customer")) autocomplete="off"
             placeholder="Email or id of a customer";
     };
     let traits = html! {
         textarea name="traits" rows="3" spellcheck="false"
-            placeholder="first_name: Ada\nentry.properties.order: 17" { "\n" (visit.asked("traits")) }
+            placeholder="first_name: Ada\nentry.properties.order: 17" { "\n" (visit.query("traits")) }
     };
-    let workspace = html! { input name="workspace" value=(visit.asked("workspace")); };
+    let workspace = html! { input name="workspace" value=(visit.query("workspace")); };
     html! {
         (field("Preview as", "", &customer))
-        details open[!visit.asked("traits").is_empty()] {
+        details open[!visit.query("traits").is_empty()] {
             summary { "Test data" }
             div.fields {
                 (field("Values", "One per line. They override the customer's traits.", &traits))
@@ -300,7 +300,7 @@ fn customer_fields(visit: &Visit) -> Html {
 
 fn test_fields(visit: &Visit) -> Html {
     let recipient = html! {
-        input name="to" value=(visit.asked("to")) placeholder="Email address or phone number"
+        input name="to" value=(visit.query("to")) placeholder="Email address or phone number"
             data-enter="send-test";
     };
     html! { div.row.with-button {

@@ -86,7 +86,7 @@ impl Rendering {
         let rendering = rendering.await;
         Ok(Self {
             customer_error,
-            ..rendering.map_err(|error| Fault::unusable(error.to_string()))?
+            ..rendering.map_err(|error| Fault::bad_request(error.to_string()))?
         })
     }
 

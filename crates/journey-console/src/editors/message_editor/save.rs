@@ -24,7 +24,7 @@ use crate::shell::visit::Sent;
 pub(super) async fn create(app: App, sent: Sent) -> Result<Done, Fault> {
     let name = sent.field("name").trim();
     if name.is_empty() {
-        return Err(Fault::unusable("Enter a name for the message."));
+        return Err(Fault::bad_request("Enter a name for the message."));
     }
     let taken = drafts::taken_ids(&app, "content").await?;
     let id = id_from_title(name, |id| taken.contains(id));
@@ -97,8 +97,8 @@ pub(super) async fn save(app: App, sent: Sent) -> Result<Done, Fault> {
         _ => return Ok(Done::quiet(next)),
     };
     Ok(match outcome {
-        Ok(confirmation) => Done::well(next, confirmation),
-        Err(reason) => Done::badly(next, reason),
+        Ok(confirmation) => Done::success(next, confirmation),
+        Err(reason) => Done::failure(next, reason),
     })
 }
 
@@ -180,7 +180,7 @@ fn typed(text: &str, sent: &Sent) -> Result<Value, Fault> {
 
 async fn published(app: &App, id: &str) -> Result<Value, Fault> {
     if id.is_empty() {
-        return Err(Fault::unusable("Choose the message to copy."));
+        return Err(Fault::bad_request("Choose the message to copy."));
     }
     let request = GetDocumentRequest {
         kind: "content".to_owned(),

@@ -81,7 +81,7 @@ pub(super) fn add(content: &mut Value, mut variant: Value, locale: &str) -> Resu
     }
     let mut variants = all(content).to_vec();
     if variants.iter().any(|it| identity(it) == identity(&variant)) {
-        return Err(Fault::unusable(format!(
+        return Err(Fault::bad_request(format!(
             "The variant “{}” already exists. Choose another channel or language.",
             name_of(&variant)
         )));
@@ -95,7 +95,7 @@ pub(super) fn add(content: &mut Value, mut variant: Value, locale: &str) -> Resu
 pub(super) fn remove(content: &mut Value, idx: usize) -> Result<(), Fault> {
     let mut variants = all(content).to_vec();
     if variants.len() < 2 || idx >= variants.len() {
-        return Err(Fault::unusable("A message needs at least one variant."));
+        return Err(Fault::bad_request("A message needs at least one variant."));
     }
     variants.remove(idx);
     content.set("variants", variants.into());
@@ -104,7 +104,7 @@ pub(super) fn remove(content: &mut Value, idx: usize) -> Result<(), Fault> {
 
 fn language_tag(locale: &str) -> Result<String, Fault> {
     journey_content::canonical_locale(locale).ok_or_else(|| {
-        Fault::unusable(format!(
+        Fault::bad_request(format!(
             "“{locale}” is not a language code. Enter a code such as de, fr or pt-BR."
         ))
     })

@@ -161,7 +161,7 @@ impl<'a> Form<'a> {
     }
 
     pub(super) fn reject(&mut self, message: impl Into<String>) {
-        self.accept::<()>(Err(Fault::unusable(message)));
+        self.accept::<()>(Err(Fault::bad_request(message)));
     }
 
     /// The value of a result. An error is kept, and rejects the whole form.

@@ -235,7 +235,7 @@ pub(super) fn add_branch(text: &str, journey: &str, id: &str) -> Result<String, 
     let port = append("parallel", "branches").or_else(|| append("decide", "arms"));
     let gesture = Gesture::AddStep {
         from: Some(id.to_owned()),
-        port: port.ok_or_else(|| Fault::unusable("This step has no list of branches."))?,
+        port: port.ok_or_else(|| Fault::bad_request("This step has no list of branches."))?,
         kind: "delay".to_owned(),
     };
     let text = journey_edit::replace(text, "journey", journey, &value)?;

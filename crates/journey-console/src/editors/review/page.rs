@@ -36,7 +36,7 @@ use crate::widgets::ui::{empty, field};
 pub(super) async fn show(state: Arc<WriteState>, app: App, visit: Visit) -> Result<Page, Fault> {
     let draft = drafts::open(&app, &visit).await?;
     let assessment = Assessment::of(&app.client, &state, &draft).await?;
-    let asked = |name: &str| visit.asked(name).to_owned();
+    let asked = |name: &str| visit.query(name).to_owned();
     let choice = Choice(&asked);
     let preview = Preview::of(&app.client, &assessment, choice).await?;
     let subjects = subjects(&app.client, &assessment).await;
@@ -62,7 +62,7 @@ pub(super) async fn show(state: Arc<WriteState>, app: App, visit: Visit) -> Resu
         subjects: &subjects,
         choice,
     });
-    let shown = visit.asked("revision");
+    let shown = visit.query("revision");
     let main = html! {
         (drafts::toolbar(&draft, Editor::Review, visit.may_change()))
         @if assessment.is_live() {
@@ -309,7 +309,7 @@ impl Review<'_> {
             button.no-script { "Update preview" }
             @if visit.may_change() {
                 (field("Note (optional)", "Appears in the audit log.", &html! {
-                    input name="reason" maxlength="250" value=(visit.asked("reason")) autocomplete="off";
+                    input name="reason" maxlength="250" value=(visit.query("reason")) autocomplete="off";
                 }))
                 @if assessment.has_conflict() { (confirm("overwrite", "Overwrite the other changes")) }
                 @if !assessment.risks().is_empty() { (confirm("accept_risks", "Publish despite weaker safeguards")) }

@@ -28,7 +28,7 @@ pub(super) async fn publish(state: Arc<WriteState>, app: App, sent: Sent) -> Res
             .unwrap_or_else(|| routes::DRAFTS.to_owned()),
     };
     let Some(draft) = drafts::find(&app, &sent.visit).await? else {
-        return Ok(Done::well(
+        return Ok(Done::success(
             next,
             "This draft has already been published or discarded.",
         ));
@@ -40,8 +40,8 @@ pub(super) async fn publish(state: Arc<WriteState>, app: App, sent: Sent) -> Res
         Err(fault) => return Err(fault),
     };
     let done = match drafts::delete_published(&app, &draft).await {
-        Ok(()) => Done::well(next, text),
-        Err(fault) => Done::badly(
+        Ok(()) => Done::success(next, text),
+        Err(fault) => Done::failure(
             next,
             format!("{text} The draft is still there: {}", fault.text()),
         ),
@@ -70,12 +70,12 @@ async fn attempt(
         document.check_schedule(Timestamp::now())?;
     }
     if !assessment.tests_pass() && sent.field("ignore_tests").is_empty() {
-        return Err(Fault::unusable(
+        return Err(Fault::bad_request(
             "Nothing was published, because the tests did not pass. Fix them, or select “Publish despite failed tests”.",
         ));
     }
     if !assessment.risks().is_empty() && sent.field("accept_risks").is_empty() {
-        return Err(Fault::unusable(
+        return Err(Fault::bad_request(
             "Nothing was published, because the draft removes or loosens safeguards. Keep them, or select “Publish despite weaker safeguards”.",
         ));
     }
@@ -133,7 +133,7 @@ pub(super) async fn approve(state: Arc<WriteState>, app: App, sent: Sent) -> Res
         canary,
     };
     app.client.approve_journeys(request).await?;
-    Ok(Done::well(routes::DRAFTS, text))
+    Ok(Done::success(routes::DRAFTS, text))
 }
 
 const LIVE_CHANGED: &str = "Somebody has published a change to the same documents";

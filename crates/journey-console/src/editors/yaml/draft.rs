@@ -89,7 +89,7 @@ impl FromRequest<App> for Draft {
 
     async fn from_request(request: Request, app: &App) -> Result<Self, Response> {
         let unreadable = |reason: String| {
-            Fault::unusable(format!("The form cannot be read: {reason}")).into_response()
+            Fault::bad_request(format!("The form cannot be read: {reason}")).into_response()
         };
         let form = Multipart::from_request(request, app).await;
         let mut form = form.map_err(|rejection| unreadable(rejection.body_text()))?;

@@ -16,8 +16,8 @@ const VARIABLES: &str = "context:\n  call_centre_wait: { type: text, default: sh
 /// What the address asks for, and what people call it.
 pub(super) async fn open(client: &Client, visit: &Visit) -> Result<(String, Draft), Fault> {
     let mut draft = Draft::default();
-    draft.example.customer = visit.asked("customer").to_owned();
-    let (journey, document) = (visit.asked("journey"), visit.asked("document"));
+    draft.example.customer = visit.query("customer").to_owned();
+    let (journey, document) = (visit.query("journey"), visit.query("document"));
     let (name, documents) = match (journey, document.split_once(':')) {
         ("", None) if document.is_empty() => {
             draft.text = BEGINNING.to_owned();
@@ -25,7 +25,7 @@ pub(super) async fn open(client: &Client, visit: &Visit) -> Result<(String, Draf
         }
         ("", None) => {
             let text = "Specify a kind and an id, such as `?document=content:welcome`.";
-            return Err(Fault::unusable(text));
+            return Err(Fault::bad_request(text));
         }
         ("", Some((kind, id))) => match read(client, kind, id, 0).await {
             Err(error) if error.is_not_found() => {

@@ -19,7 +19,7 @@ pub(super) struct Stored {
 
 /// Saves the typed text. After a conflict the form keeps its revision, so it can never overwrite.
 pub(super) async fn save(app: &App, visit: &Visit, typed: &Draft) -> Result<Stored, Fault> {
-    let id = visit.part("draft").to_owned();
+    let id = visit.param("draft").to_owned();
     if !visit.may_change() {
         let (draft, conflict) = (drafts::open(app, visit).await?, None);
         let revision = typed.revision;

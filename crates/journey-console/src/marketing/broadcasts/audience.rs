@@ -97,7 +97,7 @@ pub(super) async fn count(State(app): State<App>, sent: Sent) -> Result<Html, Fa
 
 fn apply(broadcast: &mut Broadcast, sent: &Sent) -> Result<(), Fault> {
     broadcast.purpose = match sent.field("purpose") {
-        "" => return Err(Fault::unusable("Choose a purpose.")),
+        "" => return Err(Fault::bad_request("Choose a purpose.")),
         purpose => purpose.to_owned(),
     };
     broadcast.audience = Audience {

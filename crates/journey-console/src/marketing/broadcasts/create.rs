@@ -50,7 +50,7 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
 
 pub(super) async fn create(app: App, sent: Sent) -> Result<Done, Fault> {
     let workspace = WorkspaceId::new(sent.field("workspace").trim());
-    let workspace = workspace.map_err(|error| Fault::unusable(error.to_string()))?;
+    let workspace = workspace.map_err(|error| Fault::bad_request(error.to_string()))?;
     let catalog = app.published.compiled(&app.client).await?.catalog;
     let broadcast = Broadcast {
         purpose: first_purpose(catalog.within(&workspace)).to_owned(),
@@ -61,7 +61,7 @@ pub(super) async fn create(app: App, sent: Sent) -> Result<Done, Fault> {
 
 pub(super) fn title_of(sent: &Sent) -> Result<&str, Fault> {
     match sent.field("name").trim() {
-        "" => Err(Fault::unusable("Enter a name for the broadcast.")),
+        "" => Err(Fault::bad_request("Enter a name for the broadcast.")),
         title => Ok(title),
     }
 }
@@ -80,7 +80,7 @@ pub(super) async fn resend(app: App, sent: Sent) -> Result<Done, Fault> {
     let draft = save(&app, &mut resend, &message).await?;
     let next = Step::Message.address(&draft.id, &resend.id);
     let text = "This draft goes to the customers who did not open or click the original.";
-    Ok(Done::well(
+    Ok(Done::success(
         next,
         match results.resend_warning() {
             Some(warning) => format!("{text} Warning: {warning}."),
@@ -91,7 +91,7 @@ pub(super) async fn resend(app: App, sent: Sent) -> Result<Done, Fault> {
 
 /// The settings and the content of the published broadcast that the path names.
 async fn read(app: &App, sent: &Sent) -> Result<(Broadcast, Value), Fault> {
-    let id = id_of(sent.visit.part("name"))?;
+    let id = id_of(sent.visit.param("name"))?;
     let source = get(&app.client, &id).await?.source;
     let broadcast = Broadcast::of(&document(&source, "journey", &id)?.value);
     let request = GetDocumentRequest {
@@ -112,7 +112,7 @@ pub(super) async fn duplicate_draft(app: App, sent: Sent) -> Result<Done, Fault>
 
 pub(super) async fn discard(app: App, sent: Sent) -> Result<Done, Fault> {
     drafts::delete(&app, &drafts::open_unchanged(&app, &sent).await?).await?;
-    Ok(Done::well(routes::BROADCASTS, "Draft discarded."))
+    Ok(Done::success(routes::BROADCASTS, "Draft discarded."))
 }
 
 fn copy_of(mut broadcast: Broadcast) -> Broadcast {

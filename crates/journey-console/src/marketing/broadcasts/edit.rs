@@ -27,8 +27,10 @@ pub(super) async fn open(app: App, sent: Sent) -> Result<Done, Fault> {
         "schedule" => Step::Schedule,
         _ => Step::Message,
     };
-    let done = open_step(&app, &id_of(sent.visit.part("name"))?, step).await?;
-    done.ok_or_else(|| Fault::unusable("This journey has settings that a broadcast does not have."))
+    let done = open_step(&app, &id_of(sent.visit.param("name"))?, step).await?;
+    done.ok_or_else(|| {
+        Fault::bad_request("This journey has settings that a broadcast does not have.")
+    })
 }
 
 /// Continues the unpublished edit, or starts one. `None` unless the wizard can show the journey.
@@ -44,7 +46,7 @@ pub(crate) async fn open_step(app: &App, id: &str, step: Step) -> Result<Option<
     for draft in drafts_of(app, id).await? {
         if has_changes(&draft, id) {
             let next = step.address(&draft.id, id);
-            return Ok(Some(Done::well(
+            return Ok(Some(Done::success(
                 next,
                 "You are continuing an existing draft.",
             )));
@@ -165,13 +167,15 @@ pub(super) async fn publish(app: &App, wizard: &Wizard, by: &str) -> Result<Done
     let next = address_of(&settings.id);
     if !wizard.removes_schedule() {
         let text = "The changes are published, and apply to every message that has not left.";
-        return Ok(Done::well(next, text));
+        return Ok(Done::success(next, text));
     }
     let audience = settings.audience.expression();
     Ok(
         match broadcast::launch(client, &settings.id, &audience, by).await {
-            Ok(_) => Done::well(next, "The broadcast has started."),
-            Err(error) => Done::badly(next, format!("The broadcast may not have started: {error}")),
+            Ok(_) => Done::success(next, "The broadcast has started."),
+            Err(error) => {
+                Done::failure(next, format!("The broadcast may not have started: {error}"))
+            }
         },
     )
 }

@@ -108,7 +108,8 @@ fn request(wizard: &Wizard) -> ProofreadRequest {
 pub(super) async fn next_page(State(app): State<App>, sent: Sent) -> Result<Html, Fault> {
     let wizard = Wizard::of(drafts::open_unchanged(&app, &sent).await?)?;
     let total = serde_json::from_str::<ProofreadResponse>(sent.field("total"));
-    let mut total = total.map_err(|_| Fault::unusable("The form is invalid. Reload the page."))?;
+    let mut total =
+        total.map_err(|_| Fault::bad_request("The form is invalid. Reload the page."))?;
     let mut is_approximate = false;
     if let Some(audience) = &mut total.audience {
         let hashes = app.reviewed_addresses.take(sent.field("addresses"));
@@ -216,9 +217,9 @@ pub(super) async fn exclude(app: App, sent: Sent) -> Result<Done, Fault> {
 
 /// One customer's copy with its problems.
 pub(super) async fn copy(app: App, visit: Visit) -> Result<Page, Fault> {
-    let (wizard, customer) = (Wizard::open(&app, &visit).await?, visit.asked("customer"));
+    let (wizard, customer) = (Wizard::open(&app, &visit).await?, visit.query("customer"));
     if customer.is_empty() {
-        return Err(Fault::unusable("Choose an example in the review."));
+        return Err(Fault::bad_request("Choose an example in the review."));
     }
     let mut request = request(&wizard);
     customer.clone_into(&mut request.customer_id);

@@ -127,12 +127,12 @@ pub(super) async fn control(app: App, sent: Sent) -> Result<Done, Fault> {
             "No further messages will be sent."
         }
         _ => {
-            return Err(Fault::unusable(
+            return Err(Fault::bad_request(
                 "The form has no valid action. Reload the page.",
             ));
         }
     };
-    Ok(Done::well(address_of(id), text))
+    Ok(Done::success(address_of(id), text))
 }
 
 /// The broadcast's journey, its settings and the node's warnings about it.
@@ -140,12 +140,12 @@ async fn read(
     client: &Client,
     visit: &Visit,
 ) -> Result<(wire::Journey, Broadcast, Vec<String>), Fault> {
-    let id = id_of(visit.part("name"))?;
+    let id = id_of(visit.param("name"))?;
     let found = broadcast::get(client, &id).await?;
     let journey = document(&found.source, "journey", &id)?.value;
     let settings = Broadcast::of(&journey);
     if !settings.describes(&journey) {
-        let fault = Fault::unusable("This journey has settings that a broadcast does not have.");
+        let fault = Fault::bad_request("This journey has settings that a broadcast does not have.");
         return Err(fault.with_link("Open the journey", routes::journey(&id)));
     }
     Ok((found.journey.unwrap_or_default(), settings, found.warnings))

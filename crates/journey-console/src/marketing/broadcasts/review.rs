@@ -110,7 +110,7 @@ pub(super) async fn send(app: App, sent: Sent) -> Result<Done, Fault> {
         Err(fault) => {
             let is_gone = drafts::find(&app, &sent.visit).await?.is_none();
             return if is_gone && broadcast::get(&app.client, id).await.is_ok() {
-                Ok(Done::well(
+                Ok(Done::success(
                     address_of(id),
                     "This broadcast was already confirmed.",
                 ))
@@ -144,10 +144,10 @@ pub(super) async fn send(app: App, sent: Sent) -> Result<Done, Fault> {
     let next = address_of(&settings.id);
     Ok(match (launched, &settings.schedule) {
         (Err(error), _) => {
-            Done::badly(next, format!("The broadcast may not have started: {error}"))
+            Done::failure(next, format!("The broadcast may not have started: {error}"))
         }
-        (Ok(_), Some(schedule)) => Done::well(next, format!("Scheduled for {schedule}.")),
-        (Ok(_), None) => Done::well(next, "The broadcast has started."),
+        (Ok(_), Some(schedule)) => Done::success(next, format!("Scheduled for {schedule}.")),
+        (Ok(_), None) => Done::success(next, "The broadcast has started."),
     })
 }
 
@@ -156,7 +156,7 @@ pub(super) async fn approve(app: App, sent: Sent) -> Result<Done, Fault> {
     let wizard = Wizard::of(drafts::open_unchanged(&app, &sent).await?)?;
     broadcast::approve(&app.client, &wizard.draft.text).await?;
     let text = "Approved. Another person can now send the broadcast.";
-    Ok(Done::well(wizard.address(Step::Review), text))
+    Ok(Done::success(wizard.address(Step::Review), text))
 }
 
 impl From<PublishError> for Fault {

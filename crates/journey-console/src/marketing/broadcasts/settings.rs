@@ -99,10 +99,10 @@ pub(super) async fn schedule(app: App, visit: Visit) -> Result<Page, Fault> {
 
 pub(super) async fn save_schedule(app: App, sent: Sent) -> Result<Done, Fault> {
     let change = |broadcast: &mut Broadcast| {
-        broadcast.spread = TimeSpan::parse(sent.field("spread")).map_err(Fault::unusable)?;
+        broadcast.spread = TimeSpan::parse(sent.field("spread")).map_err(Fault::bad_request)?;
         broadcast.schedule = match (sent.field("timing"), sent.field("date"), sent.field("time")) {
             ("now", ..) => None,
-            (_, "", _) | (_, _, "") => return Err(Fault::unusable("Enter a date and a time.")),
+            (_, "", _) | (_, _, "") => return Err(Fault::bad_request("Enter a date and a time.")),
             (timing, date, time) => {
                 let time = format!("{date} {time}");
                 let mut schedule = Schedule::parse(&time, sent.field("zone"), timing == "local")?;
@@ -142,7 +142,7 @@ pub(super) async fn save_goal(app: App, sent: Sent) -> Result<Done, Fault> {
         let (event, revenue) = (sent.field("event").trim(), sent.field("revenue").trim());
         if event.is_empty() && !revenue.is_empty() {
             let text = "Enter a conversion event, or remove the revenue property.";
-            return Err(Fault::unusable(text));
+            return Err(Fault::bad_request(text));
         }
         let within = duration_of(&sent, "within")?;
         broadcast.goal = (!event.is_empty()).then(|| Goal {

@@ -164,7 +164,7 @@ pub(super) async fn save(
 ) -> Result<Done, Fault> {
     let edit = |text: &str| {
         let found = broadcast_in(text);
-        let mut broadcast = found.ok_or_else(|| not_editable(sent.visit.part("draft")))?;
+        let mut broadcast = found.ok_or_else(|| not_editable(sent.visit.param("draft")))?;
         change(&mut broadcast)?;
         Ok(broadcast.write(text)?)
     };
@@ -210,7 +210,7 @@ pub(crate) fn header(
 }
 
 fn not_editable(draft_id: &str) -> Fault {
-    Fault::unusable("This draft has changes that the broadcast wizard cannot show.").with_link(
+    Fault::bad_request("This draft has changes that the broadcast wizard cannot show.").with_link(
         "Review it as a journey",
         drafts::address(draft_id, Editor::Review),
     )

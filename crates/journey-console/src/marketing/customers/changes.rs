@@ -22,14 +22,14 @@ pub(super) fn address(workspace: &str, id: &str, change: &str) -> String {
 
 /// Notes what a customer has answered.
 pub(super) async fn answer_consent(app: App, sent: Sent) -> Result<Done, Fault> {
-    let (workspace, id) = (sent.visit.part("workspace"), sent.visit.part("id"));
+    let (workspace, id) = (sent.visit.param("workspace"), sent.visit.param("id"));
     let answer = read_answer(["purpose", "channel", "granted"].map(|name| sent.field(name)))?;
     let noted = noted(&answer);
     let next = links::customer_address(workspace, id);
     Ok(
         match record(&app, &sent.visit, answer.into_event()).await? {
-            None => Done::well(next, noted),
-            Some(why) => Done::badly(next, format!("The consent change was rejected: {why}")),
+            None => Done::success(next, noted),
+            Some(why) => Done::failure(next, format!("The consent change was rejected: {why}")),
         },
     )
 }
@@ -41,8 +41,8 @@ pub(super) async fn record(
     event: CustomerEvent,
 ) -> Result<Option<String>, Fault> {
     let event = CustomerEvent {
-        workspace: visit.part("workspace").to_owned(),
-        customer_id: visit.part("id").to_owned(),
+        workspace: visit.param("workspace").to_owned(),
+        customer_id: visit.param("id").to_owned(),
         source: SOURCE.to_owned(),
         id: format!("{}-{}", event.name, jiff::Timestamp::now().as_nanosecond()),
         ..event
@@ -62,11 +62,11 @@ pub(super) fn read_answer([purpose, channel, granted]: [&str; 3]) -> Result<Cons
     let (purpose, channel) = (purpose.trim(), channel.trim());
     if purpose.is_empty() || purpose.len() > PURPOSE_SIZE_BYTES_MAX {
         let text = "Enter a short topic name, such as `marketing`.";
-        return Err(Fault::unusable(text));
+        return Err(Fault::bad_request(text));
     }
     if !channel.is_empty() {
         let known = channel.parse::<Channel>();
-        known.map_err(|problem| Fault::unusable(problem.to_string()))?;
+        known.map_err(|problem| Fault::bad_request(problem.to_string()))?;
     }
     Ok(ConsentAnswer {
         purpose: purpose.to_owned(),
@@ -75,7 +75,7 @@ pub(super) fn read_answer([purpose, channel, granted]: [&str; 3]) -> Result<Cons
             "yes" => true,
             "no" => false,
             _ => {
-                return Err(Fault::unusable(
+                return Err(Fault::bad_request(
                     "Choose whether the customer opts in or out.",
                 ));
             }
@@ -99,7 +99,7 @@ fn noted(answer: &ConsentAnswer) -> String {
 
 /// Lets a customer go on that was parked after failures of the node.
 pub(super) async fn release(app: App, sent: Sent) -> Result<Done, Fault> {
-    let (workspace, id) = (sent.visit.part("workspace"), sent.visit.part("id"));
+    let (workspace, id) = (sent.visit.param("workspace"), sent.visit.param("id"));
     let request = ReleaseCustomerRequest {
         workspace: workspace.to_owned(),
         customer_id: id.to_owned(),
@@ -110,5 +110,5 @@ pub(super) async fn release(app: App, sent: Sent) -> Result<Done, Fault> {
     } else {
         "The customer was not parked."
     };
-    Ok(Done::well(links::customer_address(workspace, id), text))
+    Ok(Done::success(links::customer_address(workspace, id), text))
 }

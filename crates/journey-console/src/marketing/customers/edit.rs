@@ -33,8 +33,8 @@ const TYPES: [(&str, &str); 3] = [
 
 async fn read(app: &App, visit: &Visit) -> Result<Customer, Fault> {
     let request = GetCustomerRequest {
-        workspace: visit.part("workspace").to_owned(),
-        customer_id: visit.part("id").to_owned(),
+        workspace: visit.param("workspace").to_owned(),
+        customer_id: visit.param("id").to_owned(),
         read: None,
     };
     let found = app.client.get_customer(request).await?;
@@ -100,7 +100,7 @@ pub(super) async fn save(app: App, sent: Sent) -> Result<Done, Fault> {
     let customer = read(&app, &sent.visit).await?;
     let next = customer_address(&customer.workspace, &customer.customer_id);
     if changed.is_empty() {
-        return Ok(Done::well(next, "Nothing was changed."));
+        return Ok(Done::success(next, "Nothing was changed."));
     }
     let event = CustomerEvent {
         name: IDENTIFY.to_owned(),
@@ -108,8 +108,8 @@ pub(super) async fn save(app: App, sent: Sent) -> Result<Done, Fault> {
         ..Default::default()
     };
     match changes::record(&app, &sent.visit, event).await? {
-        None => Ok(Done::well(next, "The profile was saved.")),
-        Some(reason) => Err(Fault::unusable(format!(
+        None => Ok(Done::success(next, "The profile was saved.")),
+        Some(reason) => Err(Fault::bad_request(format!(
             "The profile was not saved: {reason}"
         ))),
     }
@@ -119,7 +119,7 @@ pub(super) async fn save(app: App, sent: Sent) -> Result<Done, Fault> {
 /// and must not be overwritten.
 pub(super) fn changed_traits(sent: &Sent) -> Result<BTreeMap<String, Value>, Fault> {
     let Ok(Value::Map(shown)) = read_json(sent.field("shown")) else {
-        return Err(Fault::unusable("The form is invalid. Reload the page."));
+        return Err(Fault::bad_request("The form is invalid. Reload the page."));
     };
     let mut changed = BTreeMap::new();
     for (idx, (name, old)) in shown.iter().enumerate() {
@@ -134,7 +134,7 @@ pub(super) fn changed_traits(sent: &Sent) -> Result<BTreeMap<String, Value>, Fau
     ] {
         ["", ""] => {}
         ["", _] | [_, ""] => {
-            return Err(Fault::unusable(
+            return Err(Fault::bad_request(
                 "Enter a name and a value for the new trait.",
             ));
         }
@@ -167,11 +167,11 @@ fn parse(name: &str, typed: &str, like: &Value) -> Result<Value, Fault> {
     let typed = typed.trim();
     let invalid = |expected: &str| {
         let label = capitalized(name);
-        Fault::unusable(format!("{label} cannot be “{typed}”. Enter {expected}."))
+        Fault::bad_request(format!("{label} cannot be “{typed}”. Enter {expected}."))
     };
     if ID_PROPERTIES.contains(&name) {
         let text = format!("`{name}` is reserved for merging customers. Choose another name.");
-        return Err(Fault::unusable(text));
+        return Err(Fault::bad_request(text));
     }
     if typed.is_empty() {
         return Ok(Value::Null);

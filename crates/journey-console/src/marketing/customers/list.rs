@@ -22,7 +22,7 @@ use crate::widgets::links;
 
 /// Which customers are meant; what is empty makes no difference.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Choice {
+pub(crate) struct CustomerFilter {
     pub(crate) workspace: String,
     pub(crate) segment: String,
     /// They are inside it.
@@ -33,11 +33,11 @@ pub(crate) struct Choice {
     pub(crate) message: Option<MessageFilter>,
 }
 
-impl Choice {
+impl CustomerFilter {
     /// What an address asks for.
-    pub(crate) fn asked(visit: &Visit) -> Self {
-        let asked = |name| visit.asked(name).to_owned();
-        let label = |it: &Dimension| visit.asked(&format!("sent_{it}")).to_owned();
+    pub(crate) fn from_query(visit: &Visit) -> Self {
+        let asked = |name| visit.query(name).to_owned();
+        let label = |it: &Dimension| visit.query(&format!("sent_{it}")).to_owned();
         let labels = Dimension::ALL.iter().map(|it| (it.to_string(), label(it)));
         let message = MessageFilter {
             journey: asked("sent_by"),
@@ -125,10 +125,10 @@ impl Choice {
 /// The page of them that an address asks for. Where few are meant, many are looked at to find one.
 async fn look(
     app: &App,
-    choice: &Choice,
+    choice: &CustomerFilter,
     visit: &Visit,
 ) -> Result<ListCustomersResponse, ClientError> {
-    let from = visit.asked("from");
+    let from = visit.query("from");
     let patience = match from {
         "" => LOOK_FOR_MAX,
         _ => LOOK_FURTHER_MAX,
@@ -145,7 +145,7 @@ async fn look(
 /// needs all partitions, and its failure would hide the rest of the page.
 pub(crate) async fn table_if_available(
     app: &App,
-    choice: &Choice,
+    choice: &CustomerFilter,
     visit: &Visit,
     render: impl FnOnce(&ListCustomersResponse) -> Html,
 ) -> Result<Html, ClientError> {
@@ -162,7 +162,7 @@ pub(crate) async fn table_if_available(
 pub(super) async fn content(
     app: &App,
     visit: &Visit,
-    choice: &Choice,
+    choice: &CustomerFilter,
 ) -> Result<(String, Html), Fault> {
     let page = look(app, choice, visit).await?;
     let names = Names::load(app).await;
@@ -251,7 +251,7 @@ pub(super) async fn download(
     visit: Visit,
     mut download: Download,
 ) -> Result<Download, Fault> {
-    let choice = Choice::asked(&visit);
+    let choice = CustomerFilter::from_query(&visit);
     let request = ListCustomersRequest {
         is_export: true,
         ..choice.request(LISTED_AT_ONCE, "")

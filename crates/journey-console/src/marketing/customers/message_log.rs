@@ -38,7 +38,7 @@ fn all_statuses() -> impl Iterator<Item = MessageStatus> {
 }
 
 pub(super) async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
-    let filters = ["workspace", "journey", "customer", "status"].map(|it| (it, visit.asked(it)));
+    let filters = ["workspace", "journey", "customer", "status"].map(|it| (it, visit.query(it)));
     let [workspace, journey, customer, status] = filters.map(|(_, value)| value);
     let workspace = if workspace.is_empty() {
         "default"
@@ -47,7 +47,7 @@ pub(super) async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
     };
     let chosen = all_statuses().find(|it| message_status_name(*it) == status);
     if chosen.is_none() && !status.is_empty() {
-        return Err(Fault::unusable(
+        return Err(Fault::bad_request(
             "Unknown message status. Choose one from the list.",
         ));
     }
@@ -57,7 +57,7 @@ pub(super) async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
         journey: journey.to_owned(),
         statuses: chosen.map(i32::from).into_iter().collect(),
         page_size: CUSTOMERS_PER_PAGE,
-        page_token: visit.asked("from").to_owned(),
+        page_token: visit.query("from").to_owned(),
         read: None,
     };
     let page = if journey.is_empty() && customer.is_empty() {
@@ -156,11 +156,11 @@ pub(super) fn title(message: &CustomerMessage, names: &Names) -> String {
 }
 
 pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
-    let workspace = visit.part("workspace");
+    let workspace = visit.param("workspace");
     let request = GetMessageRequest {
         workspace: workspace.to_owned(),
-        customer_id: visit.part("id").to_owned(),
-        effect: visit.part("effect").to_owned(),
+        customer_id: visit.param("id").to_owned(),
+        effect: visit.param("effect").to_owned(),
         read: None,
     };
     let found = app.client.get_message(request).await?;

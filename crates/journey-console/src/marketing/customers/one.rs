@@ -28,7 +28,7 @@ use crate::widgets::ui::{self, Icon, icon};
 
 /// Shows the customer that the address names.
 pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
-    let (workspace, id) = (visit.part("workspace"), visit.part("id"));
+    let (workspace, id) = (visit.param("workspace"), visit.param("id"));
     Ok(page(&app, &visit, workspace, id).await?)
 }
 
@@ -158,7 +158,7 @@ pub(super) async fn page(
     workspace: &str,
     id: &str,
 ) -> Result<Page, ClientError> {
-    let known = Box::pin(Known::of(app, workspace, id, visit.asked("why"))).await?;
+    let known = Box::pin(Known::of(app, workspace, id, visit.query("why"))).await?;
     let main = render(&known, visit.may_change());
     Ok(Page::new(Section::Customers, name(&known.customer), main)
         .help("docs/journeys/troubleshooting.md#investigate-one-customer")

@@ -9,7 +9,7 @@ use journey_customer::messaging::Address;
 use maud::{Html, html};
 use tokio::time::Instant;
 
-use super::list::{self, Choice};
+use super::list::{self, CustomerFilter};
 use super::one;
 use crate::operations::bulk::Names;
 use crate::routes;
@@ -31,21 +31,21 @@ type Content = (String, Html);
 /// Shows the only match of a lookup, or a list.
 pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     // The form sends the builder's controls, and a link sends the expression.
-    let condition = match visit.asked("built") {
-        "" => visit.asked("where").to_owned(),
+    let condition = match visit.query("built") {
+        "" => visit.query("where").to_owned(),
         _ => condition::read(&visit.query_as_form(), "filter")?,
     };
     let search = Search {
-        query: visit.asked("id"),
+        query: visit.query("id"),
         condition: condition.trim(),
         names: Names::load(&app).await,
-        choice: Choice::asked(&visit),
+        choice: CustomerFilter::from_query(&visit),
     };
     let workspace = &search.choice.workspace;
     let mut content = None;
     if search.query.trim().is_empty() && search.condition.is_empty() {
         content = Some(list::content(&app, &visit, &search.choice).await?);
-    } else if search.condition.is_empty() && visit.asked("scan").is_empty() {
+    } else if search.condition.is_empty() && visit.query("scan").is_empty() {
         let request = FindCustomersRequest {
             workspace: workspace.clone(),
             query: search.query.to_owned(),
@@ -68,7 +68,7 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     }
     let (title, content) = match content {
         Some(content) => content,
-        None => search.scanned(&app, visit.asked("from")).await?,
+        None => search.scanned(&app, visit.query("from")).await?,
     };
     let suggestions = condition::suggestions(&app).await;
     let import = html! { @if visit.may_change() {
@@ -89,7 +89,7 @@ struct Search<'v> {
     query: &'v str,
     condition: &'v str,
     names: Names,
-    choice: Choice,
+    choice: CustomerFilter,
 }
 
 impl Search<'_> {
@@ -210,7 +210,7 @@ async fn scan(
     Ok(found)
 }
 
-fn advice(choice: &Choice) -> Html {
+fn advice(choice: &CustomerFilter) -> Html {
     html! {
         p { "No customer in the workspace " code { (choice.workspace_name()) } " matches." }
         ul {

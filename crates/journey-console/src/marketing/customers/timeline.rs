@@ -76,13 +76,13 @@ struct Choice<'v> {
 }
 
 impl<'v> Choice<'v> {
-    fn asked(visit: &'v Visit) -> Self {
+    fn from_query(visit: &'v Visit) -> Self {
         Self {
-            customer: (visit.part("workspace"), visit.part("id")),
-            journey: visit.asked("journey"),
-            kinds: visit.asked("kinds"),
-            before: visit.asked("before").parse().ok(),
-            is_raw: !visit.asked("raw").is_empty(),
+            customer: (visit.param("workspace"), visit.param("id")),
+            journey: visit.query("journey"),
+            kinds: visit.query("kinds"),
+            before: visit.query("before").parse().ok(),
+            is_raw: !visit.query("raw").is_empty(),
         }
     }
 
@@ -157,7 +157,7 @@ pub(super) fn journey_choice(
 
 /// The page of everything that is kept.
 pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
-    let choice = Choice::asked(&visit);
+    let choice = Choice::from_query(&visit);
     let (kept, journeys, names) = join!(
         kept(&app.client, &choice),
         journeys(&app.client),
@@ -252,7 +252,7 @@ pub(super) async fn download(
     visit: Visit,
     mut download: Download,
 ) -> Result<Download, Fault> {
-    let choice = Choice::asked(&visit);
+    let choice = Choice::from_query(&visit);
     let kept = kept(&app.client, &choice).await?;
     kept.entries.iter().all(|entry| download.push(entry));
     Ok(download.named(format!("timeline of {}", choice.customer.1)))

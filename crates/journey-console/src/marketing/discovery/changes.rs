@@ -13,7 +13,7 @@ use crate::widgets::format::{count, counted, instant};
 use crate::widgets::prose::prose;
 
 pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
-    let workspace = visit.asked("workspace");
+    let workspace = visit.query("workspace");
     let request = ListChangesRequest {
         workspace: workspace.to_owned(),
     };

@@ -81,7 +81,7 @@ async fn page(state: &State, app: &App, visit: &Visit, question: &Question) -> R
     let answer = state.kept.answer(app, question, study).await?;
     let (map, workspace) = (&answer.report, question.workspace());
     let slid =
-        |name, unmoved: usize, n_max| visit.asked(name).parse().unwrap_or(unmoved).min(n_max);
+        |name, unmoved: usize, n_max| visit.query(name).parse().unwrap_or(unmoved).min(n_max);
     let n_events_max = map.steps.len().min(MAP_DRAWN_MAX.0);
     let detail = Detail {
         n_events: slid("events", EVENTS_DRAWN, n_events_max).max(1),

@@ -31,7 +31,7 @@ pub(super) struct Question {
 impl Question {
     pub(super) fn of(visit: &Visit, own: &'static [Field]) -> Self {
         let fields = own.iter().chain(&EVENTS);
-        let values = fields.map(|(name, ..)| (*name, nfc(visit.asked(name).trim()).into_owned()));
+        let values = fields.map(|(name, ..)| (*name, nfc(visit.query(name).trim()).into_owned()));
         let values = values.filter(|(_, value)| !value.is_empty()).collect();
         Self { own, values }
     }
@@ -44,7 +44,7 @@ impl Question {
         let text = self.values.get(name).filter(|it| *it != "all");
         let span = text.map(|it| TimeSpan::parse(it));
         span.transpose()
-            .map_err(|error| Fault::unusable(error.to_string()))
+            .map_err(|error| Fault::bad_request(error.to_string()))
     }
 
     pub(super) fn workspace(&self) -> &str {
@@ -62,7 +62,8 @@ impl Question {
             .into_iter()
             .flat_map(|it| it.split(','))
         {
-            let unusable = |form| Fault::unusable(format!("Invalid filter `{condition}`: {form}."));
+            let unusable =
+                |form| Fault::bad_request(format!("Invalid filter `{condition}`: {form}."));
             selection.require(condition.parse().map_err(unusable)?);
         }
         if let Some(segment) = self.values.get("segment") {

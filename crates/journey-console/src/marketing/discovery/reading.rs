@@ -58,7 +58,7 @@ impl<R: Send + Sync + 'static> Kept<R> {
         }
         let seat = timeout(ANALYSIS_TIMEOUT, Arc::clone(&app.analyses).acquire_owned()).await;
         let Ok(Ok(seat)) = seat else {
-            return Err(Fault::unusable(
+            return Err(Fault::bad_request(
                 "Another analysis is reading the archive. Try again.",
             ));
         };
@@ -151,5 +151,5 @@ async fn read<S: Study>(
 }
 
 fn unusable(error: impl ToString) -> Fault {
-    Fault::unusable(error.to_string())
+    Fault::bad_request(error.to_string())
 }

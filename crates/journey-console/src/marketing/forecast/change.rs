@@ -75,7 +75,7 @@ fn deferred(request: &ForecastRequest) -> Html {
 pub(super) async fn show(State(app): State<App>, sent: Sent) -> Result<Html, Fault> {
     let request = serde_json::from_str::<ForecastRequest>(sent.field("request"));
     let mut request =
-        request.map_err(|_| Fault::unusable("The form is invalid. Reload the page."))?;
+        request.map_err(|_| Fault::bad_request("The form is invalid. Reload the page."))?;
     sent.visit.time_zone().clone_into(&mut request.time_zone);
     let estimate = |request| app.client.estimate_forecast(request, SAMPLING_TIME_MAX);
     let mut forecast = estimate(request.clone()).await;

@@ -35,7 +35,7 @@ fn read_role(sent: &Sent, idx: usize, header: &str) -> Result<ImportRole, Fault>
     Ok(match (field("role"), field("name")) {
         ("email", _) => ImportRole::Trait("email".to_owned(), None),
         ("trait", "") => {
-            return Err(Fault::unusable(format!(
+            return Err(Fault::bad_request(format!(
                 "Enter a trait name for the column “{header}”."
             )));
         }
@@ -67,7 +67,8 @@ fn keep_addresses(roles: &mut [ImportRole], id_idx: usize) -> usize {
 }
 
 fn phone_country(code: &str) -> Result<Option<Country>, Fault> {
-    let unknown = || Fault::unusable("Enter the phone country as two letters, such as US or DE.");
+    let unknown =
+        || Fault::bad_request("Enter the phone country as two letters, such as US or DE.");
     let country = (!code.is_empty()).then(|| Country::new(code).ok_or_else(unknown));
     country.transpose()
 }
@@ -80,7 +81,7 @@ fn read_id(sent: &Sent, roles: &mut [ImportRole]) -> Result<(usize, &'static str
         .ok()
         .filter(|it| *it < roles.len());
     let id_idx: usize =
-        id_idx.ok_or_else(|| Fault::unusable("Choose the column that identifies customers."))?;
+        id_idx.ok_or_else(|| Fault::bad_request("Choose the column that identifies customers."))?;
     if roles[id_idx] == ImportRole::Ignored {
         roles[id_idx] = ImportRole::Id;
     }
@@ -130,7 +131,7 @@ pub(super) fn read(
     let workspace = WorkspaceId::new(sent.field("workspace").trim());
     let options = ImportOptions {
         workspace: workspace
-            .map_err(|it| Fault::unusable(format!("The workspace is invalid: {it}.")))?,
+            .map_err(|it| Fault::bad_request(format!("The workspace is invalid: {it}.")))?,
         as_of: as_of(&choices.exported_on, sent.visit.time_zone(), uploaded_at)?,
         is_as_of_stated: !choices.exported_on.is_empty(),
         starts_journeys: !sent.field("start_journeys").is_empty(),
@@ -160,6 +161,7 @@ fn as_of(date: &str, zone: &str, uploaded_at: Timestamp) -> Result<Timestamp, Fa
     if date.is_empty() {
         return Ok(uploaded_at);
     }
-    let invalid = || Fault::unusable("Enter the day of the export, which cannot be in the future.");
+    let invalid =
+        || Fault::bad_request("Enter the day of the export, which cannot be in the future.");
     ImportOptions::read_as_of(date, zone, uploaded_at).ok_or_else(invalid)
 }

@@ -116,7 +116,7 @@ pub(super) async fn check(
         Ok(reading)
     });
     let checked: Result<Reading, String> = checked.await.unwrap_or_else(|it| Err(it.to_string()));
-    checked.map_err(|reason| Fault::unusable(format!("{reason}.")))
+    checked.map_err(|reason| Fault::bad_request(format!("{reason}.")))
 }
 
 /// Imports the list, and records the progress in the upload.

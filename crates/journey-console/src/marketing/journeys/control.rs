@@ -21,7 +21,7 @@ pub(super) async fn choices(app: App, visit: Visit) -> Result<Page, Fault> {
         return Err(Fault::not_allowed());
     }
     let request = wire::GetJourneyRequest {
-        id: visit.part("id").to_owned(),
+        id: visit.param("id").to_owned(),
         ..Default::default()
     };
     let journey = app.client.get_journey(request).await?.journey;
@@ -55,7 +55,7 @@ pub(super) fn tiles(journey: &wire::Journey) -> Html {
 
 /// Carries out a `choice` without a confirmation, and returns when it is in effect everywhere.
 pub(super) async fn say(app: App, sent: Sent) -> Result<Done, Fault> {
-    let id = sent.visit.part("id");
+    let id = sent.visit.param("id");
     let is_checked = |name| !sent.field(name).is_empty();
     let verb = match sent.field("choice") {
         "count_pending" => return count_pending(&app, id).await,
@@ -69,7 +69,7 @@ pub(super) async fn say(app: App, sent: Sent) -> Result<Done, Fault> {
         },
         _ => {
             let text = "The form has no valid action. Reload the page.";
-            return Err(Fault::unusable(text));
+            return Err(Fault::bad_request(text));
         }
     };
     let proposal = Proposal {
@@ -87,5 +87,8 @@ async fn count_pending(app: &App, journey: &str) -> Result<Done, Fault> {
     let pages = Pages::new(request, |it| app.client.preview_operation(it));
     let instances = counted(n_entered(&pages.all().await?, journey), "instance");
     let text = format!("A resume now would start {instances}.");
-    Ok(Done::well(format!("{}/control", address_of(journey)), text))
+    Ok(Done::success(
+        format!("{}/control", address_of(journey)),
+        text,
+    ))
 }

@@ -23,10 +23,10 @@ use crate::widgets::prose;
 use crate::widgets::ui;
 
 pub(super) async fn journey(app: App, visit: Visit) -> Result<Page, Fault> {
-    let id = visit.part("id").to_owned();
+    let id = visit.param("id").to_owned();
     // Without a version, the diagram is the newest one and the counts cover all versions.
-    let version = visit.asked("version").parse().unwrap_or(0);
-    if let Ok(beside) = visit.asked("beside").parse() {
+    let version = visit.query("version").parse().unwrap_or(0);
+    if let Ok(beside) = visit.query("beside").parse() {
         return comparison::versions(app, id, [version, beside]).await;
     }
     let (read, counted, results) = try_join!(

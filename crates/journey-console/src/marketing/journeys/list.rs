@@ -45,14 +45,14 @@ type SkipReasons = BTreeMap<String, Vec<wire::ObstacleCount>>;
 const REFRESH_INTERVAL: Duration = Duration::from_secs(3);
 
 pub(super) async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
-    let find = visit.asked("find").trim();
+    let find = visit.query("find").trim();
     let (mut journeys, skip_reasons) = try_join!(journeys(&app.client), skip_reasons(&app.client))?;
     // Broadcasts have their own list, and appear here only in a search.
     journeys.retain(|journey| !find.is_empty() || !is_broadcast(&journey.id));
     let is_empty = journeys.is_empty();
     let rows = in_order(journeys, find, &skip_reasons);
     let n_pages = rows.len().div_ceil(JOURNEYS_PER_PAGE).max(1);
-    let page = visit.asked("page").parse().unwrap_or(1).clamp(1, n_pages);
+    let page = visit.query("page").parse().unwrap_or(1).clamp(1, n_pages);
     let rows = page_of(&app.client, rows, page, &skip_reasons).await?;
     let create =
         html! { a.button.first href=(routes::GALLERY) { (icon(Icon::Plus)) "Create journey" } };

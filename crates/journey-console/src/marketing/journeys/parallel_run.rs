@@ -54,9 +54,10 @@ fn pending(journey: &str, workspace: &str, total: &CompareParallelRunResponse) -
 }
 
 pub(super) async fn next_page(State(app): State<App>, sent: Sent) -> Result<Html, Fault> {
-    let (journey, workspace) = (sent.visit.part("id"), sent.field("workspace"));
+    let (journey, workspace) = (sent.visit.param("id"), sent.field("workspace"));
     let total = serde_json::from_str::<CompareParallelRunResponse>(sent.field("total"));
-    let mut total = total.map_err(|_| Fault::unusable("The form is invalid. Reload the page."))?;
+    let mut total =
+        total.map_err(|_| Fault::bad_request("The form is invalid. Reload the page."))?;
     let request = wire::CompareParallelRunRequest {
         workspace: workspace.to_owned(),
         journey: journey.to_owned(),

@@ -78,7 +78,7 @@ const CHARTS: [(&str, &[Metric]); 7] = [
 ];
 
 pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
-    let id = visit.part("id").to_owned();
+    let id = visit.param("id").to_owned();
     let request = wire::GetJourneyRequest {
         id,
         version: 0,
@@ -217,7 +217,7 @@ pub(crate) fn chart(
 
 /// The series as a CSV file, broken down if the address names a dimension.
 pub(super) async fn csv(State(app): State<App>, visit: Visit) -> Result<Response, Fault> {
-    let choice = Choice::of(&visit, visit.part("id"));
+    let choice = Choice::of(&visit, visit.param("id"));
     let layout = choice.download()?;
     let report = app.client.report(choice.request(&layout)).await?;
     let first_day = bucket_name(report.buckets.start(), Interval::Day, &layout.zone);

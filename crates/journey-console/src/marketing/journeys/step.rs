@@ -7,7 +7,7 @@ use tokio::time::Instant;
 
 use super::report::Rates;
 use super::{address_of, people};
-use crate::marketing::customers::{self, Choice, table_if_available};
+use crate::marketing::customers::{self, CustomerFilter, table_if_available};
 use crate::operations::bulk::{Names, step_buttons};
 use crate::routes;
 use crate::shell::address::with_query;
@@ -31,8 +31,8 @@ pub(super) struct Place {
 impl Place {
     fn of(visit: &Visit) -> Self {
         Self {
-            journey: visit.part("id").to_owned(),
-            step: visit.part("step").to_owned(),
+            journey: visit.param("id").to_owned(),
+            step: visit.param("step").to_owned(),
         }
     }
 
@@ -54,11 +54,11 @@ pub(super) async fn customers(app: App, visit: Visit) -> Result<Page, Fault> {
             version: 0,
             ..Default::default()
         });
-    let choice = Choice {
-        workspace: visit.asked("workspace").to_owned(),
+    let choice = CustomerFilter {
+        workspace: visit.query("workspace").to_owned(),
         journey: place.journey.clone(),
         step: place.step.clone(),
-        ..Choice::default()
+        ..CustomerFilter::default()
     };
     let counts = counts.await?.counts.unwrap_or_default();
     let table = table_if_available(&app, &choice, &visit, |page| {
@@ -148,10 +148,10 @@ pub(super) async fn parked(app: App, visit: Visit) -> Result<Page, Fault> {
         return Err(Fault::not_allowed());
     }
     let place = Place::of(&visit);
-    let parked = run_anew(&app.client, &place, visit.asked("from"), true).await?;
+    let parked = run_anew(&app.client, &place, visit.query("from"), true).await?;
     let main = html! {
         (retry_form(&place, &parked))
-        @if !visit.asked("from").is_empty() {
+        @if !visit.query("from").is_empty() {
             p.callout {
                 "This page covers only the customers that the last retry did not reach. "
                 a href=(place.retry_address()) { "Start over" }
@@ -194,18 +194,18 @@ pub(super) fn retry_form(place: &Place, parked: &wire::RetryJourneyResponse) -> 
 /// Lets them try again.
 pub(super) async fn retry(app: App, sent: Sent) -> Result<Done, Fault> {
     let place = Place::of(&sent.visit);
-    let done = run_anew(&app.client, &place, sent.visit.asked("from"), false).await?;
+    let done = run_anew(&app.client, &place, sent.visit.query("from"), false).await?;
     Ok(retried(&place, &done))
 }
 
 pub(super) fn retried(place: &Place, done: &wire::RetryJourneyResponse) -> Done {
     let told = format!("Retried the step for {}.", people(done.people));
     if done.next_page_token.is_empty() {
-        return Done::well(place.address(), told);
+        return Done::success(place.address(), told);
     }
     let told = format!("{told} The scan is not finished. Retry again to continue it.");
     let next = with_query(place.retry_address(), &[("from", &done.next_page_token)]);
-    Done::badly(next, told)
+    Done::failure(next, told)
 }
 
 /// Visits the customers of a step page by page, or counts them alone; has a token where time was

@@ -80,7 +80,7 @@ fn row(content: &Content, may_change: bool) -> Html {
 }
 
 pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
-    let (id, example) = (visit.part("id"), Example::read(|name| visit.asked(name)));
+    let (id, example) = (visit.param("id"), Example::read(|name| visit.query(name)));
     let (reader, problem) = example.reader(&app.client).await;
     let version = Version::asked(&app, &visit).await?;
     let (title, previews) = previews(&app, &version.compiled, id, reader).await?;
@@ -106,7 +106,7 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
                 h2 { "Preview as customer" }
                 (example.fields())
                 p { button { "Preview" } }
-                @if may_test { (TestSend::recipient_field(visit.asked("to"))) }
+                @if may_test { (TestSend::recipient_field(visit.query("to"))) }
             }
             div {
                 @if let Some(problem) = problem { p.bad role="alert" { (prose(&problem)) } }
@@ -118,7 +118,7 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
 }
 
 pub(super) async fn send_test(app: App, sent: Sent) -> Result<Done, Fault> {
-    let (id, example) = (sent.visit.part("id"), Example::read(|it| sent.field(it)));
+    let (id, example) = (sent.visit.param("id"), Example::read(|it| sent.field(it)));
     let test = TestSend {
         variant: sent.field("test").to_owned(),
         to: sent.field("to").to_owned(),
@@ -126,13 +126,13 @@ pub(super) async fn send_test(app: App, sent: Sent) -> Result<Done, Fault> {
     let next = with_query(address_of(id), &example.pairs());
     let next = with_query(next, &[("to", &test.to)]);
     let (reader, None) = example.reader(&app.client).await else {
-        return Ok(Done::badly(next, "No test message was sent."));
+        return Ok(Done::failure(next, "No test message was sent."));
     };
     let compiled = app.published.compiled(&app.client).await?;
     let (_, previews) = previews(&app, &compiled, id, reader).await?;
     Ok(match test.send(&app.client, &previews).await {
-        Ok(text) => Done::well(next, text),
-        Err(reason) => Done::badly(next, reason),
+        Ok(text) => Done::success(next, text),
+        Err(reason) => Done::failure(next, reason),
     })
 }
 
@@ -150,5 +150,5 @@ async fn previews(
     let content = content.ok_or_else(missing)?.clone();
     let previews =
         spawn_blocking(move || (headline(&content), reader.previews(&content, &catalog))).await;
-    previews.map_err(|error| Fault::unusable(error.to_string()))
+    previews.map_err(|error| Fault::bad_request(error.to_string()))
 }

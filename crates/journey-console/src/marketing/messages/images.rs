@@ -66,7 +66,7 @@ async fn upload(app: &App, visit: &Visit, body: Body) -> Result<Value, Fault> {
     }
     let memory = app.image_memory.reservation();
     let content = receive(body, &memory).await?.into();
-    let name = visit.asked("name").to_owned();
+    let name = visit.query("name").to_owned();
     let request = wire::UploadImageRequest {
         name,
         content,
@@ -79,7 +79,7 @@ async fn upload(app: &App, visit: &Visit, body: Body) -> Result<Value, Fault> {
             None if error.is_failed_precondition() => reason_of(&error),
             None => return Fault::from(error),
         };
-        Fault::unusable(format!("{}.", with_capital(&reason)))
+        Fault::bad_request(format!("{}.", with_capital(&reason)))
     });
     Ok(to_json(&uploaded?))
 }
@@ -99,14 +99,14 @@ async fn receive(body: Body, memory: &MemoryReservation) -> Result<Vec<u8>, Faul
             Ok(None) => return Ok(file),
             Ok(Some(Ok(chunk))) => chunk,
             Ok(Some(Err(_))) | Err(_) => {
-                return Err(Fault::unusable(
+                return Err(Fault::bad_request(
                     "The upload was interrupted or too slow. Try again.",
                 ));
             }
         };
         if file.len() + chunk.len() > size_bytes_max {
             let size_mib = IMAGE_FILE_SIZE_BYTES_MAX >> 20;
-            return Err(Fault::unusable(format!(
+            return Err(Fault::bad_request(format!(
                 "The file is larger than {size_mib} MiB. Export a smaller image."
             )));
         }
@@ -205,14 +205,17 @@ async fn hide(app: App, sent: Sent) -> Result<Done, Fault> {
     let request = wire::HideImageRequest { id, unhide };
     let name = app.client.hide_image(request).await?.name;
     let text = format!("{name} is hidden. Its URL keeps working.");
-    Ok(Done::well(routes::IMAGES, if unhide { "" } else { &text }))
+    Ok(Done::success(
+        routes::IMAGES,
+        if unhide { "" } else { &text },
+    ))
 }
 
 async fn delete(app: App, sent: Sent) -> Result<Done, Fault> {
     let id = sent.field("id").to_owned();
     let request = wire::DeleteImageRequest { id };
     app.client.delete_image(request).await?;
-    Ok(Done::well(routes::IMAGES, "The image is deleted."))
+    Ok(Done::success(routes::IMAGES, "The image is deleted."))
 }
 
 #[cfg(test)]

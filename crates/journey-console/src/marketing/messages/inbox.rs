@@ -14,7 +14,7 @@ use crate::widgets::format::{counted, instant};
 use crate::widgets::links;
 
 pub(super) async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
-    let search = visit.asked("search");
+    let search = visit.query("search");
     let request = ListInboxEmailsRequest {
         search: search.to_owned(),
     };
@@ -58,7 +58,7 @@ fn table(emails: &[InboxEmail]) -> Html {
 }
 
 pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
-    let id = visit.part("id").parse();
+    let id = visit.param("id").parse();
     let id = id.map_err(|_| Fault::not_found("The id of an email is a number."))?;
     let found = app.client.get_inbox_email(GetInboxEmailRequest { id });
     let found = found.await?;

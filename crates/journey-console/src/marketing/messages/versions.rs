@@ -28,13 +28,16 @@ pub(super) struct Version {
 impl Version {
     /// The version that the address names, or else the newest.
     pub(super) async fn asked(app: &App, visit: &Visit) -> Result<Self, Fault> {
-        let (id, compiled) = (visit.part("id"), app.published.compiled(&app.client).await?);
+        let (id, compiled) = (
+            visit.param("id"),
+            app.published.compiled(&app.client).await?,
+        );
         let mut documents = compiled.documents.iter();
         let idx = documents.position(|one| one.kind == DocumentKind::Content && one.id == id);
         let idx =
             idx.ok_or_else(|| Fault::not_found(format!("No content named {id} is published.")))?;
         let newest = compiled.documents[idx].version;
-        let number = match visit.asked("version") {
+        let number = match visit.query("version") {
             "" => newest,
             "sent" => sent_version(app, &compiled, id).await.unwrap_or(newest),
             number => number
@@ -42,7 +45,7 @@ impl Version {
                 .ok()
                 .filter(|number| *number > 0)
                 .ok_or_else(|| {
-                    Fault::unusable("The version is not a number from 1. Check the address.")
+                    Fault::bad_request("The version is not a number from 1. Check the address.")
                 })?,
         };
         let mut version = Self {
@@ -63,8 +66,8 @@ impl Version {
             (document.version, document.hash, document.source) =
                 (number, earlier.hash, earlier.source);
             let compiled = spawn_blocking(move || Compiled::of(documents)).await;
-            let compiled = compiled.map_err(|error| Fault::unusable(error.to_string()))?;
-            version.compiled = compiled.map_err(|error| Fault::unusable(error.to_string()))?;
+            let compiled = compiled.map_err(|error| Fault::bad_request(error.to_string()))?;
+            version.compiled = compiled.map_err(|error| Fault::bad_request(error.to_string()))?;
         }
         Ok(version)
     }

@@ -81,7 +81,7 @@ pub(super) fn read(sent: &Sent) -> Result<Value, Fault> {
                 // A number input also accepts forms that JSON does not, such as `.5` and `07`.
                 let number = || Some(json!(text.parse::<f64>().ok().filter(|it| it.is_finite())?));
                 let value = text.parse().ok().or_else(number);
-                let invalid = || Fault::unusable(format!("{} needs a number.", label(path)));
+                let invalid = || Fault::bad_request(format!("{} needs a number.", label(path)));
                 (path, value.ok_or_else(invalid)?)
             }
             Some(_) | None => continue,

@@ -90,7 +90,7 @@ impl Edited {
             "form" => Vec::new(),
             _ => choices(listed.documents, &caller.workspaces),
         };
-        let id = match (visit.asked("id"), choices.first()) {
+        let id = match (visit.query("id"), choices.first()) {
             ("", Some(first)) => first.id.clone(),
             (id, _) => id.to_owned(),
         };
@@ -274,7 +274,10 @@ pub(crate) async fn save(tab: Tab, app: App, sent: Sent) -> Result<Done, Fault> 
     }
     let (mut text, mut added) = (edited.form(&app).apply(&sent)?, None);
     if edited.draft.is_none() && text == edited.text {
-        return Ok(Done::well(edited.address, "You have not changed anything."));
+        return Ok(Done::success(
+            edited.address,
+            "You have not changed anything.",
+        ));
     }
     if sent.field("then") == "review" {
         if tab.kind == "form" {
@@ -285,7 +288,7 @@ pub(crate) async fn save(tab: Tab, app: App, sent: Sent) -> Result<Done, Fault> 
     let draft = edited.store(&app, text, added).await?;
     Ok(match sent.field("then") {
         "review" => Done::quiet(drafts::address(&draft, Editor::Review)),
-        "stay" => Done::well(edited.address, "The draft was saved."),
+        "stay" => Done::success(edited.address, "The draft was saved."),
         _ => Done::quiet(edited.address),
     })
 }
@@ -304,7 +307,7 @@ async fn reject_errors(app: &App, text: &str) -> Result<(), Fault> {
     });
     match errors.collect::<Vec<_>>().join("; ").as_str() {
         "" => Ok(()),
-        errors => Err(Fault::unusable(format!("Correct the form: {errors}."))),
+        errors => Err(Fault::bad_request(format!("Correct the form: {errors}."))),
     }
 }
 

@@ -113,7 +113,7 @@ fn row(connector: &wire::Connector) -> Html {
 }
 
 async fn new(app: App, visit: Visit) -> Result<Page, Fault> {
-    let provider = find_preset(visit.asked("preset"))?;
+    let provider = find_preset(visit.query("preset"))?;
     // Nobody should type credentials into a form that they cannot save.
     load(&app).await?;
     Ok(page(&html! { div.provider {
@@ -127,7 +127,7 @@ async fn new(app: App, visit: Visit) -> Result<Page, Fault> {
 }
 
 async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
-    let connector = find(&app, visit.asked("name")).await?;
+    let connector = find(&app, visit.query("name")).await?;
     Ok(details::page(&connector, visit.may_change(), "", &[]))
 }
 
@@ -147,7 +147,7 @@ async fn save(app: App, sent: Sent) -> Result<Done, Fault> {
     let saved = app.client.save_connector(request).await;
     saved.map_err(|error| form::fault(provider, error))?;
     let text = format!("Provider {name} is saved. Run the test to check it.");
-    Ok(Done::well(address_of(name), text))
+    Ok(Done::success(address_of(name), text))
 }
 
 async fn test(State(app): State<App>, sent: Sent) -> Result<Html, Fault> {
@@ -168,5 +168,5 @@ async fn delete(app: App, sent: Sent) -> Result<Done, Fault> {
     let text = format!("Provider {name} is deleted.");
     let request = wire::DeleteConnectorRequest { name };
     app.client.delete_connector(request).await?;
-    Ok(Done::well(routes::PROVIDERS, text))
+    Ok(Done::success(routes::PROVIDERS, text))
 }

@@ -110,7 +110,7 @@ fn roles_of(sent: &Sent) -> Result<Vec<i32>, Fault> {
     let roles = sent.all("role").filter_map(Role::from_str_name);
     let roles: Vec<i32> = roles.map(i32::from).collect();
     if roles.is_empty() {
-        return Err(Fault::unusable("Choose at least one role."));
+        return Err(Fault::bad_request("Choose at least one role."));
     }
     Ok(roles)
 }
@@ -163,12 +163,12 @@ async fn set_roles(app: App, sent: Sent) -> Result<Done, Fault> {
         "{} has the new roles, and must sign in again.",
         user.await?.name
     );
-    Ok(Done::well(routes::TEAM, text))
+    Ok(Done::success(routes::TEAM, text))
 }
 
 async fn remove(app: App, sent: Sent) -> Result<Done, Fault> {
     let user = app.client.remove_user(address_of(&sent)).await?;
-    Ok(Done::well(
+    Ok(Done::success(
         routes::TEAM,
         format!("{} is removed.", user.name),
     ))

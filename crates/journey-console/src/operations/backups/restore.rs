@@ -50,7 +50,7 @@ fn request(date: &str, zone: &str) -> Result<wire::ReviewRestoreRequest, Fault> 
 }
 
 fn with_stop(path: String, visit: &Visit) -> String {
-    let pairs = ["stopped", "zone"].map(|name| (name, visit.asked(name)));
+    let pairs = ["stopped", "zone"].map(|name| (name, visit.query(name)));
     with_query(path, &pairs)
 }
 
@@ -77,12 +77,12 @@ pub(super) async fn review(
         return Ok(Page::new(Section::Backups, TITLE, main)
             .help("docs/operations/backup.md#review-and-release"));
     };
-    let key = crate::shell::address::encoded(visit.part("key"));
+    let key = crate::shell::address::encoded(visit.param("key"));
     let address = with_stop(routes::restore_review(&key.to_string()), &visit);
     let (review, _) = counts.get(&address);
     let mut review = review.lock().await;
     if !review.is_complete {
-        let mut request = request(visit.asked("stopped"), visit.asked("zone"))?;
+        let mut request = request(visit.query("stopped"), visit.query("zone"))?;
         request.page_token.clone_from(&review.page_token);
         let page = app.client.review_restore(request).await?;
         for line in page.due {
@@ -143,8 +143,8 @@ fn due(review: &Review, names: &Names, address: &str) -> Html {
 }
 
 fn facts(hold: &wire::RestoreHold, visit: &Visit) -> Html {
-    let zone = Some(visit.asked("zone")).filter(|it| !it.is_empty());
-    let date = html! { input type="datetime-local" name="stopped" value=(visit.asked("stopped")); };
+    let zone = Some(visit.query("zone")).filter(|it| !it.is_empty());
+    let date = html! { input type="datetime-local" name="stopped" value=(visit.query("stopped")); };
     let zone = html! { input name="zone" value=(zone.unwrap_or_else(|| visit.time_zone())); };
     html! { section.panel {
         h2 { @if hold.drill { "Drill" } @else { "Restore" } }
@@ -170,7 +170,7 @@ fn release_form(hold: &wire::RestoreHold, visit: &Visit) -> Html {
         } }
     };
     html! { form #release .panel.fields method="post" action=(routes::RESTORE) data-keep {
-        @for name in ["stopped", "zone"] { input type="hidden" name=(name) value=(visit.asked(name)); }
+        @for name in ["stopped", "zone"] { input type="hidden" name=(name) value=(visit.query(name)); }
         fieldset.options {
             legend { "Release" }
             (choice("skip", "Skip possible duplicates",
@@ -193,7 +193,7 @@ pub(super) async fn release(app: App, sent: Sent) -> Result<Done, Fault> {
         }
         "send" => "The cluster is released.".to_owned(),
         "sources" => "The sources are running. Timers and messages are still held.".to_owned(),
-        _ => return Err(Fault::unusable("Choose how to release the cluster.")),
+        _ => return Err(Fault::bad_request("Choose how to release the cluster.")),
     };
     let request = wire::ReleaseRestoreRequest {
         sources_only: choice == "sources",
@@ -203,7 +203,7 @@ pub(super) async fn release(app: App, sent: Sent) -> Result<Done, Fault> {
     } else {
         "The cluster was already released.".to_owned()
     };
-    Ok(Done::well(routes::BACKUPS, text))
+    Ok(Done::success(routes::BACKUPS, text))
 }
 
 /// If the request is interrupted, the cluster stays held, and a repeat skips the rest.

@@ -27,7 +27,7 @@ use crate::widgets::ui;
 pub(super) async fn open(visit: Visit) -> Result<Redirect, Fault> {
     let proposal = Proposal::of(&visit, None)?;
     let key = generate::<[u8; 12]>(&SystemRandom::new());
-    let key = key.map_err(|_| Fault::unusable("The system provides no random numbers."))?;
+    let key = key.map_err(|_| Fault::bad_request("The system provides no random numbers."))?;
     let key = HEXLOWER.encode(&key.expose());
     Ok(Redirect::to(&own_address(&proposal, &key)))
 }
@@ -56,7 +56,7 @@ pub(super) async fn page(
     if !visit.may_change() {
         return Err(Fault::not_allowed());
     }
-    let (proposal, key) = (Proposal::of(&visit, None)?, visit.part("key"));
+    let (proposal, key) = (Proposal::of(&visit, None)?, visit.param("key"));
     let mut reverted = Vec::new();
     if let Verb::Revert(number) = proposal.verb {
         let operation = detail::find(&app, number).await?;

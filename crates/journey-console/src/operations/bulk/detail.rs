@@ -23,7 +23,7 @@ fn not_found() -> Fault {
 
 /// The number in the path.
 fn number_of(visit: &Visit) -> Result<u32, Fault> {
-    visit.part("number").parse().map_err(|_| not_found())
+    visit.param("number").parse().map_err(|_| not_found())
 }
 
 pub(super) async fn find(app: &App, number: u32) -> Result<wire::Operation, Fault> {
@@ -158,5 +158,5 @@ pub(super) async fn cancel(app: App, sent: Sent) -> Result<Done, Fault> {
     let request = wire::CancelOperationRequest { number, by };
     app.client.cancel_operation(request).await?;
     let text = format!("Operation {number} is cancelled.");
-    Ok(Done::well(address_of(number), text))
+    Ok(Done::success(address_of(number), text))
 }

@@ -15,7 +15,7 @@ use crate::widgets::ui;
 
 /// The action in the path.
 pub(super) fn action_of(visit: &Visit) -> Result<Action, Fault> {
-    let action = Action::named(visit.part("action")).filter(|it| *it != Action::Promote);
+    let action = Action::named(visit.param("action")).filter(|it| *it != Action::Promote);
     action.ok_or_else(|| Fault::not_found("There is no such operation."))
 }
 
@@ -23,7 +23,7 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     if !visit.may_change() {
         return Err(Fault::not_allowed());
     }
-    let (action, journey) = (action_of(&visit)?, visit.part("id"));
+    let (action, journey) = (action_of(&visit)?, visit.param("id"));
     let (names, suggestions) = futures::join!(Names::require(&app), condition::suggestions(&app));
     let names = names?;
     let Some(plan) = names.plan(journey) else {
@@ -36,7 +36,7 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
             journey: journey.to_owned(),
             ..Proposal::of(&visit, Some(action.default_verb()))?
         },
-        is_new: visit.asked("verb").is_empty(),
+        is_new: visit.query("verb").is_empty(),
         zone: visit.time_zone(),
         names: &names,
         suggestions: &suggestions,

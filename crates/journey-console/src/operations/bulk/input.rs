@@ -19,7 +19,7 @@ pub(super) fn review(_: App, sent: Sent) -> std::future::Ready<Result<Done, Faul
 
 fn proposal(sent: &Sent) -> Result<Proposal, Fault> {
     let action = action_of(&sent.visit)?;
-    let mut proposal = Proposal::new(sent.visit.part("id"), verb(action, sent)?);
+    let mut proposal = Proposal::new(sent.visit.param("id"), verb(action, sent)?);
     if action == Action::Launch {
         return with_audience(proposal, sent);
     }
@@ -28,7 +28,7 @@ fn proposal(sent: &Sent) -> Result<Proposal, Fault> {
     proposal.condition = condition::read(sent, "where")?;
     proposal.skips_pending = action == Action::Resume && is_checked(sent, "skip_pending");
     let only_stops_entries = action == Action::Stop && proposal.is_urgent();
-    Err(Fault::unusable(
+    Err(Fault::bad_request(
         if matches!(proposal.verb, Verb::SkipTo(_)) && proposal.step.is_empty() {
             "Choose the current step of the customers who should skip ahead."
         } else if only_stops_entries && !proposal.step.is_empty() {
@@ -51,7 +51,7 @@ fn with_audience(mut proposal: Proposal, sent: &Sent) -> Result<Proposal, Fault>
     if proposal.has_filter() {
         Ok(proposal)
     } else {
-        Err(Fault::unusable(
+        Err(Fault::bad_request(
             "The launch has no audience. Choose a segment, add a condition or select “Everybody”.",
         ))
     }
@@ -79,7 +79,7 @@ fn verb(action: Action, sent: &Sent) -> Result<Verb, Fault> {
         }
         (Action::Accelerate, "skip") => {
             let step = StepId::new(sent.field("target"));
-            Verb::SkipTo(step.map_err(|_| Fault::unusable("Choose the target step."))?)
+            Verb::SkipTo(step.map_err(|_| Fault::bad_request("Choose the target step."))?)
         }
         (Action::Accelerate, "priority") => priority(sent.field("priority"))?,
         (Action::Reschedule, "later") => Verb::WaitLonger(duration(sent, "later", "Later by")?),
@@ -91,7 +91,7 @@ fn verb(action: Action, sent: &Sent) -> Result<Verb, Fault> {
             Verb::WaitUntil(instant(sent.field("date"), sent.field("zone"))?)
         }
         (Action::Accelerate | Action::Reschedule, _) => {
-            return Err(Fault::unusable("Choose how the waits should change."));
+            return Err(Fault::bad_request("Choose how the waits should change."));
         }
     })
 }
@@ -102,26 +102,26 @@ fn is_checked(sent: &Sent, name: &str) -> bool {
 
 fn duration(sent: &Sent, name: &str, label: &str) -> Result<TimeSpan, Fault> {
     let span = duration_of(sent, name)?.and_then(|it| TimeSpan::parse(&it).ok());
-    span.ok_or_else(|| Fault::unusable(format!("Enter a duration under “{label}”.")))
+    span.ok_or_else(|| Fault::bad_request(format!("Enter a duration under “{label}”.")))
 }
 
 pub(super) fn percent(text: &str) -> Result<Verb, Fault> {
     let verb = Verb::parse_percent(&format!("{}%", text.trim().trim_end_matches('%')));
-    verb.map_err(|_| Fault::unusable("The percentage must be a whole number from 1 to 100."))
+    verb.map_err(|_| Fault::bad_request("The percentage must be a whole number from 1 to 100."))
 }
 
 fn priority(text: &str) -> Result<Verb, Fault> {
     let priority = text.trim().parse().ok().filter(|it| *it <= PRIORITY_MAX);
     let text = format!("The priority must be a whole number from 0 to {PRIORITY_MAX}.");
-    (priority.map(Verb::Prioritize)).ok_or_else(|| Fault::unusable(text))
+    (priority.map(Verb::Prioritize)).ok_or_else(|| Fault::bad_request(text))
 }
 
 /// A local time in a named zone. A time that daylight saving skips or repeats is taken as calendars do.
 pub(crate) fn instant(local: &str, zone: &str) -> Result<Timestamp, Fault> {
     let local: jiff::civil::DateTime =
-        (local.parse()).map_err(|_| Fault::unusable("Enter a date and a time."))?;
+        (local.parse()).map_err(|_| Fault::bad_request("Enter a date and a time."))?;
     let zoned = local.in_tz(zone.trim()).map_err(|_| {
-        Fault::unusable(format!(
+        Fault::bad_request(format!(
             "“{zone}” is not a time zone. Choose a name such as Europe/Berlin."
         ))
     })?;

@@ -36,17 +36,17 @@ impl Proposal {
 
     /// Reads the query that [`Self::at`] wrote. Without a verb in it, `default` applies.
     pub(super) fn of(visit: &Visit, default: Option<Verb>) -> Result<Self, Fault> {
-        let verb = match visit.asked("verb") {
+        let verb = match visit.query("verb") {
             "" => default,
             text => serde_json::from_str(text).ok(),
         };
-        let invalid = || Fault::unusable("This link does not describe a valid operation.");
+        let invalid = || Fault::bad_request("This link does not describe a valid operation.");
         let proposal = Self {
-            step: visit.asked("step").to_owned(),
-            segment: visit.asked("segment").to_owned(),
-            condition: visit.asked("where").to_owned(),
-            skips_pending: visit.asked("skip_pending") == "yes",
-            ..Self::new(visit.asked("journey"), verb.ok_or_else(invalid)?)
+            step: visit.query("step").to_owned(),
+            segment: visit.query("segment").to_owned(),
+            condition: visit.query("where").to_owned(),
+            skips_pending: visit.query("skip_pending") == "yes",
+            ..Self::new(visit.query("journey"), verb.ok_or_else(invalid)?)
         };
         // The page must describe exactly the directive that the node receives.
         let is_exact = directive_from_wire(proposal.to_wire()) == Ok(proposal.directive());

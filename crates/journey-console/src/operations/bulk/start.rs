@@ -46,7 +46,7 @@ pub(super) fn operation_id(proposal: &Proposal, key: &str) -> String {
 
 pub(super) async fn confirmed(app: App, sent: Sent) -> Result<Done, Fault> {
     let proposal = Proposal::of(&sent.visit, None)?;
-    let id = operation_id(&proposal, sent.visit.part("key"));
+    let id = operation_id(&proposal, sent.visit.param("key"));
     start(&app.client, &proposal, Requester::of(&sent), id).await
 }
 
@@ -63,11 +63,11 @@ pub(crate) async fn start(
             text.push_str(" It was already in this state.");
         }
         text += &still_held(answer.control.map_or(0, |it| it.unanswered));
-        return Ok(Done::well(journey_address(&proposal.journey), text));
+        return Ok(Done::success(journey_address(&proposal.journey), text));
     }
     if proposal.skips_pending {
         let text = "Pending entries can be skipped only when you resume the whole journey.";
-        return Err(Fault::unusable(text));
+        return Err(Fault::bad_request(text));
     }
     let request = wire::StartOperationRequest {
         directives: vec![proposal.to_wire()],
@@ -83,11 +83,11 @@ pub(crate) async fn start(
             "Operation {number} is stored, but {missing} did not respond. It takes effect there \
              after the recovery."
         );
-        return Ok(Done::badly(next, text));
+        return Ok(Done::failure(next, text));
     }
     let held = still_held(started.unanswered);
     let text = format!("Operation {number} is in effect.{held}");
-    Ok(Done::well(next, text))
+    Ok(Done::success(next, text))
 }
 
 /// Pauses, resumes or stops a whole journey by the call for that purpose. Authors may pause and resume

@@ -40,7 +40,7 @@ pub(super) fn form(partition: &Partition) -> Html {
 pub(super) async fn transfer(app: App, sent: Sent) -> Result<Done, Fault> {
     let partition = asked(&sent.visit)?;
     let to_node = sent.field("node").parse();
-    let to_node = to_node.map_err(|_| Fault::unusable("Select a node."))?;
+    let to_node = to_node.map_err(|_| Fault::bad_request("Select a node."))?;
     let request = TransferLeaderRequest { partition, to_node };
     let handed = app.client.transfer_leader(request).await?;
     let text = if handed.changed {
@@ -51,5 +51,5 @@ pub(super) async fn transfer(app: App, sent: Sent) -> Result<Done, Fault> {
     } else {
         format!("Node {to_node} already leads partition {partition}.")
     };
-    Ok(Done::well(partition_address(partition), text))
+    Ok(Done::success(partition_address(partition), text))
 }

@@ -19,7 +19,7 @@ use crate::widgets::prose::prose;
 
 /// The node that an address names.
 pub(super) fn asked(visit: &Visit) -> Result<u64, Fault> {
-    let node = visit.part("node");
+    let node = visit.param("node");
     node.parse()
         .map_err(|_| Fault::not_found(format!("`{node}` is not a valid node number.")))
 }

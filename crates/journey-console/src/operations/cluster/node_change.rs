@@ -154,8 +154,8 @@ pub(super) async fn carry_out(app: App, sent: Sent) -> Result<Done, Fault> {
     let node = asked(&sent.visit)?;
     let name = sent.field("choice");
     let choice = Choice::ALL.into_iter().find(|choice| choice.name() == name);
-    let choice =
-        choice.ok_or_else(|| Fault::unusable("The form has no valid action. Reload the page."))?;
+    let choice = choice
+        .ok_or_else(|| Fault::bad_request("The form has no valid action. Reload the page."))?;
     let request = ChangeNodeRequest { node };
     let client = &app.client;
     let changed = match choice {
@@ -163,7 +163,7 @@ pub(super) async fn carry_out(app: App, sent: Sent) -> Result<Done, Fault> {
         Choice::Undrain => client.undrain_node(request).await?,
         Choice::Remove => {
             client.remove_node(request).await?;
-            return Ok(Done::well(
+            return Ok(Done::success(
                 routes::CLUSTER,
                 format!("Node {node} was removed."),
             ));
@@ -174,7 +174,7 @@ pub(super) async fn carry_out(app: App, sent: Sent) -> Result<Done, Fault> {
                 0 => "No timers were on hold.".to_owned(),
                 n => format!("Timers resumed on {}.", counted(n, "partition")),
             };
-            return Ok(Done::well(node_address(node), text));
+            return Ok(Done::success(node_address(node), text));
         }
     };
     let now = if changed.changed { "now" } else { "already" };
@@ -183,5 +183,5 @@ pub(super) async fn carry_out(app: App, sent: Sent) -> Result<Done, Fault> {
         state_word(changed.state()),
         counted(changed.replicas, "replica")
     );
-    Ok(Done::well(node_address(node), text))
+    Ok(Done::success(node_address(node), text))
 }

@@ -15,7 +15,7 @@ use crate::widgets::prose::prose;
 
 /// The partition that an address names.
 pub(super) fn asked(visit: &Visit) -> Result<u32, Fault> {
-    let partition = visit.part("partition");
+    let partition = visit.param("partition");
     partition
         .parse()
         .map_err(|_| Fault::not_found(format!("`{partition}` is not a valid partition number.")))

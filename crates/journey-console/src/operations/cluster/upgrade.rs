@@ -157,12 +157,12 @@ pub(super) async fn finalize(app: App, sent: Sent) -> Result<Done, Fault> {
         Err(error) if error.is_failed_precondition() => {
             let upgrade = app.client.get_upgrade(GetUpgradeRequest {}).await?;
             let text = missing_answer(&upgrade, &request).ok_or(error)?;
-            return Ok(Done::badly(routes::UPGRADE, text));
+            return Ok(Done::failure(routes::UPGRADE, text));
         }
         finalized => finalized?,
     };
     let text = format!("Format {} is now active.", upgrade.format);
-    Ok(Done::well(routes::UPGRADE, text))
+    Ok(Done::success(routes::UPGRADE, text))
 }
 
 /// The error for a form that was loaded before a caller or a journey appeared.

@@ -122,8 +122,8 @@ pub(super) async fn test(app: App, sent: Sent) -> Result<Done, Fault> {
         };
     }
     Ok(if has_failed {
-        Done::badly(routes::DELIVERY, text)
+        Done::failure(routes::DELIVERY, text)
     } else {
-        Done::well(routes::DELIVERY, text)
+        Done::success(routes::DELIVERY, text)
     })
 }

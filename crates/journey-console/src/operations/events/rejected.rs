@@ -30,11 +30,11 @@ enum Change {
 }
 
 pub(super) async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
-    let filter = filter_from(|name| visit.asked(name));
+    let filter = filter_from(|name| visit.query(name));
     let request = ListRejectedEventsRequest {
         filter: Some(filter.clone()),
         page_size: EVENTS_PER_PAGE,
-        page_token: visit.asked("from").to_owned(),
+        page_token: visit.query("from").to_owned(),
     };
     let page = app.client.list_rejected_events(request).await?;
     let next = with_query(routes::REJECTED_EVENTS, &pairs(&filter));
@@ -113,12 +113,12 @@ fn action(
 
 pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     let filter = ReceivedEventFilter {
-        workspace: visit.asked("workspace").to_owned(),
+        workspace: visit.query("workspace").to_owned(),
         ..Default::default()
     };
     let request = GetRejectedEventRequest {
         workspace: filter.workspace.clone(),
-        id: visit.part("id").to_owned(),
+        id: visit.param("id").to_owned(),
     };
     let found = app.client.get_rejected_event(request).await?;
     let received = found.event.unwrap_or_default();
@@ -200,9 +200,9 @@ fn outcome(kind: Change, filter: &ReceivedEventFilter, sum: &ChangeRejectedEvent
     let is_complete =
         sum.done == sum.matched && sum.next_page_token.is_empty() && sum.notes.is_empty();
     if is_complete {
-        Done::well(next, text)
+        Done::success(next, text)
     } else {
-        Done::badly(next, text)
+        Done::failure(next, text)
     }
 }
 

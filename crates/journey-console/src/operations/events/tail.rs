@@ -17,8 +17,8 @@ use crate::widgets::links;
 use crate::widgets::prose::prose;
 
 pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
-    let filter = filter_from(|name| visit.asked(name));
-    let rejected_only = !visit.asked("rejected").is_empty();
+    let filter = filter_from(|name| visit.query(name));
+    let rejected_only = !visit.query("rejected").is_empty();
     let request = TailEventsRequest {
         filter: Some(filter.clone()),
         rejected_only,

@@ -53,7 +53,7 @@ pub(super) async fn of_one(client: &Client, id: &str) -> Result<Html, Fault> {
 
 /// Follows those that were just replayed.
 pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
-    let ids = visit.asked("ids").split(',').take(FOLLOWED_MAX);
+    let ids = visit.query("ids").split(',').take(FOLLOWED_MAX);
     let ids = ids.map(parsed).collect::<Result<Vec<_>, _>>()?;
     let fates = try_join_all(ids.into_iter().map(|id| fate(&app.client, id))).await?;
     Ok(Page::new(Section::DeadLetters, "Replayed", render(&fates)).live())

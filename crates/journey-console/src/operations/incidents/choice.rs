@@ -12,7 +12,7 @@ const FIELDS: [&str; 4] = ["workspace", "destination", "journey", "customer"];
 
 /// The filter that an address asks for.
 pub(super) fn asked(visit: &Visit) -> SetAsideFilter {
-    filter_of(|name| visit.asked(name))
+    filter_of(|name| visit.query(name))
 }
 
 fn filter_of<'v>(value: impl Fn(&'static str) -> &'v str) -> SetAsideFilter {
@@ -72,7 +72,7 @@ pub(super) fn sent(sent: &Sent) -> Result<SetAsideRequest, Fault> {
     let ids: Vec<_> = sent.all("id").map(ToOwned::to_owned).collect();
     let is_all = sent.field("all") == "yes";
     if ids.is_empty() && !is_all {
-        return Err(Fault::unusable(
+        return Err(Fault::bad_request(
             "Nothing is selected. Go back and select at least one row.",
         ));
     }

@@ -19,7 +19,7 @@ pub(super) fn address_of(id: &str) -> String {
 }
 
 pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
-    let id = visit.part("id").to_owned();
+    let id = visit.param("id").to_owned();
     let found = app
         .client
         .get_quarantined(GetQuarantinedRequest { id })

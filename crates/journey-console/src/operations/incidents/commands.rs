@@ -28,7 +28,7 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     let request = ListSetAsideRequest {
         filter: Some(filter.clone()),
         page_size: INCIDENTS_PER_PAGE,
-        page_token: visit.asked("from").to_owned(),
+        page_token: visit.query("from").to_owned(),
     };
     let page = app.client.list_quarantined(request).await?;
     let main = render(&page, &filter, visit.may_change());

@@ -21,7 +21,7 @@ pub(super) fn address_of(effect_id: &str) -> String {
 }
 
 pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
-    let effect_id = visit.part("id").to_owned();
+    let effect_id = visit.param("id").to_owned();
     let request = GetDeadLetterRequest {
         effect_id: effect_id.clone(),
     };

@@ -24,7 +24,7 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     let request = ListSetAsideRequest {
         filter: Some(filter.clone()),
         page_size: INCIDENTS_PER_PAGE,
-        page_token: visit.asked("from").to_owned(),
+        page_token: visit.query("from").to_owned(),
     };
     // For its sum alone, which is that of everybody: the list of one costs nothing.
     let quarantine = ListSetAsideRequest {

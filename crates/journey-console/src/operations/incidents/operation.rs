@@ -123,9 +123,9 @@ impl IncidentOperation {
         };
         let text = self.told(&report);
         Ok(if report.done == report.matched && !report.more {
-            Done::well(next, text)
+            Done::success(next, text)
         } else {
-            Done::badly(next, text)
+            Done::failure(next, text)
         })
     }
 

@@ -16,7 +16,7 @@ use crate::widgets::ui;
 const TITLE: &str = "Bad outcomes";
 
 pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
-    let workspace = visit.asked("workspace");
+    let workspace = visit.query("workspace");
     let request = GetLearnedRequest {
         workspace: workspace.to_owned(),
         name: BAD_OUTCOMES.to_owned(),

@@ -17,7 +17,7 @@ use crate::widgets::ui;
 const TITLE: &str = "Global holdout";
 
 pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
-    let workspace = visit.asked("workspace");
+    let workspace = visit.query("workspace");
     let request = GetGlobalHoldoutReportRequest {
         workspace: workspace.to_owned(),
         ..Default::default()

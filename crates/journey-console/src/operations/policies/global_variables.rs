@@ -91,7 +91,7 @@ pub(super) async fn set(app: App, sent: Sent) -> Result<Done, Fault> {
         text => {
             let text = text.trim_prefix("for ");
             TimeSpan::parse(text)
-                .map_err(|problem| Fault::unusable(format!("Invalid duration: {problem}")))?
+                .map_err(|problem| Fault::bad_request(format!("Invalid duration: {problem}")))?
         }
     };
     let is_default = sent.field("default") == "yes";
@@ -107,7 +107,7 @@ pub(super) async fn set(app: App, sent: Sent) -> Result<Done, Fault> {
         by: sent.field("by").trim().to_owned(),
     };
     let fact = app.client.set_context(request).await?;
-    Ok(Done::well(
+    Ok(Done::success(
         routes::POLICIES,
         format!("{} is now {}.", fact.name, fact.value_json),
     ))

@@ -66,8 +66,8 @@ pub(super) fn tiles(maps: &[TouchpointMapSummary]) -> Html {
 }
 
 pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
-    let id = visit.part("id");
-    let period = PERIODS.iter().find(|it| it.0 == visit.asked("from"));
+    let id = visit.param("id");
+    let period = PERIODS.iter().find(|it| it.0 == visit.query("from"));
     let (from, period) = period.copied().unwrap_or(PERIODS[1]);
     let range = ReportRange {
         from: from.to_owned(),

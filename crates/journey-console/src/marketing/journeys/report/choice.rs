@@ -38,7 +38,7 @@ impl Choice {
     pub(super) fn of(visit: &Visit, journey: &str) -> Self {
         let filters = Dimension::ALL.iter().map(|it| it.as_str());
         let names = PARAMETERS.into_iter().chain(filters);
-        let values = names.map(|name| (name, visit.asked(name).trim().to_owned()));
+        let values = names.map(|name| (name, visit.query(name).trim().to_owned()));
         let mut values: BTreeMap<_, _> = values.filter(|(_, value)| !value.is_empty()).collect();
         if visit.time_zone() != "UTC" {
             (values.entry("time_zone")).or_insert_with(|| visit.time_zone().to_owned());
@@ -97,7 +97,8 @@ impl Choice {
             time_zone: self.get("time_zone").to_owned(),
             ..ReportRange::default()
         };
-        let invalid = |it: InvalidReport| Fault::unusable(format!("The time zone {}.", it.problem));
+        let invalid =
+            |it: InvalidReport| Fault::bad_request(format!("The time zone {}.", it.problem));
         let dimensions: Vec<_> = self.filter().map(|it| it.0).chain(by).collect();
         Ok(ReportLayout {
             metrics: default_metrics(&dimensions),

@@ -12,7 +12,7 @@ use crate::widgets::format::share;
 /// Selects all journeys.
 pub(super) const ALL: &str = "*";
 
-/// The address of the customers behind a number. `customers::Choice` reads its parameters.
+/// The address of the customers behind a number. `customers::CustomerFilter` reads its parameters.
 pub(super) fn customers_address(
     journey: &str,
     metric: &str,

@@ -7,7 +7,7 @@ use maud::{Html, html};
 use super::customer_links::ALL;
 use super::rates::{Labels, Rates};
 use super::tables::metric_title;
-use crate::marketing::customers::{self, Choice, table_if_available};
+use crate::marketing::customers::{self, CustomerFilter, table_if_available};
 use crate::operations::bulk::Names;
 use crate::routes;
 use crate::shell::app::App;
@@ -18,11 +18,11 @@ use crate::widgets::format::counted;
 use crate::widgets::ui::{field, heading};
 
 pub(crate) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
-    let mut choice = Choice::asked(&visit);
+    let mut choice = CustomerFilter::from_query(&visit);
     let asked = choice.message.clone().unwrap_or_default();
     if asked.metric.is_empty() {
         let text = "The address names no metric. Select a number in a report.";
-        return Err(Fault::unusable(text));
+        return Err(Fault::bad_request(text));
     }
     let metric = asked.metric.parse::<Metric>().ok();
     let of_message = metric.filter(|metric| Metric::OF_RECIPIENTS.contains(metric));
@@ -87,7 +87,7 @@ pub(crate) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     Ok(Page::new(section, name, main).help("docs/journeys/reports.md#email-report"))
 }
 
-fn forms(choice: &Choice, name: &str, condition: Option<String>) -> Html {
+fn forms(choice: &CustomerFilter, name: &str, condition: Option<String>) -> Html {
     html! { div.recipient-forms {
         @if let Some(condition) = condition {
             form.inline method="post" action=(routes::NEW_SEGMENT) data-enhance {

@@ -145,7 +145,7 @@ pub(super) fn fault(provider: ProviderPreset, error: ClientError) -> Fault {
         };
         format!("{label}: {}.", with_labels(&problem, &fields))
     });
-    Fault::unusable(lines.collect::<Vec<_>>().join("\n"))
+    Fault::bad_request(lines.collect::<Vec<_>>().join("\n"))
 }
 
 #[cfg(test)]

@@ -12,11 +12,11 @@ fn a_discard_that_missed_a_node_is_not_a_success() {
         done: 2,
         ..Default::default()
     };
-    assert!(!outcome(Change::Discard, &filter, &sum).notice.is_trouble);
+    assert!(!outcome(Change::Discard, &filter, &sum).notice.is_error);
     sum.notes.push("node 7 did not respond".to_owned());
     let notice = outcome(Change::Discard, &filter, &sum).notice;
     assert!(
-        notice.is_trouble && notice.text.contains("node 7"),
+        notice.is_error && notice.text.contains("node 7"),
         "{notice:?}"
     );
 }
