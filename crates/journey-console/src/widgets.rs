@@ -8,4 +8,5 @@ pub(crate) mod format;
 pub(crate) mod graph;
 pub(crate) mod links;
 pub(crate) mod prose;
+pub(crate) mod table;
 pub(crate) mod ui;

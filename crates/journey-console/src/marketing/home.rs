@@ -22,6 +22,7 @@ use crate::shell::live::view;
 use crate::shell::page::{Page, Section};
 use crate::shell::visit::Visit;
 use crate::widgets::links;
+use crate::widgets::table::Table;
 use crate::widgets::ui::{Icon, heading, icon};
 
 /// A refresh makes about 70 API calls.
@@ -136,23 +137,23 @@ fn busiest(rows: &[Row]) -> Html {
         .filter(|(_, trends)| !trends.0.series.is_empty())
         .collect();
     rows.sort_by_key(|(_, trends)| Reverse(trends.0.total(Metric::Entered)));
+    let mut table = Table::of(rows.iter().take(JOURNEYS_SHOWN))
+        .class("trends")
+        .key("Journey", |(journey, _)| {
+            links::titled_journey(&journey.id, &journey.title)
+        })
+        .plain(&format!("Last {DAYS} days"), |(_, trends)| {
+            trends.line(Metric::Entered, "Entries")
+        });
+    for (metric, label) in COLUMNS {
+        table = table.number(label, |(journey, trends)| {
+            trends.linked_total(&journey.id, metric)
+        });
+    }
     html! { section.panel {
         h2 { "Busiest journeys" }
         @if rows.is_empty() { p.quiet { "No results in the last " (DAYS) " days." } } @else {
-            div.scroll tabindex="0" { table.stacked.trends {
-                thead { tr {
-                    th scope="col" { "Journey" }
-                    th scope="col" { "Last " (DAYS) " days" }
-                    @for (_, label) in COLUMNS { th.n scope="col" { (label) } }
-                } }
-                tbody { @for (journey, trends) in rows.iter().take(JOURNEYS_SHOWN) { tr {
-                    th scope="row" { (links::titled_journey(&journey.id, &journey.title)) }
-                    td { (trends.line(Metric::Entered, "Entries")) }
-                    @for (metric, label) in COLUMNS {
-                        td.n data-label=(label) { (trends.linked_total(&journey.id, metric)) }
-                    }
-                } } }
-            } }
+            (table)
         }
         p.tools { a href=(routes::JOURNEYS) { "All journeys" } a href=(routes::REPORTS) { "Reports" } }
     } }
