@@ -14,7 +14,7 @@ use std::sync::Arc;
 use axum::extract::ConnectInfo;
 use axum::http::Extensions;
 use data_encoding::{BASE64URL_NOPAD, HEXLOWER};
-use journey_client::wire::{Caller, Role};
+use journey_client::wire::Caller;
 use journey_transport::TrustedProxies;
 use parking_lot::Mutex;
 use ring::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
@@ -106,9 +106,6 @@ pub(crate) struct Session {
     /// Whether `caller` is the session of a user with a password.
     #[serde(default)]
     pub(crate) has_account: bool,
-    /// Whether the only role is `viewer`. Pages then omit their forms.
-    #[serde(default)]
-    pub(crate) is_viewer: bool,
 }
 
 impl Session {
@@ -120,7 +117,6 @@ impl Session {
             until: now() + SESSION_SECONDS_MAX,
             renewal: None,
             has_account: false,
-            is_viewer: false,
         }
     }
 
@@ -133,10 +129,9 @@ impl Session {
         self
     }
 
-    /// Takes the name and the roles of the token's owner.
+    /// Takes the name of the token's owner.
     pub(crate) fn of(mut self, caller: &Caller) -> Self {
         self.has_account = caller.user.is_some();
-        self.is_viewer = caller.roles == [i32::from(Role::Viewer)];
         self.named(&caller.name)
     }
 

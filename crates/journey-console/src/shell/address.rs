@@ -42,7 +42,7 @@ pub(crate) fn encoded(text: &str) -> String {
 const STAY: char = '~';
 
 /// What [`path`] was given, from a part of a path that has arrived and is decoded.
-pub(crate) fn arrived(part: &str) -> &str {
+pub(crate) fn decode_segment(part: &str) -> &str {
     let given = part.strip_prefix(STAY);
     given.filter(|given| is_vanishing(given)).unwrap_or(part)
 }

@@ -1,5 +1,4 @@
-//! The pages, as each caller sees them: the node decides what somebody may read and change, so each
-//! calls it under its own token.
+//! Serves each user's requests with that user's token, so that the node authorizes every call.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -8,7 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use axum::Router;
 use axum::extract::{Request, State};
 use axum::response::{IntoResponse as _, Response};
-use journey_client::{Client, ClientError, Dialer};
+use journey_client::{Client, ClientError, Dialer, wire};
 use parking_lot::Mutex;
 use tower_service::Service as _;
 
@@ -16,18 +15,19 @@ use crate::shell::access::{Access, Session};
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::limits::CALLERS_KEPT_MAX;
+use crate::shell::rights::Rights;
 
-/// Makes the pages of an app.
+/// Builds the router of an app.
 type MakePages = fn(App) -> Router;
 
-/// How the node is called, and the pages of those who call it.
+/// The connection settings of the API, and the router of each token.
 #[derive(Debug)]
 pub(crate) struct Pages {
     app: App,
     api_address: String,
     dialer: Dialer,
     make: MakePages,
-    by_caller: Mutex<BTreeMap<Option<String>, Router>>,
+    by_caller: Mutex<BTreeMap<Option<String>, (Client, Router)>>,
     /// The progress of erasures when the caches were last cleared.
     cleared_at: AtomicU64,
 }
@@ -53,7 +53,7 @@ impl Pages {
         }
     }
 
-    /// What sessions are begun with.
+    /// The keys and links that start sessions.
     pub(crate) fn access(&self) -> &Access {
         &self.app.access
     }
@@ -67,7 +67,7 @@ impl Pages {
         &self.app.client
     }
 
-    /// A client that shows this token.
+    /// A client that sends this token.
     pub(crate) fn client_of(&self, caller: &str) -> Result<Client, ClientError> {
         let dialer = self.dialer.clone().with_token(caller);
         let dialer = dialer.map_err(|error| ClientError::Unreachable {
@@ -77,36 +77,43 @@ impl Pages {
         Client::lazy_by(&dialer, &self.api_address)
     }
 
-    fn of(&self, caller: Option<String>) -> Result<Router, ClientError> {
+    fn of(&self, caller: Option<String>) -> Result<(Client, Router), ClientError> {
         let mut by_caller = self.by_caller.lock();
-        if let Some(pages) = by_caller.get(&caller) {
-            return Ok(pages.clone());
+        if let Some(known) = by_caller.get(&caller) {
+            return Ok(known.clone());
         }
-        let app = match &caller {
-            Some(caller) => App {
-                client: self.client_of(caller)?,
-                ..self.app.clone()
-            },
-            None => self.app.clone(),
-        };
-        let pages = (self.make)(app);
+        let mut app = self.app.clone();
+        if let Some(token) = &caller {
+            app.client = self.client_of(token)?;
+        }
+        let new = (app.client.clone(), (self.make)(app));
         if by_caller.len() >= CALLERS_KEPT_MAX {
-            // Whoever still looks is connected again.
+            // Active users reconnect with their next request.
             by_caller.clear();
         }
-        by_caller.insert(caller, pages.clone());
-        Ok(pages)
+        by_caller.insert(caller, new.clone());
+        Ok(new)
+    }
+
+    /// Asks the node for the current roles of a session. The error is "unauthenticated" if the
+    /// session has ended.
+    pub(crate) async fn rights_of(&self, session: Option<&Session>) -> Result<Rights, ClientError> {
+        let Some(token) = session.and_then(|session| session.caller.clone()) else {
+            return Ok(Rights::without_sign_in(session.is_some()));
+        };
+        let (client, _) = self.of(Some(token))?;
+        let caller = client.get_caller(wire::GetCallerRequest {}).await?;
+        Ok(Rights::of(&caller))
     }
 }
 
-/// Answers with the page that the caller of this session sees.
+/// Serves a request whose session and rights the guard has found.
 pub(crate) async fn show(State(pages): State<Arc<Pages>>, request: Request) -> Response {
     let session = request.extensions().get::<Session>();
-    let caller = session.and_then(|session| session.caller.clone());
-    match pages.of(caller) {
-        // It is always ready for a call.
-        Ok(mut pages) => {
-            let Ok(response) = pages.call(request).await;
+    match pages.of(session.and_then(|session| session.caller.clone())) {
+        // A router is always ready.
+        Ok((_, mut router)) => {
+            let Ok(response) = router.call(request).await;
             response
         }
         Err(error) => Fault::from(error).into_response(),

@@ -26,6 +26,7 @@ use crate::routes;
 use crate::shell::access::{Access, SignInOptions};
 use crate::shell::app::App;
 use crate::shell::assets;
+use crate::shell::authorization::authorize;
 use crate::shell::callers::{self, Pages};
 use crate::shell::guard;
 use crate::shell::limits::{ANALYSES_AT_ONCE_MAX, IMAGE_UPLOADS_MEMORY_BYTES, STREAMS_MAX};
@@ -94,6 +95,7 @@ impl Console {
         Router::new()
             .merge(sign_in::routes())
             .fallback(callers::show)
+            .layer(from_fn_with_state(Arc::clone(&self.pages), authorize))
             .layer(from_fn_with_state(self.app.clone(), guard::admit))
             .with_state(Arc::clone(&self.pages))
             .merge(privacy_page::routes(self.app.client.clone()))

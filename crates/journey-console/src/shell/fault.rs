@@ -1,4 +1,4 @@
-//! Why a page cannot be shown or a change cannot be made, as a page.
+//! The error of a view or a change, and its page.
 
 use axum::http::StatusCode;
 use axum::http::header::CONTENT_TYPE;
@@ -6,7 +6,7 @@ use axum::response::{IntoResponse, Response};
 use journey_client::ClientError;
 use journey_edit::EditError;
 use journey_transport::MemoryError;
-use maud::html;
+use maud::{Html, html};
 
 use crate::routes;
 use crate::shell::page::{Page, Section};
@@ -17,8 +17,8 @@ use crate::widgets::prose::prose;
 pub(crate) const READ_ONLY: &str = "To make changes, ask an admin for a role. On a new node, open the \
     setup link in its log, or run `journeyctl console`.";
 
-/// What went wrong, in words that say what to do.
-#[derive(Debug)]
+/// An error as a sentence with a next step.
+#[derive(Debug, Clone)]
 pub(crate) struct Fault {
     status: StatusCode,
     title: &'static str,
@@ -29,7 +29,7 @@ pub(crate) struct Fault {
 }
 
 impl Fault {
-    /// There is nothing at the address.
+    /// The object does not exist.
     pub(crate) fn not_found(text: impl Into<String>) -> Self {
         Self {
             status: StatusCode::NOT_FOUND,
@@ -40,7 +40,7 @@ impl Fault {
         }
     }
 
-    /// What was sent or asked for cannot be used.
+    /// The input is not valid.
     pub(crate) fn bad_request(text: impl Into<String>) -> Self {
         Self {
             status: StatusCode::BAD_REQUEST,
@@ -68,7 +68,7 @@ impl Fault {
         self
     }
 
-    /// Whoever asks may only look.
+    /// The visitor has no session.
     pub(crate) fn not_allowed() -> Self {
         Self {
             status: StatusCode::FORBIDDEN,
@@ -79,13 +79,46 @@ impl Fault {
         }
     }
 
+    /// The user's roles do not allow the request.
+    pub(crate) fn access_denied(text: impl Into<String>) -> Self {
+        Self {
+            title: "Access denied",
+            text: text.into(),
+            help: "docs/operations/security.md#tokens-and-roles",
+            ..Self::not_allowed()
+        }
+    }
+
+    pub(crate) const fn status(&self) -> StatusCode {
+        self.status
+    }
+
+    /// The content of the error page.
+    pub(crate) fn main(&self) -> Html {
+        html! {
+            h1 { (self.title) }
+            p.trouble role="alert" {
+                (prose(&self.text))
+                @if let Some((label, url)) = &self.link { " " a href=(url) { (label) } }
+            }
+            p { (learn_more(self.help)) }
+        }
+    }
+
+    /// The error page for a user.
+    pub(crate) fn into_page(self, user: Option<&str>) -> Response {
+        let page = Page::new(Section::None, self.title, self.main());
+        let page = page.help(self.help).for_user(user);
+        (self.status, page.into_html(None, true)).into_response()
+    }
+
     /// The response for a script, with the text in `error`.
     pub(crate) fn into_json(self) -> Response {
         let body = serde_json::json!({ "error": self.text }).to_string();
         (self.status, [(CONTENT_TYPE, "application/json")], body).into_response()
     }
 
-    /// For people.
+    /// The sentence for the user.
     pub(crate) fn text(&self) -> &str {
         &self.text
     }
@@ -97,7 +130,7 @@ impl From<ClientError> for Fault {
             help: error
                 .help_page()
                 .unwrap_or("docs/reference/reason-codes.md#api-errors"),
-            ..Self::bad_request(error.to_string())
+            ..Self::bad_request(sentence_of(&error))
         };
         let (status, title, link) = if error.is_not_found() {
             (StatusCode::NOT_FOUND, "Not found", None)
@@ -124,6 +157,34 @@ impl From<ClientError> for Fault {
     }
 }
 
+/// The message of an error without the API's reason code, with a next step if it has none.
+fn sentence_of(error: &ClientError) -> String {
+    let ClientError::Refused { status } = error else {
+        return "The node did not respond. Reload the page to see whether your last change was saved."
+            .to_owned();
+    };
+    let names_rpc =
+        (status.message().split(' ').next()).is_some_and(|word| word.contains("Service/"));
+    if error.is_permission_denied() && names_rpc {
+        return "Your role does not allow this. Ask an admin for access.".to_owned();
+    }
+    let mut sentences = vec![status.message().to_owned()];
+    let violations = error.violations().into_iter();
+    let violations = violations.filter(|(_, problem)| !status.message().contains(problem));
+    sentences.extend(violations.map(|(field, problem)| format!("`{field}` {problem}")));
+    if error.is_retryable() {
+        sentences.push("Try again in a moment".to_owned());
+    }
+    Vec::from_iter(sentences.iter().map(|text| sentence(text))).join(" ")
+}
+
+/// The text with a capital letter and a final period.
+fn sentence(text: &str) -> String {
+    let mut letters = text.trim_end_matches('.').chars();
+    let first = letters.next().into_iter().flat_map(char::to_uppercase);
+    first.chain(letters).chain(['.']).collect()
+}
+
 impl From<MemoryError> for Fault {
     fn from(error: MemoryError) -> Self {
         match error {
@@ -146,17 +207,10 @@ impl From<EditError> for Fault {
 }
 
 impl IntoResponse for Fault {
+    /// The response keeps the error, so that the page can be rendered again with the user's name.
     fn into_response(self) -> Response {
-        let main = html! {
-            h1 { (self.title) }
-            p.trouble role="alert" {
-                (prose(&self.text))
-                @if let Some((label, address)) = &self.link { " " a href=(address) { (label) } }
-            }
-            p { (learn_more(self.help)) }
-        };
-        let page = Page::new(Section::None, self.title, main).help(self.help);
-        // Whoever met a fault is not told of rights too.
-        (self.status, page.into_html(None, true)).into_response()
+        let mut response = self.clone().into_page(None);
+        response.extensions_mut().insert(self);
+        response
     }
 }

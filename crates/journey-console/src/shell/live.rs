@@ -1,7 +1,5 @@
-//! Views as pages and as streams: the address of a page, asked for as an event stream, tells of the
-//! page each time it has changed.
-//!
-//! So a view is written once, and follows what it shows.
+//! Serves views and changes. If a browser requests the URL of a view as an event stream, it gets the
+//! page again after each change, so that a view needs no code for live updates.
 
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -61,16 +59,16 @@ async fn render(view: &Handler<Visit, Page>, mut app: App, visit: Visit) -> Resu
     Ok(page.without_partitions(&client.partitions_missing()))
 }
 
-/// What a change leads to: a page, and what is said on it.
+/// The result of a change: the next page, and a notice for it.
 #[derive(Debug)]
 pub(crate) struct Done {
-    /// Its path, with its query where it has one.
+    /// The URL of the next page.
     pub(crate) next: String,
     pub(crate) notice: Notice,
 }
 
 impl Done {
-    /// It went well.
+    /// The change succeeded.
     pub(crate) fn success(next: impl Into<String>, text: impl Into<String>) -> Self {
         let (next, text) = (next.into(), text.into());
         let notice = Notice {
@@ -81,7 +79,7 @@ impl Done {
         Self { next, notice }
     }
 
-    /// It went well, and the next page shows the result without a notice.
+    /// The change succeeded, and the next page shows the result without a notice.
     pub(crate) fn quiet(next: impl Into<String>) -> Self {
         Self::success(next, "")
     }
@@ -92,7 +90,7 @@ impl Done {
         self
     }
 
-    /// It went wrong, or in part.
+    /// The change failed, in whole or in part.
     pub(crate) fn failure(next: impl Into<String>, text: impl Into<String>) -> Self {
         let mut done = Self::success(next, text);
         done.notice.is_error = true;
@@ -100,7 +98,7 @@ impl Done {
     }
 }
 
-/// Carries out what a form asks for, and shows another page.
+/// Applies a submitted form, and redirects to the next page.
 pub(crate) fn change<C, F>(change: C) -> MethodRouter<App>
 where
     C: Fn(App, Sent) -> F + Send + Sync + 'static,
@@ -124,7 +122,7 @@ fn change_route(change: Handler<Sent, Done>) -> MethodRouter<App> {
     })
 }
 
-/// A page that somebody has open.
+/// A live page that a browser has open.
 struct Watched {
     app: App,
     visit: Visit,
@@ -132,8 +130,8 @@ struct Watched {
     ticks: Interval,
     /// The first user ends the streams of anonymous visitors.
     needed_login: bool,
-    /// What was told last.
-    told: String,
+    /// The last text that was sent.
+    last_sent: String,
     _permit: OwnedSemaphorePermit,
 }
 
@@ -149,7 +147,7 @@ fn stream_of(app: App, visit: Visit, view: Handler<Visit, Page>) -> Response {
         visit,
         view,
         ticks,
-        told: String::new(),
+        last_sent: String::new(),
         _permit: permit,
     };
     Sse::new(changes(watched))
@@ -157,7 +155,7 @@ fn stream_of(app: App, visit: Visit, view: Handler<Visit, Page>) -> Response {
         .into_response()
 }
 
-/// The page each time it has changed, or why it cannot be shown now.
+/// The page after each change, or the error that prevents it.
 fn changes(watched: Watched) -> impl Stream<Item = Result<Event, Infallible>> {
     stream::unfold(watched, async |mut watched| {
         loop {
@@ -169,14 +167,20 @@ fn changes(watched: Watched) -> impl Stream<Item = Result<Event, Infallible>> {
             let (kind, text) = match page {
                 Ok(page) => {
                     watched.ticks.reset_after(page.refresh_interval());
-                    ("page", page.into_main())
+                    ("page", watched.visit.restrict(page.into_main()))
+                }
+                // The browser then requests the page, and gets the sign-in page.
+                Err(fault) if fault.status() == StatusCode::UNAUTHORIZED => return None,
+                // The page of an erased customer must not stay on the screen.
+                Err(fault) if fault.status() == StatusCode::NOT_FOUND => {
+                    ("page", fault.main().into_string())
                 }
                 Err(fault) => ("trouble", fault.text().to_owned()),
             };
-            // A stream has no other way to write it, and customers may have typed it.
+            // An event stream cannot carry a carriage return, which customers' data can contain.
             let text = text.replace('\r', "&#13;");
-            if text != watched.told {
-                watched.told.clone_from(&text);
+            if text != watched.last_sent {
+                watched.last_sent.clone_from(&text);
                 let event = Event::default().event(kind).data(text);
                 return Some((Ok(event), watched));
             }

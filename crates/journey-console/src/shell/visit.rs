@@ -1,78 +1,93 @@
-//! What a request asks for, in the form that views take.
+//! The parts of a request that views and changes read.
 
 use std::convert::Infallible;
 use std::sync::Arc;
 
 use axum::extract::rejection::FormRejection;
 use axum::extract::{Form, FromRequest, FromRequestParts, Query, RawPathParams, Request};
-use axum::http::HeaderMap;
 use axum::http::header::{ACCEPT, ORIGIN};
 use axum::http::request::Parts;
+use axum::http::{HeaderMap, Method};
 use axum::response::{IntoResponse as _, Response};
 
 use crate::shell::access::Session;
 use crate::shell::access::cookies::cookie;
-use crate::shell::address::arrived;
+use crate::shell::address::decode_segment;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
+use crate::shell::rights::Rights;
 
-/// Somebody looks at a page. Cheap to clone.
+/// A request for a page. Cheap to clone.
 #[derive(Debug, Clone)]
-pub(crate) struct Visit {
-    asked: Arc<Asked>,
-}
+pub(crate) struct Visit(Arc<Details>);
 
 #[derive(Debug, Default)]
-struct Asked {
-    in_path: Vec<(String, String)>,
-    in_query: Vec<(String, String)>,
+struct Details {
+    path: String,
+    params: Vec<(String, String)>,
+    query: Vec<(String, String)>,
     wants_stream: bool,
-    may_change: bool,
+    rights: Rights,
     origin: String,
     user: Option<String>,
     time_zone: Option<String>,
 }
 
 impl Visit {
-    /// A part of the path, by its name in the route; empty where the route has none.
+    /// A parameter of the route; empty if the route has none of this name.
     pub(crate) fn param(&self, name: &str) -> &str {
-        arrived(of_name(&self.asked.in_path, name))
+        decode_segment(value_of(&self.0.params, name))
     }
 
-    /// A value behind `?`; empty where there is none.
+    /// A value of the query string; empty if it is missing.
     pub(crate) fn query(&self, name: &str) -> &str {
-        of_name(&self.asked.in_query, name)
+        value_of(&self.0.query, name)
     }
 
-    /// The query as a form, for controls that are read in the same way after GET and POST. It does
-    /// not show that the user may change anything.
+    /// The query as a form, for controls that are read in the same way after GET and POST.
     pub(crate) fn query_as_form(&self) -> Sent {
-        Sent::new(self.clone(), self.asked.in_query.clone())
+        Sent::new(self.clone(), self.0.query.clone())
     }
 
-    /// Whether a page is to be told of as it changes.
+    /// Whether the browser requests the live updates of the page.
     pub(crate) fn wants_stream(&self) -> bool {
-        self.asked.wants_stream
+        self.0.wants_stream
     }
 
-    /// Whether who looks may change things: forms that do are shown only then.
+    /// Whether the user may open a route or a URL. Links need no such condition; see
+    /// [`Rights::restrict`].
+    pub(crate) fn may_get(&self, route: &str) -> bool {
+        self.0.rights.allows(&Method::GET, route)
+    }
+
+    /// Whether the user may submit a form to a route or a URL.
+    pub(crate) fn may_post(&self, route: &str) -> bool {
+        self.0.rights.allows(&Method::POST, route)
+    }
+
+    /// Whether the user can change anything at all.
     pub(crate) fn may_change(&self) -> bool {
-        self.asked.may_change
+        !self.0.rights.is_read_only()
+    }
+
+    /// The content of this page without the controls that the user cannot use.
+    pub(crate) fn restrict(&self, html: String) -> String {
+        self.0.rights.restrict(&self.0.path, html)
     }
 
     /// The name of the signed-in user. On a node without authentication, users can choose a name.
     pub(crate) fn user(&self) -> Option<&str> {
-        self.asked.user.as_deref()
+        self.0.user.as_deref()
     }
 
     /// The scheme and host of the page that has submitted a form, or else empty.
     pub(crate) fn origin(&self) -> &str {
-        &self.asked.origin
+        &self.0.origin
     }
 
     /// The browser's IANA time zone, or `UTC` if it is unknown.
     pub(crate) fn time_zone(&self) -> &str {
-        self.asked.time_zone.as_deref().unwrap_or("UTC")
+        self.0.time_zone.as_deref().unwrap_or("UTC")
     }
 }
 
@@ -82,9 +97,8 @@ pub(crate) fn origin_of(headers: &HeaderMap) -> String {
     origin.unwrap_or_default().to_owned()
 }
 
-fn of_name<'v>(values: &'v [(String, String)], name: &str) -> &'v str {
-    let mut values = values.iter();
-    let found = values.find(|(known, _)| known == name);
+fn value_of<'v>(values: &'v [(String, String)], name: &str) -> &'v str {
+    let found = values.iter().find(|(known, _)| known == name);
     found.map_or("", |(_, value)| value)
 }
 
@@ -92,31 +106,28 @@ impl FromRequestParts<App> for Visit {
     type Rejection = Infallible;
 
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Infallible> {
-        let in_path = RawPathParams::from_request_parts(parts, app).await;
-        let in_path = in_path.iter().flatten();
-        let in_path = in_path.map(|(name, value)| (name.to_owned(), value.to_owned()));
-        let in_path = in_path.collect();
-        let in_query = Query::<Vec<(String, String)>>::try_from_uri(&parts.uri);
+        let params = RawPathParams::from_request_parts(parts, app).await;
+        let params = params.iter().flatten();
+        let query = Query::<Vec<(String, String)>>::try_from_uri(&parts.uri);
         let accept = parts.headers.get(ACCEPT);
         let session = parts.extensions.get::<Session>();
         let time_zone =
             cookie(&parts.headers, "time-zone").filter(|it| journey_expression::is_zone(it));
-        Ok(Self {
-            asked: Arc::new(Asked {
-                in_path,
-                // What is no text in it asks for nothing.
-                in_query: in_query.map_or_else(|_| Vec::new(), |Query(values)| values),
-                wants_stream: accept.is_some_and(|it| it.as_bytes() == b"text/event-stream"),
-                may_change: session.is_some_and(|it| !it.is_viewer),
-                origin: origin_of(&parts.headers),
-                user: session.and_then(|it| it.user.clone()),
-                time_zone,
-            }),
-        })
+        Ok(Self(Arc::new(Details {
+            path: parts.uri.path().to_owned(),
+            params: Vec::from_iter(params.map(|(name, value)| (name.to_owned(), value.to_owned()))),
+            // A malformed query counts as empty.
+            query: query.map_or_else(|_| Vec::new(), |Query(values)| values),
+            wants_stream: accept.is_some_and(|it| it.as_bytes() == b"text/event-stream"),
+            rights: parts.extensions.get().cloned().unwrap_or_default(),
+            origin: origin_of(&parts.headers),
+            user: session.and_then(|it| it.user.clone()),
+            time_zone,
+        })))
     }
 }
 
-/// A form that was sent by somebody who may change things.
+/// A submitted form.
 #[derive(Debug)]
 pub(crate) struct Sent {
     pub(crate) visit: Visit,
@@ -135,11 +146,11 @@ impl Sent {
     /// A form with these fields.
     #[cfg(test)]
     pub(crate) fn of(fields: Vec<(String, String)>) -> Self {
-        let asked = Arc::new(Asked {
-            may_change: true,
-            ..Asked::default()
-        });
-        Self::new(Visit { asked }, fields)
+        let details = Details {
+            rights: Rights::without_sign_in(true),
+            ..Details::default()
+        };
+        Self::new(Visit(Arc::new(details)), fields)
     }
 
     /// All fields, in the order of the form.
@@ -147,15 +158,14 @@ impl Sent {
         &self.fields
     }
 
-    /// A field; empty where the form has none.
+    /// A field; empty if it is missing.
     pub(crate) fn field(&self, name: &str) -> &str {
-        of_name(&self.fields, name)
+        value_of(&self.fields, name)
     }
 
-    /// Every value of a field that may stand there several times.
+    /// Every value of a field that can repeat.
     pub(crate) fn all(&self, name: &str) -> impl Iterator<Item = &str> {
-        let fields = self.fields.iter();
-        let fields = fields.filter(move |(known, _)| known == name);
+        let fields = self.fields.iter().filter(move |(known, _)| known == name);
         fields.map(|(_, value)| &**value)
     }
 }
@@ -166,9 +176,6 @@ impl FromRequest<App> for Sent {
     async fn from_request(request: Request, app: &App) -> Result<Self, Response> {
         let (mut parts, body) = request.into_parts();
         let Ok(visit) = Visit::from_request_parts(&mut parts, app).await;
-        if !visit.may_change() {
-            return Err(Fault::not_allowed().into_response());
-        }
         let request = Request::from_parts(parts, body);
         let form = Form::<Vec<(String, String)>>::from_request(request, app).await;
         let unreadable = |rejection: FormRejection| {

@@ -3,7 +3,7 @@
 use axum::extract::Query;
 use axum::http::Uri;
 
-use super::{arrived, path, with_query};
+use super::{decode_segment, path, with_query};
 use crate::routes;
 
 const TYPED: [&str; 17] = [
@@ -35,7 +35,7 @@ fn parts_arrive_as_they_were_given() {
         let parts: Vec<_> = uri.path().split('/').collect();
         assert_eq!((parts.len(), parts[2]), (3, "x"), "{address}");
         let decoded = asked(&format!("/?part={}", parts[1]));
-        assert_eq!(arrived(&decoded[0].1), typed);
+        assert_eq!(decode_segment(&decoded[0].1), typed);
     }
 }
 

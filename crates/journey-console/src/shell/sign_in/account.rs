@@ -104,7 +104,7 @@ async fn page(
     };
     let page = Page::new(Section::None, "Account", main).for_user(session.user.as_deref());
     let page = page.help("docs/operations/security.md#users");
-    Ok(page.into_html(None, !session.is_viewer))
+    Ok(page.into_html(None, true))
 }
 
 fn totp_form(user: &wire::User, secret: Option<String>) -> Html {

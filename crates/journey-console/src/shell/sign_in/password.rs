@@ -98,7 +98,6 @@ pub(super) fn begin_user_session(
     let user = started.user.unwrap_or_default();
     let session = Session::new(Some(started.token)).of(&wire::Caller {
         name: user.name.clone(),
-        roles: user.roles.clone(),
         user: Some(user.clone()),
         ..Default::default()
     });

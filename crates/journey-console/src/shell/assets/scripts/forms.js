@@ -153,12 +153,30 @@ async function saveOthers(except) {
 
 const submitting = new WeakSet();
 
+/** A form whose response is a download leaves the page open, so it must become usable again. */
+const NAVIGATION_WAIT_MS = 10_000;
+let lastSubmit;
+
+/** Ignores a repeated submit while the browser waits for the response to the first one. */
+function submitOnce(event) {
+  const { target: form, submitter: button, timeStamp: at } = event;
+  if (attributeOf(form, button, "method")?.toLowerCase() !== "post" || attributeOf(form, button, "target")) return;
+  if (form === lastSubmit?.form && at - lastSubmit.at < NAVIGATION_WAIT_MS) event.preventDefault();
+  else lastSubmit = { form, at };
+}
+
+// A fast response can arrive between the clicks of a double click, with another button under the pointer.
+document.addEventListener("click", (event) => {
+  if (event.detail > 1 && event.target.closest("button")?.type === "submit") event.preventDefault();
+}, { capture: true });
+addEventListener("pageshow", () => { lastSubmit = undefined; });
+
 document.addEventListener("submit", (event) => {
   const { target: form, submitter: button } = event;
   const isEnhanced = form.matches("[data-enhance], [data-autosave]") && !attributeOf(form, button, "target");
-  if (event.defaultPrevented || !(isEnhanced || unsaved(form))) return;
+  if (event.defaultPrevented) return;
+  if (!isEnhanced && !unsaved(form)) return submitOnce(event);
   event.preventDefault();
-  // A double click submits once.
   if (button && submitting.has(button)) return;
   if (button) submitting.add(button);
   // Saving another form can replace this one, so its request is built first. An autosave form is read last.

@@ -68,7 +68,7 @@ export function show(element, html, onPatched) {
   element.dispatchEvent(new Event("shown", { bubbles: true }));
 }
 
-function told(text) {
+function showStatus(text) {
   connection.hidden = !text;
   connection.textContent = text;
 }
@@ -85,32 +85,34 @@ function follow() {
   return new Promise((end) => {
     const stream = new EventSource(location.href);
     const stop = () => { stream.close(); end(); };
-    stream.addEventListener("page", (event) => { told(""); show(main, event.data); });
-    stream.addEventListener("trouble", (event) => told(event.data));
+    stream.addEventListener("page", (event) => { showStatus(""); show(main, event.data); });
+    stream.addEventListener("trouble", (event) => showStatus(event.data));
     stream.addEventListener("reconnect", stop);
     // A stream does not report why it failed, and a request for the page does.
-    stream.addEventListener("error", () => { stop(); look(); });
+    stream.addEventListener("error", () => { stop(); refresh(); });
     document.addEventListener("visibilitychange", stop, { once: true });
     signOut.signal.addEventListener("abort", stop);
   });
 }
 
 /** Asks for the page once, and shows it or a part of it. */
-async function look(id = "main") {
+async function refresh(id = "main") {
   try {
     const answer = await fetch(location.href, { signal: signOut.signal });
     const page = new DOMParser().parseFromString(await answer.text(), "text/html");
-    if (answer.status === 401) return told("Your session has ended. Reload the page to sign in.");
-    if (!answer.ok) return told(page.querySelector("main [role=alert]")?.textContent || answer.statusText);
-    told("");
+    // The response to a reload is the sign-in page, which leads back here.
+    if (answer.status === 401 && !edited.size) return location.reload();
+    if (answer.status === 401) return showStatus("Your session has ended. Copy your input, and reload the page to sign in.");
+    if (!answer.ok && answer.status !== 404) return showStatus(page.querySelector("main [role=alert]")?.textContent || answer.statusText);
+    showStatus("");
     show(document.getElementById(id), (page.getElementById(id) ?? page.querySelector("main .trouble"))?.innerHTML ?? "");
   } catch {
-    if (!signOut.signal.aborted) told("The node is not responding. Reconnecting…");
+    if (!signOut.signal.aborted) showStatus("The node is not responding. Reconnecting…");
   }
 }
 
 /** Follows the page by a stream where the browser has one to spare, else looks again and again. */
-async function keepUp() {
+async function stayCurrent() {
   while (!signOut.signal.aborted) {
     if (!document.hidden) {
       let followed = false;
@@ -120,7 +122,7 @@ async function keepUp() {
         });
         if (followed) break;
       }
-      if (!followed) await look();
+      if (!followed) await refresh();
     }
     await new Promise((go) => setTimeout(go, PAUSE_MS));
   }
@@ -137,7 +139,7 @@ function slide(form) {
     for (isBusy = true; hasMoved;) {
       hasMoved = false;
       history.replaceState(null, "", `?${new URLSearchParams(new FormData(form))}`);
-      await look("picture");
+      await refresh("picture");
     }
     isBusy = false;
   });
@@ -148,4 +150,4 @@ document.cookie = `time-zone=${Intl.DateTimeFormat().resolvedOptions().timeZone}
 document.querySelectorAll("form.sliders").forEach(slide);
 localise(document);
 begin(document);
-if (main.hasAttribute("data-live")) keepUp();
+if (main.hasAttribute("data-live")) stayCurrent();
