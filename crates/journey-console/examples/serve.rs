@@ -1,8 +1,8 @@
-//! The console of a running node at an address of its own: to work on pages without building the node.
+//! Serves the console of a running node, so that you can work on pages without building the node.
 //!
 //! `cargo run -p journey-console --example serve -- 127.0.0.1:7701 127.0.0.1:7790`
 
-#![expect(clippy::print_stdout, reason = "says where the console is")]
+#![expect(clippy::print_stdout, reason = "prints the console's URL")]
 
 use anyhow::Context as _;
 use journey_console::{Console, ConsoleOptions};
@@ -12,8 +12,8 @@ async fn main() -> anyhow::Result<()> {
     let mut arguments = std::env::args().skip(1);
     let api_address = arguments
         .next()
-        .context("name the node's API, then an address to listen at")?;
-    let listen = arguments.next().context("name an address to listen at")?;
+        .context("usage: serve API_ADDRESS LISTEN_ADDRESS")?;
+    let listen = arguments.next().context("the listen address is missing")?;
     let console = Console::new(&ConsoleOptions {
         api_address,
         dialer: journey_client::Dialer::default(),

@@ -9,48 +9,48 @@ pub(crate) fn path(parts: &[&str]) -> String {
 
 /// A text as one path segment.
 pub(crate) fn segment(text: &str) -> String {
-    let prefix = is_vanishing(text).then_some(STAY);
+    let prefix = needs_escape(text).then_some(ESCAPE);
     String::from_iter(prefix) + &encoded(text)
 }
 
-/// The same with values behind its `?`; those that are empty ask for nothing and are left out.
+/// Appends a query. Empty values are omitted.
 pub(crate) fn with_query(path: impl Into<String>, pairs: &[(&str, &str)]) -> String {
-    let mut address = path.into();
-    let mut sign = if address.contains('?') { '&' } else { '?' };
+    let mut url = path.into();
     for (name, value) in pairs.iter().filter(|(_, value)| !value.is_empty()) {
-        let (name, value) = (encoded(name), encoded(value));
-        write!(address, "{sign}{name}={value}").expect("a text takes all that is written to it");
-        sign = '&';
+        url.push(if url.contains('?') { '&' } else { '?' });
+        url.extend([encoded(name), "=".to_owned(), encoded(value)]);
     }
-    address
+    url
 }
 
-/// Text as it may stand anywhere in an address.
+/// Percent-encodes a text for any place in a URL.
 pub(crate) fn encoded(text: &str) -> String {
     let mut encoded = String::with_capacity(text.len());
     for byte in text.bytes() {
         if byte.is_ascii_alphanumeric() || b"-._~".contains(&byte) {
             encoded.push(char::from(byte));
         } else {
-            write!(encoded, "%{byte:02X}").expect("a text takes all that is written to it");
+            write!(encoded, "%{byte:02X}").expect("writing to a string cannot fail");
         }
     }
     encoded
 }
 
-/// Stands before a part that would not arrive otherwise.
-const STAY: char = '~';
+/// The prefix of a segment that would be lost otherwise.
+const ESCAPE: char = '~';
 
-/// What [`path`] was given, from a part of a path that has arrived and is decoded.
-pub(crate) fn decode_segment(part: &str) -> &str {
-    let given = part.strip_prefix(STAY);
-    given.filter(|given| is_vanishing(given)).unwrap_or(part)
+/// Reverses [`segment`] for a segment that the router has percent-decoded.
+pub(crate) fn decode_segment(segment: &str) -> &str {
+    let unescaped = segment.strip_prefix(ESCAPE);
+    unescaped
+        .filter(|text| needs_escape(text))
+        .unwrap_or(segment)
 }
 
-/// Browsers take `.` and `..` for ways through directories, encoded or not, and a route knows no
-/// empty parts. Those that look like what stands for one of these are written in the same way.
-fn is_vanishing(part: &str) -> bool {
-    matches!(part.trim_start_matches(STAY), "" | "." | "..")
+/// Browsers resolve `.` and `..` even if they are encoded, and a route matches no empty segment. A
+/// text that looks like an escaped one is escaped again.
+fn needs_escape(text: &str) -> bool {
+    matches!(text.trim_start_matches(ESCAPE), "" | "." | "..")
 }
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! What every view has at hand.
+//! The state that all views share.
 
 use std::sync::Arc;
 
@@ -18,7 +18,7 @@ use crate::widgets::graph::layouts::Layouts;
 /// Cheap to clone.
 #[derive(Debug, Clone)]
 pub(crate) struct App {
-    /// The way to everything that is shown or changed.
+    /// The API client, with the user's token.
     pub(crate) client: Client,
     pub(crate) access: Arc<Access>,
     /// Whether the API requires a token.
@@ -32,9 +32,9 @@ pub(crate) struct App {
     pub(crate) reviewed_addresses: Arc<ReviewedAddresses>,
     /// One permit for each stream that may be open.
     pub(crate) streams: Arc<Semaphore>,
-    /// Pictures of journeys.
+    /// The cached layouts of diagrams.
     pub(crate) layouts: Arc<Layouts>,
-    /// One permit for each reading of the archive that may go on.
+    /// One permit for each running analysis of the archive.
     pub(crate) analyses: Arc<Semaphore>,
     /// The HTML of the emails that pages show.
     pub(crate) frames: Arc<Frames>,

@@ -1,4 +1,4 @@
-//! The console as its node sees it: routes, and addresses that let people change things.
+//! The interface of the console to its node: the router and the sign-in links.
 
 use std::sync::Arc;
 
@@ -10,39 +10,26 @@ use journey_client::{Client, ClientError, Dialer};
 use journey_transport::MemoryPool;
 use tokio::sync::Semaphore;
 
-use crate::editors::yaml;
-use crate::marketing::customers;
-use crate::marketing::discovery;
 use crate::marketing::import::uploads::Uploads;
-use crate::marketing::journeys;
-use crate::marketing::privacy_page;
-use crate::marketing::queues;
-use crate::marketing::segments;
-use crate::operations::cluster;
-use crate::operations::incidents;
-use crate::operations::policies;
-use crate::operations::recommendations;
-use crate::routes;
 use crate::shell::access::{Access, SignInOptions};
 use crate::shell::app::App;
-use crate::shell::assets;
 use crate::shell::authorization::authorize;
 use crate::shell::callers::{self, Pages};
-use crate::shell::guard;
 use crate::shell::limits::{ANALYSES_AT_ONCE_MAX, IMAGE_UPLOADS_MEMORY_BYTES, STREAMS_MAX};
 use crate::shell::notices::Notices;
-use crate::shell::sign_in;
+use crate::shell::{assets, guard, manual, sign_in};
+use crate::{editors, marketing, operations, routes};
 
-/// What a console needs to know.
+/// The configuration of a console.
 #[derive(Debug, Clone)]
 pub struct ConsoleOptions {
-    /// Address of the API that it shows, with `https://` where it has TLS.
+    /// The address of the API, with `https://` if it uses TLS.
     pub api_address: String,
-    /// What connects to it.
+    /// The connection settings for the API.
     pub dialer: Dialer,
-    /// Whether the API asks its callers who they are.
+    /// Whether the API requires a token.
     pub asks_for_token: bool,
-    /// What its sessions are signed with: a secret of the node that outlives a restart.
+    /// The key of the sessions: a secret of the node that survives a restart.
     pub session_key: [u8; 16],
     /// How users sign in.
     pub sign_in: SignInOptions,
@@ -62,10 +49,10 @@ pub struct Console {
 }
 
 impl Console {
-    /// A console that connects when it is first looked at.
+    /// A console that connects with its first request.
     ///
     /// # Errors
-    /// [`ClientError::Address`] when the address is none.
+    /// [`ClientError::Address`] if the address is not valid.
     pub fn new(options: &ConsoleOptions) -> Result<Self, ClientError> {
         let app = App {
             client: Client::lazy_by(&options.dialer, &options.api_address)?,
@@ -98,11 +85,10 @@ impl Console {
             .layer(from_fn_with_state(Arc::clone(&self.pages), authorize))
             .layer(from_fn_with_state(self.app.clone(), guard::admit))
             .with_state(Arc::clone(&self.pages))
-            .merge(privacy_page::routes(self.app.client.clone()))
+            .merge(marketing::privacy_page::routes(self.app.client.clone()))
     }
 
-    /// The path of an address at which somebody may change things: it can be opened once, soon, and
-    /// they call the node with that token.
+    /// The path of a short-lived, one-time link that starts a session with this token.
     #[must_use]
     pub fn open_path(&self, caller: Option<String>) -> String {
         if caller.is_none() && self.app.needs_login() {
@@ -133,39 +119,39 @@ fn make_pages(app: App) -> Router {
         .route(routes::ROOT, get(home))
         .route(routes::CONSOLE, get(home))
         .merge(assets::routes())
-        .merge(crate::shell::manual::routes())
-        .merge(journeys::routes())
-        .merge(recommendations::routes())
-        .merge(crate::marketing::forecast::routes())
-        .merge(discovery::routes())
-        .merge(customers::routes())
-        .merge(segments::routes())
-        .merge(crate::marketing::archive::routes())
-        .merge(queues::routes())
-        .merge(policies::routes())
-        .merge(cluster::routes())
-        .merge(crate::operations::events::routes())
-        .merge(crate::marketing::messages::routes())
-        .merge(crate::operations::sources::routes())
-        .merge(crate::operations::write_keys::routes())
-        .merge(incidents::routes())
-        .merge(yaml::routes())
-        .merge(crate::marketing::home::routes())
-        .merge(crate::editors::gallery::routes())
-        .merge(crate::editors::canvas::routes())
-        .merge(crate::editors::drafts::pages::routes())
-        .merge(crate::editors::review::routes())
-        .merge(crate::editors::segment_builder::routes())
-        .merge(crate::marketing::import::routes())
-        .merge(crate::editors::paste::routes())
-        .merge(crate::editors::message_editor::routes())
-        .merge(crate::marketing::broadcasts::routes())
-        .merge(crate::operations::bulk::routes())
-        .merge(crate::operations::delivery::routes())
-        .merge(crate::operations::backups::routes())
-        .merge(crate::marketing::forms::routes())
-        .merge(crate::marketing::settings::routes())
-        .merge(crate::operations::keys::routes())
-        .merge(crate::operations::audit::routes())
+        .merge(manual::routes())
+        .merge(editors::canvas::routes())
+        .merge(editors::drafts::pages::routes())
+        .merge(editors::gallery::routes())
+        .merge(editors::message_editor::routes())
+        .merge(editors::paste::routes())
+        .merge(editors::review::routes())
+        .merge(editors::segment_builder::routes())
+        .merge(editors::yaml::routes())
+        .merge(marketing::archive::routes())
+        .merge(marketing::broadcasts::routes())
+        .merge(marketing::customers::routes())
+        .merge(marketing::discovery::routes())
+        .merge(marketing::forecast::routes())
+        .merge(marketing::forms::routes())
+        .merge(marketing::home::routes())
+        .merge(marketing::import::routes())
+        .merge(marketing::journeys::routes())
+        .merge(marketing::messages::routes())
+        .merge(marketing::queues::routes())
+        .merge(marketing::segments::routes())
+        .merge(marketing::settings::routes())
+        .merge(operations::audit::routes())
+        .merge(operations::backups::routes())
+        .merge(operations::bulk::routes())
+        .merge(operations::cluster::routes())
+        .merge(operations::delivery::routes())
+        .merge(operations::events::routes())
+        .merge(operations::incidents::routes())
+        .merge(operations::keys::routes())
+        .merge(operations::policies::routes())
+        .merge(operations::recommendations::routes())
+        .merge(operations::sources::routes())
+        .merge(operations::write_keys::routes())
         .with_state(app)
 }

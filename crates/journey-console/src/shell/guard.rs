@@ -22,8 +22,8 @@ use crate::shell::access::{Session, now, peer_of};
 use crate::shell::app::App;
 use crate::shell::sign_in;
 
-/// What browsers are told of every answer. Nothing is loaded from elsewhere, and no page elsewhere
-/// shows the console in a frame.
+/// The headers of every response. Nothing is loaded from other origins, and no other origin can
+/// show the console in a frame.
 const HEADERS: [(HeaderName, &str); 4] = [
     (
         CONTENT_SECURITY_POLICY,
@@ -45,13 +45,13 @@ pub(crate) async fn admit(State(app): State<App>, request: Request, next: Next) 
     let proxies = app.access.trusted_proxies();
     let forwarded_host = peer_of(request.extensions())
         .and_then(|peer| proxies.forwarded(peer, request.headers(), FORWARDED_HOST));
-    let refused = refusal_of(
+    let rejection = rejection_of(
         request.method(),
         request.headers(),
         forwarded_host,
         needs_login,
     );
-    let mut response = match refused {
+    let mut response = match rejection {
         Some(reason) => (StatusCode::FORBIDDEN, reason).into_response(),
         None => with_session(&app, needs_login, request, next).await,
     };
@@ -131,12 +131,11 @@ fn ending(body: Body, after: Duration) -> Body {
     Body::from_stream(events.chain(stream::iter([Ok(last)])))
 }
 
-/// Why a request is not for this console.
+/// The reason to reject a request from another origin.
 ///
-/// A page elsewhere can have its own name lead to this address, and a browser then takes the console
-/// for a part of that page; but the browser says which name it asked for. Numbers are nobody's names.
-/// Where everybody has to sign in, such a page has no session, and every name will do.
-fn refusal_of(
+/// With DNS rebinding, another site points its host name at this node, so only IP addresses and
+/// `localhost` are safe. If a sign-in is required, that site has no session, and any name is safe.
+fn rejection_of(
     method: &Method,
     headers: &HeaderMap,
     forwarded_host: Option<&str>,

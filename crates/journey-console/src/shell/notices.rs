@@ -1,4 +1,4 @@
-//! What a change has answered, for the page that is shown after it.
+//! The results of changes, kept for the pages that follow them.
 
 use std::collections::VecDeque;
 
@@ -7,20 +7,20 @@ use parking_lot::Mutex;
 use crate::shell::access::random;
 use crate::shell::limits::NOTICES_MAX;
 
-/// The latest answers, by number. An address names one by its number alone, so that no link can
-/// put words into the console's mouth.
+/// The latest notices. A URL contains only the number of a notice, so that a link cannot make the
+/// console show a forged text.
 #[derive(Debug, Default)]
 pub(crate) struct Notices {
     kept: Mutex<VecDeque<(u64, Notice)>>,
 }
 
-/// An answer, for people.
+/// The result of a change, for the user.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Notice {
     pub(crate) text: String,
-    /// It went wrong, or in part.
+    /// Whether the change failed, in whole or in part.
     pub(crate) is_error: bool,
-    /// The label and the address of a related page.
+    /// The label and the URL of a related page.
     pub(crate) link: Option<(&'static str, String)>,
 }
 

@@ -1,4 +1,4 @@
-//! Numbers, instants and durations as people read them.
+//! Formats numbers, times and durations.
 
 use std::time::Duration;
 
@@ -23,7 +23,7 @@ pub(crate) fn count(n: u64) -> String {
     text
 }
 
-/// `12 %`; nothing of nothing is nothing.
+/// `12 %`; empty if the whole is 0.
 pub(crate) fn share(part: u64, whole: u64) -> String {
     let is_small = part > 0 && 100.0 * part as f64 / (whole as f64) < 9.95;
     let style = if is_small {
@@ -42,8 +42,8 @@ pub(crate) fn counted(n: impl Into<u64>, noun: &str) -> String {
     }
 }
 
-/// A span in its largest unit. Below a minute it has no number, so that a page that is followed
-/// rests.
+/// A span in its largest unit. Below a minute it has no number, so that a live page does not
+/// change every second.
 pub(crate) fn span(seconds: u64) -> String {
     match seconds {
         0..60 => "less than a minute".to_owned(),

@@ -1,14 +1,13 @@
-//! Sentences of the node as parts of a page: names stand out, and instants follow the reader's
-//! clock.
+//! Renders the node's messages: names as code, and times in the reader's time zone.
 
 use journey_types::Timestamp;
 use maud::{Html, html};
 
-/// A sentence in which names stand between backticks.
+/// A sentence with names in backticks.
 pub(crate) fn prose(text: &str) -> Html {
     let pieces: Vec<&str> = text.split('`').collect();
     if pieces.len().is_multiple_of(2) {
-        // One has no partner: somebody typed it.
+        // An unpaired backtick is part of the text.
         return with_instants(text);
     }
     html! {
@@ -23,7 +22,7 @@ pub(crate) fn warnings(warnings: &[String]) -> Html {
     html! { @for warning in warnings { p.callout.warn { "Warning: " (prose(warning)) "." } } }
 }
 
-/// A text whose instants follow the reader's clock.
+/// A text whose times are shown in the reader's time zone.
 pub(crate) fn with_instants(text: &str) -> Html {
     let digits = text.match_indices(|c: char| c.is_ascii_digit());
     let found = digits.map(|(start, _)| text.split_at(start));

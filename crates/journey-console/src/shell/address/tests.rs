@@ -1,9 +1,9 @@
-//! Addresses whose parts somebody has typed.
+//! URLs with parts that users have typed.
 
 use axum::extract::Query;
 use axum::http::Uri;
 
-use super::{decode_segment, path, with_query};
+use super::{decode_segment, segment, with_query};
 use crate::routes;
 
 const TYPED: [&str; 17] = [
@@ -11,41 +11,41 @@ const TYPED: [&str; 17] = [
     ".", "..", "~", "~..", "~~",
 ];
 
-fn asked(address: &str) -> Vec<(String, String)> {
-    let uri: Uri = address.parse().unwrap();
+fn query_of(url: &str) -> Vec<(String, String)> {
+    let uri: Uri = url.parse().unwrap();
     Query::try_from_uri(&uri).unwrap().0
 }
 
 #[test]
-fn parts_keep_apart_from_one_another() {
+fn each_parameter_is_one_segment() {
     assert_eq!(
         routes::customer("north/west", "a?b#c 100% ä"),
         "/console/customers/north%2Fwest/a%3Fb%23c%20100%25%20%C3%A4"
     );
     // An encoded dot is still a dot to browsers.
-    assert_eq!(path(&["c", "..", "x"]), "/c/~../x");
-    assert_eq!(path(&["c", "", "x"]), "/c/~/x");
+    assert_eq!(segment(".."), "~..");
+    assert_eq!(segment(""), "~");
 }
 
 #[test]
-fn parts_arrive_as_they_were_given() {
+fn segments_survive_a_round_trip() {
     for typed in TYPED.into_iter().chain([""]) {
-        let address = path(&[typed, "x"]);
-        let uri: Uri = address.parse().unwrap();
+        let url = format!("/{}/x", segment(typed));
+        let uri: Uri = url.parse().unwrap();
         let parts: Vec<_> = uri.path().split('/').collect();
-        assert_eq!((parts.len(), parts[2]), (3, "x"), "{address}");
-        let decoded = asked(&format!("/?part={}", parts[1]));
+        assert_eq!((parts.len(), parts[2]), (3, "x"), "{url}");
+        let decoded = query_of(&format!("/?part={}", parts[1]));
         assert_eq!(decode_segment(&decoded[0].1), typed);
     }
 }
 
 #[test]
-fn values_arrive_as_they_were_given() {
+fn query_values_survive_a_round_trip() {
     for typed in TYPED {
-        let address = with_query("/find", &[("empty", ""), ("id", typed), ("and", typed)]);
+        let url = with_query("/find", &[("empty", ""), ("id", typed), ("and", typed)]);
         let given = [("id", typed), ("and", typed)];
         assert_eq!(
-            asked(&address),
+            query_of(&url),
             given.map(|(n, v)| (n.to_owned(), v.to_owned()))
         );
     }

@@ -1,21 +1,21 @@
-//! Which requests are for the console.
+//! The checks of the host and the origin.
 
 use axum::http::header::{HOST, ORIGIN};
 use axum::http::{HeaderMap, HeaderValue, Method};
 
-use super::refusal_of;
+use super::rejection_of;
 
-fn refuses(method: &Method, host: &'static str, origin: Option<&'static str>) -> bool {
+fn rejects(method: &Method, host: &'static str, origin: Option<&'static str>) -> bool {
     let mut headers = HeaderMap::new();
     headers.insert(HOST, HeaderValue::from_static(host));
     if let Some(origin) = origin {
         headers.insert(ORIGIN, HeaderValue::from_static(origin));
     }
-    refusal_of(method, &headers, None, false).is_some()
+    rejection_of(method, &headers, None, false).is_some()
 }
 
 #[test]
-fn only_names_that_nobody_else_can_have_are_answered() {
+fn only_localhost_and_ip_addresses_are_accepted() {
     for host in [
         "localhost:7702",
         "127.0.0.1:7702",
@@ -23,7 +23,7 @@ fn only_names_that_nobody_else_can_have_are_answered() {
         "10.0.0.4",
         "LOCALHOST",
     ] {
-        assert!(!refuses(&Method::GET, host, None), "{host}");
+        assert!(!rejects(&Method::GET, host, None), "{host}");
     }
     for host in [
         "shop.example",
@@ -31,35 +31,35 @@ fn only_names_that_nobody_else_can_have_are_answered() {
         "localhost.shop.example",
         "",
     ] {
-        assert!(refuses(&Method::GET, host, None), "{host}");
+        assert!(rejects(&Method::GET, host, None), "{host}");
     }
-    assert!(refusal_of(&Method::GET, &HeaderMap::new(), None, true).is_some());
+    assert!(rejection_of(&Method::GET, &HeaderMap::new(), None, true).is_some());
 }
 
 #[test]
 fn changes_come_from_the_console_itself() {
     let host = "localhost:7702";
-    assert!(!refuses(&Method::POST, host, Some("http://localhost:7702")));
-    // A command line names none; it has no session that a page could use.
-    assert!(!refuses(&Method::POST, host, None));
+    assert!(!rejects(&Method::POST, host, Some("http://localhost:7702")));
+    // A command-line client sends no origin, and has no session that a page could use.
+    assert!(!rejects(&Method::POST, host, None));
     for origin in [
         "http://localhost:8080",
         "http://shop.example",
         "null",
         "http://127.0.0.1:7702",
     ] {
-        assert!(refuses(&Method::POST, host, Some(origin)), "{origin}");
+        assert!(rejects(&Method::POST, host, Some(origin)), "{origin}");
     }
 }
 
 #[test]
-fn every_name_will_do_where_people_sign_in() {
+fn any_host_name_is_accepted_with_a_login() {
     let mut headers = HeaderMap::new();
     headers.insert(HOST, HeaderValue::from_static("node1.shop.example:7702"));
-    assert_eq!(refusal_of(&Method::GET, &headers, None, true), None);
+    assert_eq!(rejection_of(&Method::GET, &headers, None, true), None);
     let elsewhere = HeaderValue::from_static("https://elsewhere.example");
     headers.insert(ORIGIN, elsewhere);
-    assert!(refusal_of(&Method::POST, &headers, None, true).is_some());
+    assert!(rejection_of(&Method::POST, &headers, None, true).is_some());
 }
 
 #[test]
@@ -80,8 +80,8 @@ fn a_proxy_can_replace_the_host() {
         if let Some(site) = site {
             headers.insert("sec-fetch-site", HeaderValue::from_static(site));
         }
-        let refusal = refusal_of(&Method::POST, &headers, forwarded_host, needs_login);
-        assert_eq!(refusal.is_none(), is_admitted, "{headers:?}");
-        assert!(refusal.is_none_or(|text| text.contains("Host")));
+        let rejection = rejection_of(&Method::POST, &headers, forwarded_host, needs_login);
+        assert_eq!(rejection.is_none(), is_admitted, "{headers:?}");
+        assert!(rejection.is_none_or(|text| text.contains("Host")));
     }
 }

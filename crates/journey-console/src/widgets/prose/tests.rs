@@ -1,4 +1,4 @@
-//! Texts of the node as people read them.
+//! The rendering of the node's messages.
 
 use super::prose;
 
@@ -7,7 +7,7 @@ fn check(text: &str, html: &str) {
 }
 
 #[test]
-fn names_and_instants_stand_out() {
+fn names_and_times_are_marked_up() {
     check(
         "Goes on to `offer` on 2026-12-20 11:57 UTC.",
         r#"Goes on to <code>offer</code> on <time datetime="2026-12-20T11:57:00Z">2026-12-20 11:57 UTC</time>."#,
@@ -20,7 +20,7 @@ fn names_and_instants_stand_out() {
 }
 
 #[test]
-fn what_somebody_typed_is_text() {
+fn user_input_stays_text() {
     check("by `<script>`", "by <code>&lt;script&gt;</code>");
     check(
         "a ` b 2026-13-45 99:99 UTC 7ä🦊Z",

@@ -9,7 +9,7 @@ const idOf = (node) => node.getAttribute?.("id");
 /** Called with each element that `morph` keeps, and its new version. */
 let patched;
 
-/** Makes `now` like `next` and keeps what the reader has: focus, selections, opened parts, typed text. */
+/** Patches `now` to equal `next`, and keeps the focus, selections, open sections and typed text. */
 export function morph(now, next) {
   if (now.nodeType !== next.nodeType || now.nodeName !== next.nodeName || idOf(now) !== idOf(next)) {
     now.replaceWith(next);
@@ -33,7 +33,7 @@ export function morph(now, next) {
   old.slice(young.length).forEach((child) => child.remove());
 }
 
-/** Shows instants in the reader's zone; the one of the node stays as a hint. */
+/** Shows times in the reader's time zone. The UTC time stays as a tooltip. */
 export function localise(root) {
   for (const time of root.querySelectorAll("time[datetime]")) {
     const at = new Date(time.dateTime);
@@ -47,7 +47,7 @@ export function localise(root) {
 
 const begun = new WeakSet();
 
-/** Lets each wide picture begin where people enter, wherever that lies in it. */
+/** Scrolls each wide diagram to its entry point. */
 function begin(root) {
   for (const graph of root.querySelectorAll(".graph")) {
     if (begun.has(graph)) continue;
@@ -57,7 +57,7 @@ function begin(root) {
   }
 }
 
-/** Shows what a page has become, given as the inside of `element`. */
+/** Patches the content of `element`. */
 export function show(element, html, onPatched) {
   const next = element.cloneNode(false);
   next.innerHTML = html;
@@ -95,7 +95,7 @@ function follow() {
   });
 }
 
-/** Asks for the page once, and shows it or a part of it. */
+/** Requests the page once, and shows it or a part of it. */
 async function refresh(id = "main") {
   try {
     const answer = await fetch(location.href, { signal: signOut.signal });
@@ -111,7 +111,7 @@ async function refresh(id = "main") {
   }
 }
 
-/** Follows the page by a stream where the browser has one to spare, else looks again and again. */
+/** Updates the page by a stream if the browser has a free connection, and else by polling. */
 async function stayCurrent() {
   while (!signOut.signal.aborted) {
     if (!document.hidden) {
@@ -128,7 +128,7 @@ async function stayCurrent() {
   }
 }
 
-/** Draws a picture anew while its sliders move; one request at a time, the latest position last. */
+/** Redraws a diagram while its sliders move, with one request at a time. */
 function slide(form) {
   let [isBusy, hasMoved] = [false, false];
   form.querySelector("button").hidden = true;
