@@ -26,6 +26,7 @@ mod paste;
 mod providers;
 mod queues;
 mod review;
+mod roles;
 mod settings_forms;
 mod signup_forms;
 mod single_sign_on;

@@ -140,7 +140,11 @@ async fn the_history_fills_every_page_and_survives_a_restart() -> anyhow::Result
     assert!(!printed.contains("generating"), "{printed}");
     let client = Client::connect(&demo.api).await?;
     let has_grown = async || (count_sign_ups(&client).await.ok()? > entries).then_some(());
-    wait_until("a new sign-up", has_grown).await
+    wait_until("a new sign-up", has_grown).await?;
+    match Browser::start() {
+        Some(browser) => super::roles::visit_every_route(&browser, &demo.api, &demo.http).await,
+        None => Ok(()),
+    }
 }
 
 async fn count_sign_ups(client: &Client) -> anyhow::Result<u64> {
