@@ -31,7 +31,7 @@ pub(crate) fn routes() -> Router<App> {
         .route(routes::MESSAGE_PREVIEW, post(save::preview))
 }
 
-/// The variant that a request is about.
+/// The variant that a request selects.
 #[derive(Debug, Clone, Copy)]
 struct Selection<'s> {
     draft: &'s str,
@@ -52,11 +52,11 @@ impl<'s> Selection<'s> {
         }
     }
 
-    fn address(self) -> String {
+    fn url(self) -> String {
         self.with_query(routes::message_editor(self.draft))
     }
 
-    fn preview_address(self) -> String {
+    fn preview_url(self) -> String {
         self.with_query(routes::message_preview(self.draft))
     }
 

@@ -1,22 +1,24 @@
-//! The console's own style and script, as files that browsers keep until they change.
+//! The console's style sheet and scripts. Their URLs contain a checksum, so browsers can cache them.
 
 use axum::Router;
 use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE};
 use axum::routing::get;
 
+use crate::routes;
 use crate::shell::app::App;
 
-/// A file that is part of the program.
+/// A file that is embedded in the binary.
 #[derive(Debug)]
 pub(crate) struct Asset {
+    /// The path below [`routes::ASSET`].
     path: &'static str,
-    kind: &'static str,
+    content_type: &'static str,
     text: &'static str,
 }
 
 pub(crate) static STYLE: Asset = Asset {
-    path: "/console/assets/console.css",
-    kind: "text/css",
+    path: "console.css",
+    content_type: "text/css",
     text: concat!(
         include_str!("assets/styles/base.css"),
         include_str!("assets/styles/frame.css"),
@@ -34,8 +36,8 @@ pub(crate) static STYLE: Asset = Asset {
     ),
 };
 pub(crate) static SCRIPT: Asset = Asset {
-    path: "/console/assets/console.js",
-    kind: "text/javascript",
+    path: "console.js",
+    content_type: "text/javascript",
     text: concat!(
         include_str!("assets/scripts/live.js"),
         include_str!("assets/scripts/forms.js"),
@@ -45,30 +47,30 @@ pub(crate) static SCRIPT: Asset = Asset {
     ),
 };
 pub(crate) static EDITOR: Asset = Asset {
-    path: "/console/assets/write.js",
-    kind: "text/javascript",
+    path: "write.js",
+    content_type: "text/javascript",
     text: include_str!("assets/write.js"),
 };
 pub(crate) static CANVAS: Asset = Asset {
-    path: "/console/assets/canvas.js",
-    kind: "text/javascript",
+    path: "canvas.js",
+    content_type: "text/javascript",
     text: include_str!("assets/scripts/canvas.js"),
 };
 pub(crate) static MESSAGE: Asset = Asset {
-    path: "/console/assets/message.js",
-    kind: "text/javascript",
+    path: "message.js",
+    content_type: "text/javascript",
     text: include_str!("assets/scripts/message.js"),
 };
 pub(crate) static ICON: Asset = Asset {
-    path: "/console/assets/icon.svg",
-    kind: "image/svg+xml",
+    path: "icon.svg",
+    content_type: "image/svg+xml",
     text: include_str!("assets/icon.svg"),
 };
 
 macro_rules! email_modules {
     ($($name:literal)*) => { [$(Asset {
-        path: concat!("/console/assets/email/{version}/", $name, ".js"),
-        kind: "text/javascript",
+        path: concat!("email/{version}/", $name, ".js"),
+        content_type: "text/javascript",
         text: include_str!(concat!("assets/scripts/email/", $name, ".js")),
     }),*] };
 }
@@ -79,38 +81,34 @@ static EMAIL_MODULES: &[Asset] = &email_modules!(
     "parse" "rich-text" "starters" "store"
 );
 
-/// The address of the first module of the visual email editor.
+/// The URL of the entry module of the visual email editor.
 pub(crate) fn email_editor() -> String {
     let mut hasher = crc32fast::Hasher::new();
     for module in EMAIL_MODULES {
         hasher.update(module.text.as_bytes());
     }
-    format!("/console/assets/email/{:08x}/editor.js", hasher.finalize())
+    url_of(&format!("email/{:08x}/editor.js", hasher.finalize()))
+}
+
+fn url_of(path: &str) -> String {
+    routes::ASSET.replace("{*path}", path)
 }
 
 impl Asset {
-    /// Where it lies: another address for each release, so that nobody sees the last one's.
+    /// The URL, which changes with the text, so that no browser uses a stale copy.
     pub(crate) fn address(&self) -> String {
-        format!(
-            "{}?v={:08x}",
-            self.path,
-            crc32fast::hash(self.text.as_bytes())
-        )
+        let checksum = crc32fast::hash(self.text.as_bytes());
+        format!("{}?v={checksum:08x}", url_of(self.path))
     }
 }
 
 pub(crate) fn routes() -> Router<App> {
-    let mut routes = Router::new();
+    let mut router = Router::new();
     let assets = [&STYLE, &SCRIPT, &EDITOR, &CANVAS, &MESSAGE, &ICON];
     for asset in assets.into_iter().chain(EMAIL_MODULES) {
-        let answer = || async {
-            let kept = "private, max-age=31536000, immutable";
-            (
-                [(CONTENT_TYPE, asset.kind), (CACHE_CONTROL, kept)],
-                asset.text,
-            )
-        };
-        routes = routes.route(asset.path, get(answer));
+        let caching = "private, max-age=31536000, immutable";
+        let headers = [(CONTENT_TYPE, asset.content_type), (CACHE_CONTROL, caching)];
+        router = router.route(&url_of(asset.path), get((headers, asset.text)));
     }
-    routes
+    router
 }

@@ -14,6 +14,7 @@ use crate::editors::drafts::{self, Editor};
 use crate::editors::published::kind_of;
 use crate::marketing::broadcasts::wizard::{self, Step};
 use crate::marketing::messages::headline::headline;
+use crate::routes;
 use crate::shell::address::with_query;
 use crate::shell::app::App;
 use crate::shell::assets;
@@ -45,25 +46,23 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     let rendering = Rendering::read(&app, subject, |name| visit.query(name)).await?;
     let suggestions = condition::suggestions(&app).await;
     let broadcast = wizard::sender_of(&draft.text, selection.content);
-    let (form, may_change) = (
-        Form::new(&app, &visit, subject, rendering),
-        visit.may_change(),
-    );
+    let form = Form::new(&app, &visit, subject, rendering);
+    let is_editable = form.is_editable;
     let main = html! {
         @match &broadcast {
-            Some(broadcast) => { (wizard::header(&draft, broadcast, Step::Message, may_change)) }
-            None => { (drafts::toolbar(&draft, Editor::Message(selection.content), may_change)) }
+            Some(broadcast) => { (wizard::header(&draft, broadcast, Step::Message, is_editable)) }
+            None => { (drafts::toolbar(&draft, Editor::Message(selection.content), is_editable)) }
         }
         div { (variant_tabs(&content, selection, &visit)) }
         form.message-editor.halves.is-visual[form.is_visual()] id={ "message-" (selection.content) "-" (selection.variant) }
-            method="post" action=(selection.address()) data-autosave
-            data-preview=(selection.preview_address()) data-target="preview" {
+            method="post" action=(selection.url()) data-autosave
+            data-preview=(selection.preview_url()) data-target="preview" {
             (drafts::revision_field(&draft))
             // Enter in a field presses the first button, which must not be a format.
-            @if may_change { button hidden name="command" value="save" {} }
-            fieldset.panel.fields disabled[!may_change] aria-label="Message" {
-                (form.fields(&suggestions, may_change))
-                @if may_change {
+            button hidden name="command" value="save" {}
+            fieldset.panel.fields aria-label="Message" {
+                (form.fields(&suggestions))
+                @if is_editable {
                     div.actions {
                         button.first[broadcast.is_none()] name="command" value="save" { "Save" }
                         @if broadcast.is_some() {
@@ -77,9 +76,9 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
             }
             section.panel.fields aria-label="Preview" {
                 h2 { "Preview" }
-                @if may_change { (customer_fields(&visit)) }
+                @if is_editable { (customer_fields(&visit)) }
                 div #preview { (form.rendering.view(&app.frames)) }
-                @if may_change { (test_fields(&visit)) }
+                @if is_editable { (test_fields(&visit)) }
             }
         }
         script src=(assets::MESSAGE.address()) type="module" {}
@@ -98,12 +97,12 @@ fn variant_tabs(content: &Value, selection: Selection<'_>, visit: &Visit) -> Htm
         .collect();
     let kept = ["customer", "workspace", "traits", "to"].map(|name| (name, visit.query(name)));
     let links = names.iter().enumerate().map(|(variant, name)| {
-        let address = Selection {
+        let target = Selection {
             variant,
             ..selection
         };
-        let address = with_query(address.address(), &kept);
-        (name.as_str(), address, variant == selection.variant)
+        let url = with_query(target.url(), &kept);
+        (name.as_str(), url, variant == selection.variant)
     });
     html! { @if names.len() > 1 { (tabs("Variants", &links.collect::<Vec<_>>())) } }
 }
@@ -117,13 +116,15 @@ struct Form<'f> {
     /// The format that the user chose, if the body cannot be converted to it.
     unconfirmed_format: Option<Format>,
     has_public_url: bool,
+    is_editable: bool,
 }
 
 impl<'f> Form<'f> {
     fn new(app: &App, visit: &Visit, subject: Subject<'f>, rendering: Rendering) -> Self {
         let catalog = &subject.compiled.catalog;
         let workspace = text_of(subject.content, "workspace");
-        let shows_source = Selection::of(visit).shows_source || !visit.may_change();
+        let is_editable = visit.may_post(routes::MESSAGE_EDITOR);
+        let shows_source = Selection::of(visit).shows_source || !is_editable;
         Self {
             subject,
             rendering,
@@ -131,6 +132,7 @@ impl<'f> Form<'f> {
             format: Format::of(subject.variant, shows_source),
             unconfirmed_format: Format::named(visit.query("switch")),
             has_public_url: app.public_url.is_some() || catalog.brand.public_url.is_some(),
+            is_editable,
         }
     }
 
@@ -138,7 +140,7 @@ impl<'f> Form<'f> {
         self.format == Some(format::VISUAL)
     }
 
-    fn fields(&self, suggestions: &Suggestions, may_change: bool) -> Html {
+    fn fields(&self, suggestions: &Suggestions) -> Html {
         let (variant, kind) = (self.subject.variant, self.kind);
         let (body, advanced) = (
             controls::body_key(variant),
@@ -156,7 +158,7 @@ impl<'f> Form<'f> {
                 p.letter { code { (request.to_string()) } }
             }
             @for control in controls::main(variant, kind).into_iter().filter(|it| !is_used("request") || is_used(it.key)) {
-                @let has_tools = control.key == body && may_change;
+                @let has_tools = control.key == body && self.is_editable;
                 @if has_tools && self.is_visual() {
                     details.needs-script {
                         summary { "Personalize the subject" }
@@ -287,7 +289,7 @@ fn customer_fields(visit: &Visit) -> Html {
     };
     let workspace = html! { input name="workspace" value=(visit.query("workspace")); };
     html! {
-        (field("Preview as", "", &customer))
+        @if visit.may_get(routes::CUSTOMERS) { (field("Preview as", "", &customer)) }
         details open[!visit.query("traits").is_empty()] {
             summary { "Test data" }
             div.fields {

@@ -42,7 +42,7 @@ pub(crate) struct Rendering {
     pub(super) customer_error: Option<String>,
 }
 
-/// A variant with its surroundings.
+/// A variant with the documents that it can refer to.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Subject<'s> {
     /// The published documents, and those of the draft.
@@ -187,7 +187,7 @@ async fn customer_id(client: &Client, workspace: &str, query: &str) -> String {
 /// A field, and a line of its template. The line is 0 where it is unknown.
 type Place = (&'static str, usize);
 
-/// A content with only this variant, and the place that each of its lines stands for.
+/// A content with only this variant, and the place of each of its lines in the form.
 fn scratch_document(subject: Subject<'_>) -> (String, Vec<Option<Place>>) {
     let quoted = |indent: &str, map: &Value, key: &str| {
         let quoted = serde_json::Value::from(map.get(key)?.scalar_text());
@@ -243,7 +243,7 @@ fn problem(diagnostic: &Diagnostic, places: &[Option<Place>]) -> Option<Problem>
     })
 }
 
-/// A message of the node with a capital letter, unless it starts with a name in backticks.
+/// A diagnostic with a capital letter, unless it starts with a name in backticks.
 pub(crate) fn sentence(text: &str) -> Html {
     let mut text = text.to_owned();
     if let Some(first) = text.get_mut(..1) {

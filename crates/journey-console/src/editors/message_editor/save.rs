@@ -35,7 +35,7 @@ pub(super) async fn create(app: App, sent: Sent) -> Result<Done, Fault> {
     )))
 }
 
-/// Saves the form, and then carries out the button that was pressed.
+/// Saves the form, and then runs the command of the pressed button.
 pub(super) async fn save(app: App, sent: Sent) -> Result<Done, Fault> {
     let mut selection = Selection::of(&sent.visit);
     let command = sent.field("command");
@@ -76,7 +76,7 @@ pub(super) async fn save(app: App, sent: Sent) -> Result<Done, Fault> {
     };
     let draft = drafts::change(&app, &sent, edit).await?;
     let example = Example::read(|name| sent.field(name));
-    let next = with_query(selection.address(), &example.pairs());
+    let next = with_query(selection.url(), &example.pairs());
     let next = with_query(next, &[("to", sent.field("to")), ("switch", unconfirmed)]);
     let outcome = match command {
         "continue" => {
@@ -102,7 +102,7 @@ pub(super) async fn save(app: App, sent: Sent) -> Result<Done, Fault> {
     })
 }
 
-/// Adds, copies or removes a variant if the form asks for it. Returns the variant to show.
+/// Adds, copies or removes a variant if the form requests it. Returns the variant to show.
 fn change_variants(content: &mut Value, sent: &Sent, catalog: &Catalog) -> Result<usize, Fault> {
     let (current, locale) = (Selection::of(&sent.visit).variant, sent.field("new_locale"));
     match sent.field("command") {

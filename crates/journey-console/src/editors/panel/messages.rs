@@ -71,8 +71,10 @@ fn content(form: &mut Form<'_>) {
         return;
     };
     if surroundings.ids("content", &[]).contains(&id.as_str()) {
-        let address = drafts::address(&draft.id, Editor::Message(&id));
-        form.show(&html! { div.actions { a.button href=(address) { (icon(Icon::Edit)) "Edit message" } } });
+        let url = drafts::address(&draft.id, Editor::Message(&id));
+        form.show(
+            &html! { div.actions { a.button href=(url) { (icon(Icon::Edit)) "Edit message" } } },
+        );
     } else if published.contains(&id) {
         let button = drafts::include_button(draft, "content", &id, "Edit message");
         form.show(&html! { div.actions { (button) } });

@@ -65,21 +65,21 @@ async function load(url, options) {
     else fail(reason ? [...reason.childNodes] : next?.textContent || body || response.statusText);
     return false;
   }
-  const address = new URL(response.url);
+  const nextUrl = new URL(response.url);
   const isPage = !options || response.redirected;
   if (isPage && (scripts(next) !== scripts(main) || next.hasAttribute("data-live") !== main.hasAttribute("data-live"))) {
     edited.clear();
     busy(1);
-    location.assign(address);
+    location.assign(nextUrl);
     return true;
   }
-  address.searchParams.delete("said");
-  const hasMoved = isPage && address.pathname + address.search !== shownUrl;
+  nextUrl.searchParams.delete("said");
+  const hasMoved = isPage && nextUrl.pathname + nextUrl.search !== shownUrl;
   if (hasMoved) {
     edited.clear();
-    if (address.pathname !== location.pathname) scrollTo(0, 0);
-    history.pushState(null, "", address);
-    shownUrl = address.pathname + address.search;
+    if (nextUrl.pathname !== location.pathname) scrollTo(0, 0);
+    history.pushState(null, "", nextUrl);
+    shownUrl = nextUrl.pathname + nextUrl.search;
   }
   const focused = document.activeElement;
   document.title = page.title;
@@ -280,7 +280,7 @@ function loadDeferred() {
         const page = new DOMParser().parseFromString(await response.text(), "text/html");
         const loaded = page.querySelector("#loaded, main [role=alert]");
         localise(loaded);
-        // Forms cannot be nested. A further `data-load` form asks for the next part of the work.
+        // Forms cannot be nested. A further `data-load` form requests the next part of the work.
         if (loaded.querySelector("form")) form.replaceWith(...loaded.childNodes);
         else form.replaceChildren(...loaded.childNodes);
         loadDeferred();

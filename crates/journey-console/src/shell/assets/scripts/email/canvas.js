@@ -42,8 +42,8 @@ function leafContent(tree, node, kind, attributes) {
     case "spacer":
       return styled(h("div"), { height: "20px", ...attributes }, ["height"]);
     case "button": {
-      const look = { "background-color": "#414141", ...attributes, padding: attributes["inner-padding"] };
-      return styled(h("div.pill", {}, richText(node, { color: "#ffffff", ...attributes })), look, ["background-color", "padding", "border-radius"]);
+      const styles = { "background-color": "#414141", ...attributes, padding: attributes["inner-padding"] };
+      return styled(h("div.pill", {}, richText(node, { color: "#ffffff", ...attributes })), styles, ["background-color", "padding", "border-radius"]);
     }
     case "html":
       return excerpt(node.inner);

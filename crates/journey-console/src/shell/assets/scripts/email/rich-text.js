@@ -29,7 +29,7 @@ export function showStyle(element, tag) {
 }
 
 function elementFor(name, tag) {
-  // With an address, the browser ends a link where the user types after it.
+  // With a URL, the browser ends a link where the user types after it.
   const element = h(name, name === "a" ? { href: "#", tabIndex: -1, draggable: false } : {});
   element.dataset.open = tag;
   showStyle(element, tag);
@@ -133,7 +133,7 @@ function setLink(url) {
   }
 }
 
-/** Adds the scheme that people leave out of an address. */
+/** Adds the scheme that people leave out of a URL. */
 export function completeUrl(text) {
   const url = text.trim();
   if (/^[^\s/:{]+@[^\s/]+$/.test(url)) return `mailto:${url}`;
