@@ -28,16 +28,25 @@ const DNS_FIX: &str = "set `dns-server` to a name server that this node can reac
 type Checked = Result<StageResult, String>;
 
 /// The results of the stages `spf`, `dkim` and `dmarc`.
+///
+/// An address in the email's `sender` field replaces the connector's, as it does at dispatch. SPF
+/// covers the return path, which that field does not change.
 pub async fn check_sender_domain(
     mail: &MailOptions,
+    sender: Option<&str>,
     provider: Option<Provider>,
 ) -> Vec<StageResult> {
     let stages = [CheckStage::Spf, CheckStage::Dkim, CheckStage::Dmarc];
     let skipped = |detail: &str, fix: &str| stages.map(|it| it.skipped(detail, fix)).into();
-    let Ok(sender) = NamedAddress::parse(&mail.sender) else {
+    let domain_of = |text: &str| {
+        let sender = NamedAddress::parse(text).ok()?;
+        Some(sender.address.domain().to_ascii_lowercase())
+    };
+    let Some(own_domain) = &domain_of(&mail.sender) else {
         return Vec::new();
     };
-    let domain = &sender.address.domain().to_ascii_lowercase();
+    let domain = sender.and_then(domain_of);
+    let domain = domain.as_ref().unwrap_or(own_domain);
     if mail.dns_server.is_none() && with_parents(domain).any(|it| RESERVED.contains(&it)) {
         return skipped(&format!("{domain} is reserved for examples"), "");
     }
@@ -46,7 +55,11 @@ pub async fn check_sender_domain(
     };
     let bounce_domain = mail.return_path.as_ref().and_then(|it| it.rsplit_once('@'));
     let checks = join3(
-        spf(server, bounce_domain.map_or(domain, |it| it.1), provider),
+        spf(
+            server,
+            bounce_domain.map_or(own_domain, |it| it.1),
+            provider,
+        ),
         dkim(server, domain, mail.dkim_selector.as_deref(), provider),
         dmarc(server, domain),
     );

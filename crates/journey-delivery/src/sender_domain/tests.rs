@@ -68,7 +68,7 @@ async fn check(zone: Zone, provider: Provider) -> Vec<StageResult> {
         dns_server: Some(name_server(zone).await),
         ..MailOptions::default()
     };
-    check_sender_domain(&mail, Some(provider)).await
+    check_sender_domain(&mail, None, Some(provider)).await
 }
 
 fn outcomes(results: &[StageResult]) -> Vec<CheckOutcome> {

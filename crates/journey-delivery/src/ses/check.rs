@@ -13,7 +13,7 @@ use crate::check::{CheckStage, StageFailure, StagePlan, StageResult};
 use crate::delivery::Delivery;
 use crate::http_client::HttpFault;
 use crate::limits::TEST_TIMEOUT;
-use crate::mail::NamedAddress;
+use crate::mail::Mail;
 use crate::verdict::Attempt;
 
 /// The characters that AWS expects to be percent-encoded in a path segment.
@@ -25,7 +25,7 @@ const ENCODED: &AsciiSet = &NON_ALPHANUMERIC
 
 const CREDENTIALS_FIX: &str = "check the access key, or the role of the pod, task or instance";
 const LOGIN_FIX: &str = "check the access key, `region` and the node's clock";
-const SENDER_FIX: &str = "verify the address or the domain of `from` in this SES region";
+const SENDER_FIX: &str = "verify the sender's address or its domain in this SES region";
 const SEND_FIX: &str = "allow ses:SendEmail and ses:SendRawEmail, and check `configuration-set`; \
                         in the sandbox, the recipient must be verified too";
 
@@ -37,9 +37,10 @@ impl Ses {
         sends: bool,
         now: Timestamp,
     ) -> Vec<StageResult> {
-        if let Err(reason) = self.writer.write(delivery, now) {
-            return StagePlan::invalid_recipient(reason);
-        }
+        let mail = match self.writer.write(delivery, now) {
+            Ok(mail) => mail,
+            Err(reason) => return StagePlan::invalid_recipient(reason),
+        };
         let mut sender = CheckStage::Sender.skipped("", "");
         let mut stage = CheckStage::Credentials;
         let checked = async {
@@ -51,7 +52,7 @@ impl Ses {
             stage = CheckStage::Connect;
             self.client.check().await?;
             stage = CheckStage::Login;
-            sender = self.check_sender().await?;
+            sender = self.check_sender(&mail).await?;
             if !sends {
                 return Ok(());
             }
@@ -70,11 +71,9 @@ impl Ses {
     }
 
     /// SES accepts a sender if its address, its domain or a parent domain is verified.
-    async fn check_sender(&self) -> Result<StageResult, StageFailure> {
-        let sender = NamedAddress::parse(&self.options.mail.sender);
-        let sender = sender.map_err(|reason| failure(CheckStage::Sender, reason, SENDER_FIX))?;
-        let mut identities = vec![sender.address.as_str()];
-        let mut domain = sender.address.domain();
+    async fn check_sender(&self, mail: &Mail) -> Result<StageResult, StageFailure> {
+        let mut identities = vec![mail.sender.as_str()];
+        let mut domain = mail.sender.domain();
         while let Some((_, parent)) = domain.split_once('.') {
             identities.push(domain);
             domain = parent;
@@ -94,7 +93,7 @@ impl Ses {
                 return Err(login_failure(&attempt_of(&response, None)));
             }
         }
-        let reason = format!("{} is not verified", sender.address.as_str());
+        let reason = format!("{} is not verified", mail.sender.as_str());
         Err(failure(CheckStage::Sender, reason, SENDER_FIX))
     }
 

@@ -1,11 +1,13 @@
 //! Lists and tests the node's connectors.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use futures::future::OptionFuture;
+use journey_content::{Composition, DEFAULT_LAYOUT, HTML, LAYOUT, Rendered, escape};
 use journey_delivery::limits::TEST_TIMEOUT;
-use journey_delivery::{CheckStage, Delivery, StageResult, Try, check_sender_domain};
+use journey_delivery::{CheckOutcome, CheckStage, Delivery, StageResult, Try, check_sender_domain};
+use journey_model::Catalog;
 use journey_types::{Channel, WorkspaceId};
 
 use super::{ConfiguredConnector, DEV_INBOX, TestSendError, test_delivery};
@@ -145,19 +147,14 @@ impl Node {
             }
         };
         let (address, now) = (to.unwrap_or(NO_RECIPIENT), self.now());
-        let resolved = self
-            .catalog()
-            .within(&connector.workspace)
-            .policies
-            .resolve(&channel);
+        let catalog = self.catalog();
+        let catalog = catalog.within(&connector.workspace);
+        let resolved = catalog.policies.resolve(&channel);
         let mut delivery = test_delivery(&connector.workspace, resolved, address, now);
-        let body = format!("This message was sent by `journeyctl connector test {name}`.");
-        delivery.rendered = BTreeMap::from([
-            ("subject".to_owned(), "journeyd connector test".to_owned()),
-            ("body".to_owned(), body),
-        ]);
+        delivery.rendered = test_message(catalog, &channel, name, connector.endpoint.kind.is_mail);
+        let sender = delivery.rendered.get("sender").map(String::as_str);
         let domain = connector.mail.as_ref();
-        let domain = domain.map(|it| Box::pin(check_sender_domain(it, connector.provider)));
+        let domain = domain.map(|it| Box::pin(check_sender_domain(it, sender, connector.provider)));
         let (mut results, domain) = tokio::join!(
             connector.endpoint.check(&delivery, to.is_some(), now),
             OptionFuture::from(domain)
@@ -165,6 +162,21 @@ impl Node {
         results.extend(domain.into_iter().flatten());
         results.extend(self.check_receipts(&connector));
         Ok(results)
+    }
+
+    /// Whether a connector passes the stages of its test that send nothing.
+    pub async fn is_connector_reachable(&self, connector: &ConfiguredConnector) -> bool {
+        let Some(channel) = connector.channels.first() else {
+            return false;
+        };
+        let (catalog, now) = (self.catalog(), self.now());
+        let channel = catalog
+            .within(&connector.workspace)
+            .policies
+            .resolve(channel);
+        let delivery = test_delivery(&connector.workspace, channel, NO_RECIPIENT, now);
+        let results = connector.endpoint.check(&delivery, false, now).await;
+        results.iter().all(|it| it.outcome != CheckOutcome::Failed)
     }
 
     /// Only the provider can post a signed receipt, so this checks the configuration alone.
@@ -182,4 +194,23 @@ impl Node {
         let detail = format!("configured at {url}/v1/webhooks/{webhook}; no receipt was requested");
         Some(CheckStage::Receipts.passed(detail))
     }
+}
+
+/// The message of a connector test. An email gets the default layout and the brand's sender, as the
+/// emails of journeys do.
+fn test_message(catalog: &Catalog, channel: &Channel, connector: &str, is_email: bool) -> Rendered {
+    let body = format!("This message was sent by a test of the connector {connector}.");
+    let mut fields = Rendered::from([("subject".to_owned(), "journeyd connector test".to_owned())]);
+    if !is_email {
+        fields.insert("body".to_owned(), body);
+        return fields;
+    }
+    fields.insert(HTML.to_owned(), format!("<p>{}</p>", escape(&body)));
+    fields.insert(LAYOUT.to_owned(), DEFAULT_LAYOUT.to_owned());
+    catalog.compose(Composition {
+        channel,
+        rendered: &fields,
+        links: None,
+        needs_unsubscribe: false,
+    })
 }
