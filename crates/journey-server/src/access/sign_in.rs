@@ -13,7 +13,7 @@ use journey_proto::v1 as wire;
 
 use super::attempts::{Attempt, Attempts};
 use super::device_tokens;
-use super::password_links::{self, checked_origin};
+use super::password_links::{self, ProviderCheck, checked_origin};
 use super::passwords::{Passwords, totp_step};
 use super::sign_in_audit::{Failure, record_failure, record_success};
 use super::sign_in_queue::SignInQueue;
@@ -33,6 +33,7 @@ pub(super) struct SignIns {
     attempts: Attempts,
     queue: SignInQueue,
     resets: RateLimiter<SlidingWindow>,
+    provider: ProviderCheck,
 }
 
 fn rejected(reason: &str) -> ServerError {
@@ -56,6 +57,7 @@ impl SignIns {
             attempts: Attempts::new(),
             queue: SignInQueue::new(),
             resets: RateLimiter::new(USERS_MAX, WhenFull::Reject),
+            provider: ProviderCheck::default(),
         }
     }
 
@@ -136,10 +138,10 @@ impl SignIns {
     }
 
     /// Sends the email in the background, so that the response time reveals no user. Returns whether
-    /// this node can send it.
-    pub(super) fn request_reset(&self, email: &str) -> bool {
+    /// this node can send it, which does not depend on the address.
+    pub(super) async fn request_reset(&self, email: &str) -> bool {
         let node = Arc::clone(&self.node);
-        let can_send = password_links::route(&node).is_ok();
+        let can_send = self.provider.can_send(&node).await;
         let user = node.access().tokens().user(&normalized(email));
         let count = |user: &User| self.resets.admit(&user.email, &[RESET_LIMIT], node.now());
         if let Some(user) = user.filter(|user| can_send && count(user).is_ok()) {

@@ -53,12 +53,17 @@ pub(super) fn invited(node: &Node, request: &wire::InviteUserRequest) -> Result<
             "is required, because this node has no console",
         )
     })?;
+    // The new invitation replaces an earlier one.
+    user.end_sessions();
     with_roles(node, user, &request.roles)
 }
 
 pub(super) fn with_roles(node: &Node, mut user: User, roles: &[i32]) -> Result<User, ServerError> {
     user.roles = checked_roles(roles)?.into_iter().map(i32::from).collect();
-    user.end_sessions();
+    // A user without a password has no session, only a link, which must keep working.
+    if user.password_hash.is_some() {
+        user.end_sessions();
+    }
     check_admin_remains(node, &user.email, Some(&user))?;
     Ok(user)
 }

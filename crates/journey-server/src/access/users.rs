@@ -146,7 +146,7 @@ impl UserService for UserApi {
         &self,
         request: Request<wire::UserAddress>,
     ) -> Result<Response<wire::RequestPasswordResetResponse>, Status> {
-        let can_send = self.sign_ins.request_reset(&request.get_ref().email);
+        let can_send = self.sign_ins.request_reset(&request.get_ref().email).await;
         Ok(Response::new(wire::RequestPasswordResetResponse {
             can_send,
         }))
