@@ -255,7 +255,13 @@ async fn an_image_gets_the_public_url_that_is_set_later() -> anyhow::Result<()> 
     std::fs::write(&file, text)?;
     let published = format!("{:?}", run("journey", "publish", &file)?);
     assert!(published.contains("has an image, but"), "{published}");
-    publish(&world.client, "brand: b\npublic_url: https://l.example").await?;
+    // The warnings follow the brand that is being published, not the one that it replaces.
+    let (url, no_url) = ("public_url: https://l.example", "");
+    for (setting, n_warnings) in [(url, 0), (no_url, 1), (url, 0)] {
+        let brand = format!("brand: b\nlogo: https://l.example{path}\n{setting}");
+        let warnings = publish(&world.client, &brand).await?.diagnostics;
+        assert_eq!(warnings.len(), n_warnings, "{warnings:?}");
+    }
     let email = [("email", Value::text("ann@shop.example"))];
     accept(&world.client, event_with("ann", "1", "identify", &email)).await?;
     let mail = wait_until("the email", async || server.received().pop()).await?;

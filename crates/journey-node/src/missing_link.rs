@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use journey_model::Catalog;
 use journey_types::{Channel, WorkspaceId};
 
 use crate::node::Node;
@@ -41,33 +42,59 @@ impl fmt::Display for MissingLink {
     }
 }
 
+/// Checks the links in a node's emails, with the published brand or with a draft of it.
+#[derive(Debug, Clone, Copy)]
+pub struct LinkCheck<'n> {
+    /// The node that sends the emails.
+    pub node: &'n Node,
+    /// Whether the node's configuration or the brand sets a public URL.
+    pub has_public_url: bool,
+}
+
 impl Node {
-    /// Why this node's connector for the channel defers a marketing email whose template has no
+    /// Checks links with the published brand.
+    #[must_use]
+    pub fn link_check(&self) -> LinkCheck<'_> {
+        self.link_check_with(&self.catalog())
+    }
+
+    /// Checks links as if the shared brand of `catalog` were published.
+    #[must_use]
+    pub fn link_check_with(&self, catalog: &Catalog) -> LinkCheck<'_> {
+        LinkCheck {
+            node: self,
+            has_public_url: self.has_own_public_url() || catalog.brand.public_url.is_some(),
+        }
+    }
+}
+
+impl LinkCheck<'_> {
+    /// Why the node's connector for the channel defers a marketing email whose template has no
     /// unsubscribe link of its own. A missing listener is no cause, because another node or a proxy
     /// can serve the public URL.
     #[must_use]
-    pub fn link_deferral(
-        &self,
+    pub fn deferral(
+        self,
         workspace: &WorkspaceId,
         channel: &Channel,
         is_request_without_link: bool,
     ) -> Option<MissingLink> {
-        let (name, connector) = self.test_connector_of(workspace, channel).ok()?;
+        let (name, connector) = self.node.test_connector_of(workspace, channel).ok()?;
         if !connector.relies_on_hosted_link(&name) {
             None
-        } else if self.public_url().is_none() {
+        } else if !self.has_public_url {
             Some(MissingLink::NoPublicUrl)
         } else {
             is_request_without_link.then_some(MissingLink::Request)
         }
     }
 
-    /// Why a marketing email of this node has no working unsubscribe link; `None` if it has one.
+    /// Why a marketing email of the node has no working unsubscribe link; `None` if it has one.
     #[must_use]
-    pub fn missing_link(&self, is_request_without_link: bool) -> Option<MissingLink> {
-        if self.public_url().is_none() {
+    pub fn missing(self, is_request_without_link: bool) -> Option<MissingLink> {
+        if !self.has_public_url {
             Some(MissingLink::NoPublicUrl)
-        } else if !self.serves_public_url {
+        } else if !self.node.serves_public_url {
             Some(MissingLink::NoListener)
         } else {
             is_request_without_link.then_some(MissingLink::Request)

@@ -268,6 +268,11 @@ impl Node {
         own.or_else(|| self.catalog().brand.public_url.clone())
     }
 
+    /// Whether the node's configuration sets the public URL.
+    pub(crate) const fn has_own_public_url(&self) -> bool {
+        self.parts.public_url.is_some()
+    }
+
     /// The connectors that this node lacks, each with the published journeys that call it. Calls to
     /// these connectors wait.
     #[must_use]

@@ -161,7 +161,7 @@ impl Node {
     /// Every marketing email passes here, whatever has caused it.
     fn warn_of_missing_link(&self, row: &OutboxRow, stored: &Rendered) {
         let is_request_without_link = has_request(stored) && !has_link_placeholders(stored);
-        if let Some(cause) = self.missing_link(is_request_without_link)
+        if let Some(cause) = self.link_check().missing(is_request_without_link)
             && self.link_warnings.opens(self.now())
         {
             let (journey, fix) = (&row.journey, cause.advice());

@@ -13,6 +13,7 @@ use journey_node::access::grant::Workspaces;
 use journey_node::error::ServerError;
 use journey_node::files::quota::check_image;
 use journey_node::images::{self, IMAGE_PATH, StoredImage, lifecycle};
+use journey_node::missing_link::LinkCheck;
 use journey_node::node::Node;
 use journey_proto::v1 as wire;
 use journey_proto::v1::image_service_server::ImageService;
@@ -96,7 +97,8 @@ impl ImageService for ImageApi {
             .filter(|it| request.get_ref().include_hidden || !it.hidden)
             .collect();
         images.sort_by_key(|it| Reverse(it.created_at.map(|at| (at.seconds, at.nanos))));
-        let warning = unreachable(&self.node).map(|(cause, advice)| format!("{cause}; {advice}"));
+        let warning =
+            unreachable(self.node.link_check()).map(|(cause, advice)| format!("{cause}; {advice}"));
         let warning = warning.unwrap_or_default();
         Ok(Response::new(wire::ListImagesResponse { images, warning }))
     }
@@ -126,9 +128,9 @@ impl ImageService for ImageApi {
 }
 
 /// The reason why recipients cannot load this node's images, and the fix.
-pub(crate) fn unreachable(node: &Node) -> Option<(&'static str, &'static str)> {
+pub(crate) fn unreachable(links: LinkCheck<'_>) -> Option<(&'static str, &'static str)> {
     let cause = "no public URL leads to this node, so recipients cannot load uploaded images";
-    let missing = node.missing_link(false)?;
+    let missing = links.missing(false)?;
     Some((cause, missing.advice()))
 }
 

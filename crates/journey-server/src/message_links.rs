@@ -9,7 +9,7 @@ use journey_model::{
 };
 use journey_node::convert::workspace_id;
 use journey_node::images::IMAGE_PATH;
-use journey_node::missing_link::MissingLink;
+use journey_node::missing_link::{LinkCheck, MissingLink};
 use journey_node::node::Node;
 use journey_proto::v1 as wire;
 use journey_types::{CatalogRevision, Channel, ContentId, JourneyId};
@@ -36,6 +36,13 @@ fn add_warnings(node: &Node, sources: &[Source], report: &mut CheckReport, is_re
         return;
     };
     let published = node.catalog();
+    // A checked shared brand replaces the published one, and can set or remove the public URL.
+    let is_shared = |id: &str| checked.owners.of(DocumentKind::Brand, id).is_none();
+    let links = if checked.brands.keys().any(|id| is_shared(id.as_str())) {
+        node.link_check_with(&checked)
+    } else {
+        node.link_check()
+    };
     for document in &report.documents {
         let (kind, id) = (document.kind, document.id.as_str());
         let workspace = checked.owners.of(kind, id);
@@ -44,25 +51,25 @@ fn add_warnings(node: &Node, sources: &[Source], report: &mut CheckReport, is_re
             .iter()
             .find(|source| source.name == document.source_name);
         let mut warnings: Vec<Warning> = Vec::new();
-        if kind == DocumentKind::Content && node.public_url().is_none() {
+        if kind == DocumentKind::Content && !links.has_public_url {
             warnings.extend(unusable_variable(&checked, id));
         } else if kind == DocumentKind::Policy {
-            warnings = of_default_purpose(node, catalogs, id);
+            warnings = of_default_purpose(links, catalogs, id);
         } else if kind == DocumentKind::Journey
             && let Some(plan) = JourneyId::new(id)
                 .ok()
                 .and_then(|it| catalogs[0].newest_plan(&it))
         {
-            match source.and_then(|source| rejection::of_broadcast(node, catalogs, plan, source)) {
+            match source.and_then(|source| rejection::of_broadcast(links, catalogs, plan, source)) {
                 Some(error) => report.diagnostics.push(error),
-                None => warnings.extend(missing_link(node, &catalogs, plan)),
+                None => warnings.extend(missing_link(links, &catalogs, plan)),
             }
             if is_review {
                 warnings.extend(missing_address(&catalogs, plan));
             }
         }
         if document.source.contains(IMAGE_PATH)
-            && let Some((cause, advice)) = crate::images::unreachable(node)
+            && let Some((cause, advice)) = crate::images::unreachable(links)
         {
             warnings.push((format!("{kind} `{id}` has an image, but {cause}"), advice));
         }
@@ -87,7 +94,7 @@ fn add_warnings(node: &Node, sources: &[Source], report: &mut CheckReport, is_re
 pub(crate) fn of_journey(node: &Node, catalog: &Catalog, id: &JourneyId) -> Vec<String> {
     let catalog = catalog.around(catalog.owners.of(DocumentKind::Journey, id.as_str()));
     let plan = catalog.newest_plan(id);
-    in_words(plan.and_then(|plan| missing_link(node, &[catalog], plan)))
+    in_words(plan.and_then(|plan| missing_link(node.link_check(), &[catalog], plan)))
 }
 
 /// The warnings about the journeys that an operation launches.
@@ -118,7 +125,8 @@ pub(crate) fn of_send(node: &Node, asked: &wire::SendMessageRequest, channel: &s
     let cause = channel
         .filter(|it| catalog.policies.is_email(it))
         .and_then(|channel| {
-            node.missing_link(content.is_some_and(|it| it.has_request_without_link(&channel)))
+            let is_request = content.is_some_and(|it| it.has_request_without_link(&channel));
+            node.link_check().missing(is_request)
         });
     let mut warnings = in_words(cause.map(|it| warning("this call", purpose, it)));
     if !asked.cc.is_empty() || !asked.bcc.is_empty() {
@@ -194,7 +202,7 @@ fn missing_confirm_link(catalogs: [&Catalog; 2], kind: DocumentKind, id: &str) -
 }
 
 /// The warnings about the published journeys that a new `default_purpose` turns into marketing.
-fn of_default_purpose(node: &Node, catalogs: [&Catalog; 2], policy: &str) -> Vec<Warning> {
+fn of_default_purpose(links: LinkCheck<'_>, catalogs: [&Catalog; 2], policy: &str) -> Vec<Warning> {
     let [checked, published] = catalogs;
     let own = checked.policy_documents.get(policy);
     let purpose = own.and_then(|it| it.rules.default_purpose.as_ref());
@@ -211,18 +219,18 @@ fn of_default_purpose(node: &Node, catalogs: [&Catalog; 2], policy: &str) -> Vec
                 .serves(DocumentKind::Journey, id.as_str(), workspace)
         })
         .filter_map(|id| published.newest_plan(id).filter(|it| it.lacks_purpose()))
-        .filter_map(|plan| missing_link(node, &catalogs, plan))
+        .filter_map(|plan| missing_link(links, &catalogs, plan))
         .collect()
 }
 
 /// A document of an earlier catalog replaces that of a later one.
-fn missing_link(node: &Node, catalogs: &[&Catalog], plan: &Plan) -> Option<Warning> {
+fn missing_link(links: LinkCheck<'_>, catalogs: &[&Catalog], plan: &Plan) -> Option<Warning> {
     let purpose = marketing_purpose(catalogs, plan)?;
     let cause = emails(catalogs, plan)
         .into_iter()
         .find_map(|(id, channel)| {
             let content = catalogs.iter().find_map(|it| it.contents.get(id));
-            node.missing_link(content.is_some_and(|it| it.has_request_without_link(channel)))
+            links.missing(content.is_some_and(|it| it.has_request_without_link(channel)))
         })?;
     Some(warning(
         &format!("journey `{}`", plan.journey),

@@ -3,7 +3,7 @@
 use journey_content::has_own_unsubscribe_link;
 use journey_model::{Catalog, Diagnostic, DocumentKind, Plan, Severity, Source};
 use journey_node::error::ServerError;
-use journey_node::missing_link::MissingLink;
+use journey_node::missing_link::{LinkCheck, MissingLink};
 use journey_node::node::Node;
 use journey_proto::v1 as wire;
 use journey_types::{JourneyId, WorkspaceId};
@@ -21,7 +21,7 @@ pub(crate) fn check_launches(
 ) -> Result<(), ServerError> {
     let reason = launched(directives).find_map(|id| {
         let catalog = catalog.around(catalog.owners.of(DocumentKind::Journey, id.as_str()));
-        rejection(node, &[catalog], catalog.newest_plan(&id)?)
+        rejection(node.link_check(), &[catalog], catalog.newest_plan(&id)?)
     });
     reason.map_or(Ok(()), |reason| Err(ServerError::Precondition { reason }))
 }
@@ -29,7 +29,7 @@ pub(crate) fn check_launches(
 /// The error about a new or changed broadcast, also a scheduled one. `catalogs` are the checked and
 /// the published documents.
 pub(super) fn of_broadcast(
-    node: &Node,
+    links: LinkCheck<'_>,
     catalogs: [&Catalog; 2],
     plan: &Plan,
     source: &Source,
@@ -42,7 +42,7 @@ pub(super) fn of_broadcast(
     if !is_broadcast || published.is_some_and(|published| published.hash == plan.hash) {
         return None;
     }
-    let message = rejection(node, &catalogs, plan)?;
+    let message = rejection(links, &catalogs, plan)?;
     let mut error = Diagnostic::of_document(source, plan.journey.as_str(), message, "");
     // The message contains the fix, because the broadcast's review shows no suggestions for errors.
     (error.severity, error.suggestion) = (Severity::Error, None);
@@ -50,7 +50,7 @@ pub(super) fn of_broadcast(
 }
 
 /// The cause and the fix, if a connector would defer an email of the journey.
-fn rejection(node: &Node, catalogs: &[&Catalog], plan: &Plan) -> Option<String> {
+fn rejection(links: LinkCheck<'_>, catalogs: &[&Catalog], plan: &Plan) -> Option<String> {
     let (journey, purpose) = (&plan.journey, marketing_purpose(catalogs, plan)?);
     let has_default = |catalog: &&Catalog| catalog.policies.default_purpose.is_some();
     if !plan.names_purpose && !catalogs.iter().any(has_default) {
@@ -68,13 +68,13 @@ fn rejection(node: &Node, catalogs: &[&Catalog], plan: &Plan) -> Option<String> 
             .iter()
             .find_map(|catalog| catalog.contents.get(id))?;
         let is_request = content.has_request_without_link(channel);
-        let cause = node.link_deferral(&workspace, channel, is_request)?;
+        let cause = links.deferral(&workspace, channel, is_request)?;
         let has_own_link = content.variants.get(channel)?.iter().all(|variant| {
             let mut sources = variant.fields.values();
             sources.any(|source| has_own_unsubscribe_link(source))
         });
         let may_leave =
-            content.link_variable().is_none() && (has_own_link || has_shared_link(node));
+            content.link_variable().is_none() && (has_own_link || has_shared_link(links.node));
         (!may_leave).then_some(cause)
     })?;
     let alternative = if cause == MissingLink::NoPublicUrl {
