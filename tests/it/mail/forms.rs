@@ -257,6 +257,7 @@ async fn invalid_and_oversized_posts_get_a_small_page_and_count_for_the_client()
     for _ in 0..9 {
         let invalid = shop.submit("double", &"\"".repeat(500_000), 1)?;
         assert_eq!(invalid.code, 400);
+        assert_eq!(invalid.body.matches("aria-invalid=").count(), 1);
         assert!(invalid.body.len() < 20_000, "{}", invalid.body.len());
     }
     assert_eq!(shop.submit("double", "ann@mail.example", 1)?.code, 429);

@@ -31,6 +31,7 @@ const ENGLISH: Words = Words {
     unavailable: "This page is temporarily unavailable",
     try_again: "Please try again in a minute.",
     check_entries: "Please check your entries and submit the form again.",
+    choose_topic: "Choose at least one topic",
 };
 
 const CZECH: Words = Words {
@@ -56,6 +57,7 @@ const CZECH: Words = Words {
     unavailable: "Stránka je dočasně nedostupná",
     try_again: "Zkuste to prosím za minutu znovu.",
     check_entries: "Zkontrolujte prosím údaje a odešlete formulář znovu.",
+    choose_topic: "Vyberte alespoň jedno téma",
 };
 
 const DANISH: Words = Words {
@@ -81,6 +83,7 @@ const DANISH: Words = Words {
     unavailable: "Siden er midlertidigt utilgængelig",
     try_again: "Prøv igen om et minut.",
     check_entries: "Kontrollér dine oplysninger, og send formularen igen.",
+    choose_topic: "Vælg mindst ét emne",
 };
 
 const DUTCH: Words = Words {
@@ -106,6 +109,7 @@ const DUTCH: Words = Words {
     unavailable: "Deze pagina is tijdelijk niet beschikbaar",
     try_again: "Probeer het over een minuut opnieuw.",
     check_entries: "Controleer de gegevens en verstuur het formulier opnieuw.",
+    choose_topic: "Kies minstens één onderwerp",
 };
 
 const FINNISH: Words = Words {
@@ -131,6 +135,7 @@ const FINNISH: Words = Words {
     unavailable: "Sivu on tilapäisesti poissa käytöstä",
     try_again: "Yritä uudelleen minuutin kuluttua.",
     check_entries: "Tarkista tiedot ja lähetä lomake uudelleen.",
+    choose_topic: "Valitse vähintään yksi aihe",
 };
 
 const FRENCH: Words = Words {
@@ -156,6 +161,7 @@ const FRENCH: Words = Words {
     unavailable: "Cette page est temporairement indisponible",
     try_again: "Veuillez réessayer dans une minute.",
     check_entries: "Vérifiez vos informations et renvoyez le formulaire.",
+    choose_topic: "Choisissez au moins un sujet",
 };
 
 const GERMAN: Words = Words {
@@ -181,6 +187,7 @@ const GERMAN: Words = Words {
     unavailable: "Diese Seite ist vorübergehend nicht verfügbar",
     try_again: "Bitte versuchen Sie es in einer Minute erneut.",
     check_entries: "Bitte prüfen Sie Ihre Angaben und senden Sie das Formular erneut.",
+    choose_topic: "Wählen Sie mindestens ein Thema",
 };
 
 const ITALIAN: Words = Words {
@@ -206,6 +213,7 @@ const ITALIAN: Words = Words {
     unavailable: "Questa pagina non è al momento disponibile",
     try_again: "Riprova tra un minuto.",
     check_entries: "Controlla i dati e invia di nuovo il modulo.",
+    choose_topic: "Scegli almeno un argomento",
 };
 
 const NORWEGIAN: Words = Words {
@@ -231,6 +239,7 @@ const NORWEGIAN: Words = Words {
     unavailable: "Siden er midlertidig utilgjengelig",
     try_again: "Prøv igjen om et minutt.",
     check_entries: "Kontroller opplysningene og send skjemaet på nytt.",
+    choose_topic: "Velg minst ett emne",
 };
 
 const POLISH: Words = Words {
@@ -256,6 +265,7 @@ const POLISH: Words = Words {
     unavailable: "Strona jest chwilowo niedostępna",
     try_again: "Spróbuj ponownie za minutę.",
     check_entries: "Sprawdź dane i wyślij formularz ponownie.",
+    choose_topic: "Wybierz co najmniej jeden temat",
 };
 
 const PORTUGUESE: Words = Words {
@@ -281,6 +291,7 @@ const PORTUGUESE: Words = Words {
     unavailable: "Esta página está temporariamente indisponível",
     try_again: "Tente novamente dentro de um minuto.",
     check_entries: "Verifique os dados e envie o formulário novamente.",
+    choose_topic: "Escolha pelo menos um tema",
 };
 
 const SPANISH: Words = Words {
@@ -306,6 +317,7 @@ const SPANISH: Words = Words {
     unavailable: "Esta página no está disponible temporalmente",
     try_again: "Vuelva a intentarlo dentro de un minuto.",
     check_entries: "Revisa los datos y vuelve a enviar el formulario.",
+    choose_topic: "Elige al menos un tema",
 };
 
 const SWEDISH: Words = Words {
@@ -331,4 +343,5 @@ const SWEDISH: Words = Words {
     unavailable: "Sidan är tillfälligt otillgänglig",
     try_again: "Försök igen om en minut.",
     check_entries: "Kontrollera uppgifterna och skicka formuläret igen.",
+    choose_topic: "Välj minst ett ämne",
 };

@@ -32,6 +32,7 @@ pub(super) struct Words {
     pub(super) unavailable: &'static str,
     pub(super) try_again: &'static str,
     pub(super) check_entries: &'static str,
+    pub(super) choose_topic: &'static str,
 }
 
 impl Words {

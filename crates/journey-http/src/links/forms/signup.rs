@@ -50,25 +50,18 @@ impl Signup {
     pub(super) fn read(form: &SignupForm, inputs: &Inputs, at: Timestamp) -> Option<Self> {
         let mut traits = BTreeMap::new();
         for field in &form.fields {
-            let value = inputs.get(&field_input(field)).map_or("", |it| it.trim());
-            if value.chars().count() > FORM_VALUE_CHARS_MAX || value.contains(char::is_control) {
-                return None;
-            } else if !value.is_empty() {
+            let value = read_field(field, inputs)?;
+            if !value.is_empty() {
                 traits.insert(field.name.clone(), value.to_owned());
-            } else if field.is_required {
-                return None;
             }
         }
-        let topics = form.topics.iter();
-        let topics =
-            topics.filter(|it| form.topics.len() == 1 || inputs.contains_key(&topic_input(it)));
-        let purposes: Vec<String> = topics.map(|it| it.name.clone()).collect();
+        let purposes = read_purposes(form, inputs)?;
         let is_current = inputs.get(REVISION).is_none_or(|it| *it == form.revision);
-        (is_current && !purposes.is_empty()).then_some(Self {
+        is_current.then_some(Self {
             form: form.id.to_string(),
             revision: form.revision.clone(),
             at,
-            address: read_address(inputs.get(SignupForm::EMAIL)?)?,
+            address: read_address(inputs)?,
             traits,
             purposes,
         })
@@ -124,9 +117,28 @@ impl Signup {
     }
 }
 
+/// The trimmed value of a field, or `None` if it is invalid.
+pub(super) fn read_field<'i>(field: &FormRow, inputs: &'i Inputs) -> Option<&'i str> {
+    let value = inputs.get(&field_input(field)).map_or("", |it| it.trim());
+    let is_invalid = value.chars().count() > FORM_VALUE_CHARS_MAX
+        || value.contains(char::is_control)
+        || (value.is_empty() && field.is_required);
+    (!is_invalid).then_some(value)
+}
+
+/// The purposes of the chosen topics, or `None` if there are none. A single topic has no checkbox.
+pub(super) fn read_purposes(form: &SignupForm, inputs: &Inputs) -> Option<Vec<String>> {
+    let topics = form.topics.iter();
+    let topics =
+        topics.filter(|it| form.topics.len() == 1 || inputs.contains_key(&topic_input(it)));
+    let purposes: Vec<String> = topics.map(|it| it.name.clone()).collect();
+    (!purposes.is_empty()).then_some(purposes)
+}
+
 /// Accepts one plain address. Comments, quotes, routes and IP addresses could spell one mailbox in
 /// many ways, and a display name would put the submitter's text in the email.
-fn read_address(text: &str) -> Option<Address> {
+pub(super) fn read_address(inputs: &Inputs) -> Option<Address> {
+    let text = inputs.get(SignupForm::EMAIL)?;
     let address = Address::new(text).filter(|it| it.is_email() && !text.contains('<'))?;
     let text = address.as_str();
     let (_, top_level) = domain_of(text)?.rsplit_once('.')?;

@@ -9,7 +9,9 @@ use ring::digest::{SHA256, digest};
 
 use super::Inputs;
 use super::proof_of_work::{CHALLENGE, NONCE, SCRIPT};
-use super::signup::{REVISION, Signup, TIMEZONE, field_input, topic_input};
+use super::signup::{
+    REVISION, Signup, TIMEZONE, field_input, read_address, read_field, read_purposes, topic_input,
+};
 use crate::limits::{FORM_ADDRESS_SIZE_BYTES_MAX, FORM_PROOF_BITS, FORM_VALUE_CHARS_MAX};
 use crate::links::page::Page;
 
@@ -36,32 +38,39 @@ impl<'v> View<'v> {
         }
     }
 
-    /// The form, which any site can show in a frame. After an error, it keeps the visitor's input.
+    /// The form, which any site can show in a frame. After an error, it keeps the visitor's input
+    /// and marks the invalid fields.
     pub(super) fn inputs(&self, status: StatusCode, inputs: &Inputs, challenge: &str) -> Response {
         let (form, words) = (self.form, self.page.words);
         let email = kept_input(inputs, SignupForm::EMAIL, FORM_ADDRESS_SIZE_BYTES_MAX);
         let is_unavailable = status == StatusCode::TOO_MANY_REQUESTS || status.is_server_error();
+        let is_rejected = status == StatusCode::BAD_REQUEST;
+        let invalid = |is_invalid: bool| (is_rejected && is_invalid).then_some("true");
         let content = html! {
-            @if status == StatusCode::BAD_REQUEST { p.saved role="alert" { (words.check_entries) } }
+            @if is_rejected { p.saved role="alert" { (words.check_entries) } }
             @if is_unavailable { p.saved role="alert" { (words.unavailable) } }
             form.signup method="post" data-bits=(FORM_PROOF_BITS) {
                 input type="hidden" name=(REVISION) value=(form.revision);
                 label.field {
                     (words.email) span aria-hidden="true" { " *" }
                     input type="email" name=(SignupForm::EMAIL) value=[email]
-                        maxlength=(FORM_ADDRESS_SIZE_BYTES_MAX) autocomplete="email" required;
+                        maxlength=(FORM_ADDRESS_SIZE_BYTES_MAX) autocomplete="email" required
+                        aria-invalid=[invalid(read_address(inputs).is_none())];
                 }
                 @for field in &form.fields { @let name = field_input(field); label.field {
                     (field.label) @if field.is_required { span aria-hidden="true" { " *" } }
                     input name=(name) value=[kept_input(inputs, &name, FORM_VALUE_CHARS_MAX)]
-                        maxlength=(FORM_VALUE_CHARS_MAX) required[field.is_required];
+                        maxlength=(FORM_VALUE_CHARS_MAX) required[field.is_required]
+                        aria-invalid=[invalid(read_field(field, inputs).is_none())];
                 } }
-                @if form.topics.len() > 1 {
+                @if form.topics.len() > 1 { fieldset {
+                    legend { (words.choose_topic) span aria-hidden="true" { " *" } }
                     @for topic in &form.topics { @let name = topic_input(topic); label.topic {
-                        input type="checkbox" name=(name) checked[inputs.contains_key(&name)];
+                        input type="checkbox" name=(name) checked[inputs.contains_key(&name)]
+                            aria-invalid=[invalid(read_purposes(form, inputs).is_none())];
                         (self.label(topic))
                     } }
-                }
+                } }
                 p.statement { (form.consent_text) }
                 button.primary { (form.button) }
                 input type="hidden" name=(TIMEZONE);
