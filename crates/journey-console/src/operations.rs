@@ -8,6 +8,7 @@ pub(crate) mod delivery;
 pub(crate) mod events;
 pub(crate) mod incidents;
 pub(crate) mod keys;
+mod parts;
 pub(crate) mod policies;
 pub(crate) mod recommendations;
 pub(crate) mod sources;
