@@ -1,61 +1,40 @@
-//! What was set aside so that everything else can go on: effects that failed too often, and commands
-//! that failed in the node itself.
+//! Dead letters, which have used up their retries, and quarantined commands, which failed in the node.
 //!
 //! ```text
-//!   list or one of them ─► chosen, or all that a filter finds ─► what would be done ─► what became of each
+//!   list or details ─► selection, by id or by filter ─► confirmation with a dry run ─► results
 //! ```
 
-mod afterwards;
-mod choice;
-mod command;
-mod commands;
+mod action;
 mod confirmation;
-mod letter;
-mod letters;
-mod operation;
+mod dead_letters;
+mod quarantine;
+mod replay_results;
+mod selection;
 
 use axum::Router;
 use axum::extract::State;
 use axum::routing::post;
-use journey_client::wire::SetAsideSum;
-use maud::{Html, html};
 
-use self::operation::IncidentOperation;
 use crate::routes;
 use crate::shell::app::App;
 use crate::shell::live::{change, view};
 use crate::shell::visit::Sent;
-use crate::widgets::format::{count, counted, size};
 
 pub(crate) fn routes() -> Router<App> {
-    let mut routes = Router::new()
-        .route(routes::DEAD_LETTERS, view(letters::show))
-        .route(routes::DEAD_LETTER, view(letter::show))
-        .route(routes::REPLAY_RESULTS, view(afterwards::show))
-        .route(routes::QUARANTINE, view(commands::show))
-        .route(routes::QUARANTINED_COMMAND, view(command::show));
-    for operation in IncidentOperation::ALL {
-        let ask = async move |State(app): State<App>, sent: Sent| {
-            confirmation::ask(operation, app, sent).await
-        };
-        routes = routes.route(&operation.address(), post(ask)).route(
-            &operation.sure_address(),
-            change(move |app, sent| operation.carry_out(app, sent)),
-        );
+    let mut router = Router::new()
+        .route(routes::DEAD_LETTERS, view(dead_letters::list))
+        .route(routes::DEAD_LETTER, view(dead_letters::show))
+        .route(routes::REPLAY_RESULTS, view(replay_results::show))
+        .route(routes::QUARANTINE, view(quarantine::list))
+        .route(routes::QUARANTINED_COMMAND, view(quarantine::show));
+    for action in action::DEAD_LETTERS.into_iter().chain(action::QUARANTINE) {
+        let confirm =
+            move |State(app): State<App>, sent: Sent| confirmation::show(action, app, sent);
+        let apply = change(move |app, sent| action.apply(app, sent));
+        router = router.route(action.route, post(confirm));
+        router = router.route(action.confirmed_route, apply);
     }
-    routes
-}
-
-/// How much is held, and how much may be.
-fn held(sum: SetAsideSum, noun: &str) -> Html {
-    html! {
-        p {
-            (counted(sum.count, noun)) " in all workspaces: " (size(sum.size_bytes)) " of " (size(sum.size_bytes_max))
-            " " meter min="0" max=(sum.size_bytes_max) value=(sum.size_bytes) {
-                (count(sum.size_bytes)) " of " (count(sum.size_bytes_max)) " bytes"
-            }
-        }
-    }
+    router
 }
 
 #[cfg(test)]

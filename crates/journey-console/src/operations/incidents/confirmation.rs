@@ -1,158 +1,113 @@
-//! Asks before anything is done, with what the node says would be.
+//! The buttons that replay or discard incidents, and the confirmation with its dry run.
 
-use axum::response::{IntoResponse as _, Response};
+use std::collections::BTreeSet;
+
 use journey_client::wire::{SetAsideFilter, SetAsideReport, SetAsideRequest};
 use journey_types::EffectId;
-use maud::{Html, html};
+use maud::{Html, ToHtml, html};
 
-use super::choice;
-use super::operation::IncidentOperation;
+use super::action::Action;
+use super::selection;
+use crate::operations::parts::comma_separated;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::limits::CUSTOMERS_NAMED_MAX;
 use crate::shell::page::{Page, Section};
 use crate::shell::visit::Sent;
-use crate::widgets::format::{count, counted};
+use crate::widgets::format::{count, counted, with_capital};
 use crate::widgets::links;
 
-/// A list of which some can be chosen, and what can be done to these or to all that its filter finds.
-pub(super) fn chooser(
-    operations: [IncidentOperation; 2],
-    filter: &SetAsideFilter,
-    may_change: bool,
-    list: Html,
-) -> Html {
-    if !may_change {
-        return list;
-    }
-    let all = SetAsideRequest {
-        filter: Some(filter.clone()),
-        ..Default::default()
-    };
-    html! {
-        form.tools method="post" {
-            (choice::hidden(&all))
-            span { "All" (choice::words(filter)) ", on every page:" }
-            @for operation in operations { button formaction=(operation.address()) { (capital(operation.verb())) " all…" } }
-        }
-        // While somebody chooses, the list must not change below the hand.
-        form method="post" data-keep {
-            (list)
-            p.chosen.tools { @for operation in operations {
-                button formaction=(operation.address()) { (capital(operation.verb())) " selected…" }
-            } }
-        }
-    }
-}
-
-/// The cell in which one of a list is chosen.
-pub(super) fn tick(id: &str, customer: &str) -> Html {
-    html! { td.pick {
-        input type="checkbox" name="id" value=(id) aria-label=(format!("Select row for {customer}"));
+fn buttons(actions: &[Action], scope: &str) -> Html {
+    html! { @for action in actions {
+        button formaction=(action.route) { (with_capital(action.verb())) (scope) "…" }
     } }
 }
 
-/// What can be done to a single one.
-pub(super) fn buttons(operations: &[IncidentOperation], id: &str) -> Html {
+/// A table with the buttons for its selected rows and for all matches of its filter.
+pub(super) fn bulk_forms(actions: &[Action], filter: &SetAsideFilter, table: &dyn ToHtml) -> Html {
     html! {
-        form.tools method="post" {
-            input type="hidden" name="id" value=(id);
-            @for operation in operations { button formaction=(operation.address()) { (capital(operation.verb())) "…" } }
+        form.tools method="post" action=(actions[0].route) {
+            (selection::all_matches(filter))
+            span { "All" (selection::describe(filter)) ", on every page:" }
+            (buttons(actions, " all"))
+        }
+        // Live updates must not move the rows while the user selects some.
+        form method="post" action=(actions[0].route) data-keep {
+            (table)
+            p.chosen.tools { (buttons(actions, " selected")) }
         }
     }
 }
 
-fn capital(verb: &str) -> String {
-    let (first, rest) = verb.split_at(1);
-    first.to_uppercase() + rest
+/// The buttons for one incident.
+pub(super) fn form(actions: &[Action], id: &str) -> Html {
+    html! { form.tools method="post" action=(actions[0].route) {
+        input type="hidden" name="id" value=(id);
+        (buttons(actions, ""))
+    } }
 }
 
-pub(super) async fn ask(operation: IncidentOperation, app: App, sent: Sent) -> Response {
-    match try_ask(operation, &app, &sent).await {
-        Ok(page) => page.into_html(None, true).into_response(),
-        Err(fault) => fault.into_response(),
-    }
-}
-
-async fn try_ask(operation: IncidentOperation, app: &App, sent: &Sent) -> Result<Page, Fault> {
-    let request = choice::sent(sent)?;
-    let dry = SetAsideRequest {
-        dry_run: true,
-        ..request.clone()
-    };
-    let report = operation.call(&app.client, dry).await?;
-    let main = render(operation, request, &report);
-    Ok(Page::new(
-        Section::DeadLetters,
-        title(operation, &report),
-        main,
-    ))
+pub(super) async fn show(action: Action, app: App, sent: Sent) -> Result<Html, Fault> {
+    let mut request = selection::from_form(&sent)?;
+    request.dry_run = true;
+    let report = action.call(&app.client, request.clone()).await?;
+    let main = render(action, &request, &report);
+    let page = Page::new(Section::DeadLetters, title(action, &report), main);
+    Ok(page.for_user(sent.visit.user()).into_html(None, true))
 }
 
 /// `Replay 12 dead letters?`
-fn title(operation: IncidentOperation, report: &SetAsideReport) -> String {
+fn title(action: Action, report: &SetAsideReport) -> String {
     let more_than = if report.more { "more than " } else { "" };
-    let things = counted(report.matched, operation.noun());
-    format!("{} {more_than}{things}?", capital(operation.verb()))
+    let matched = counted(report.matched, action.kind.noun());
+    format!("{} {more_than}{matched}?", with_capital(action.verb()))
 }
 
-pub(super) fn render(
-    operation: IncidentOperation,
-    mut request: SetAsideRequest,
-    report: &SetAsideReport,
-) -> Html {
-    let filter = request.filter.clone();
-    if !report.more {
-        // What is shown is what is done, whatever comes until then.
-        request.filter = None;
-        request.ids = report.results.iter().map(|it| it.id.clone()).collect();
-    }
+pub(super) fn render(action: Action, request: &SetAsideRequest, report: &SetAsideReport) -> Html {
     html! {
-        p { a href=(operation.list()) { "Back to list" } }
+        p { a href=(action.kind.list_route()) { "Back to list" } }
         @if report.matched == 0 {
             h1 { "No matches" }
-            p { "No selected " (operation.noun()) " exists any more." }
+            p { "No selected " (action.kind.noun()) " exists any more." }
         } @else {
-            h1 { (title(operation, report)) }
-            @if let Some(filter) = &filter {
+            h1 { (title(action, report)) }
+            @if let Some(filter) = &request.filter {
                 p {
-                    "All" (choice::words(filter))
-                    @if choice::is_everything(filter) { ", without a filter" } "."
+                    "All" (selection::describe(filter))
+                    @if selection::matches_all(filter) { ", without a filter" } "."
                 }
             }
             p { (customers(report)) }
-            p { (operation.consequence()) }
-            form method="post" action=(operation.sure_address()) {
-                (choice::hidden(&request))
-                @if operation == IncidentOperation::ReplayLetters {
+            p { (action.consequence) }
+            form method="post" action=(action.confirmed_route) {
+                @if report.more {
+                    @for id in &request.ids { input type="hidden" name="id" value=(id); }
+                    @if let Some(filter) = &request.filter { (selection::all_matches(filter)) }
+                } @else {
+                    // The ids of the dry run exclude incidents that occur before the user confirms.
+                    @for result in &report.results { input type="hidden" name="id" value=(result.id); }
+                }
+                @if action.is_dead_letter_replay() {
                     p { label {
                         input type="checkbox" name="withdrawn" value="yes";
                         "Include messages that were withdrawn because the customer's journey ended"
                     } }
                 }
-                p { button.first[!operation.is_final()].danger[operation.is_final()] { "Yes, " (operation.verb()) } }
+                p { button.first[!action.is_discard].danger[action.is_discard] { "Yes, " (action.verb()) } }
             }
         }
     }
 }
 
-/// Whose they are: the id of each says so.
+/// The affected customers. Each id contains its customer.
 fn customers(report: &SetAsideReport) -> Html {
-    let ids = report
-        .results
-        .iter()
-        .filter_map(|it| it.id.parse::<EffectId>().ok());
-    let mut customers: Vec<_> = ids.map(|id| id.customer).collect();
-    customers.sort_unstable();
-    customers.dedup();
+    let ids = report.results.iter().map(|it| it.id.parse::<EffectId>());
+    let customers = BTreeSet::from_iter(ids.flatten().map(|id| id.customer));
+    let named = customers.iter().take(CUSTOMERS_NAMED_MAX);
+    let named = named.map(|key| links::customer(key.workspace.as_str(), key.customer.as_str()));
+    let n_more = customers.len().saturating_sub(CUSTOMERS_NAMED_MAX);
     html! {
-        "Affects " (counted(customers.len() as u64, "customer")) ": "
-        @for (idx, key) in customers.iter().take(CUSTOMERS_NAMED_MAX).enumerate() {
-            @if idx > 0 { ", " }
-            (links::customer(key.workspace.as_str(), key.customer.as_str()))
-        }
-        @if customers.len() > CUSTOMERS_NAMED_MAX {
-            " and " (count((customers.len() - CUSTOMERS_NAMED_MAX) as u64)) " more"
-        }
+        "Affects " (counted(customers.len() as u64, "customer")) ": " (comma_separated(named))
+        @if n_more > 0 { " and " (count(n_more as u64)) " more" }
     }
 }

@@ -1,4 +1,4 @@
-//! Dead letters and quarantined commands, and what is asked before anything is done to them.
+//! The pages of dead letters, the confirmation and the summary of an action.
 
 use journey_client::wire::{
     DeadLetter, DeliveryAttempt, ListDeadLettersResponse, SetAsideFilter, SetAsideReport,
@@ -6,11 +6,14 @@ use journey_client::wire::{
 };
 use journey_types::ChannelKind;
 
-use super::*;
+use super::action::{DEAD_LETTERS, QUARANTINE};
+use super::{confirmation, dead_letters};
+use crate::operations::parts::{assert_contains, read_only};
+use crate::routes;
 use crate::widgets::email::Frames;
 
 const SCRIPT: &str = "<script>alert(1)</script>";
-/// Of the customer `a/b` in the workspace `default`.
+/// An effect of the customer `a/b` in the workspace `default`.
 const ID: &str = "e1~00000000000000aa~0~default~a%2Fb~1~7~0";
 
 fn letter() -> DeadLetter {
@@ -55,44 +58,38 @@ fn report(notes: &[&str]) -> SetAsideReport {
     }
 }
 
-#[test]
-fn what_customers_and_authors_typed_is_text_everywhere() {
+fn list(dead_letters: Vec<DeadLetter>, filter: &SetAsideFilter, can_select: bool) -> String {
     let page = ListDeadLettersResponse {
-        dead_letters: vec![letter()],
+        dead_letters,
         ..Default::default()
     };
-    let list = letters::render(&page, &SetAsideFilter::default(), 0, true);
-    let read = letter::render(&letter(), ChannelKind::Email, &Frames::default(), true);
-    for page in [list, read].map(Html::into_string) {
+    dead_letters::render_list(&page, filter, 0, can_select).into_string()
+}
+
+fn details() -> String {
+    dead_letters::render(&letter(), ChannelKind::Email, &Frames::default()).into_string()
+}
+
+#[test]
+fn user_input_is_escaped() {
+    let list = list(vec![letter()], &SetAsideFilter::default(), true);
+    for page in [list, details()] {
         assert!(page.contains("&lt;script&gt;"), "{page}");
         assert!(!page.contains("<script"), "{page}");
     }
 }
 
 #[test]
-fn letters_are_chosen_only_by_who_may_change_things() {
-    let page = ListDeadLettersResponse {
-        dead_letters: vec![letter()],
-        ..Default::default()
-    };
-    let list = |may_change| {
-        let list = letters::render(&page, &SetAsideFilter::default(), 0, may_change);
-        list.into_string()
-    };
+fn a_read_only_user_gets_no_actions() {
+    let list = |can_select| list(vec![letter()], &SetAsideFilter::default(), can_select);
     assert!(list(true).contains(&format!(r#"name="id" value="{ID}""#)));
     assert!(!list(false).contains(r#"method="post""#));
-    assert!(
-        !letter::render(&letter(), ChannelKind::Email, &Frames::default(), false)
-            .into_string()
-            .contains("<form")
-    );
+    assert!(!read_only(routes::DEAD_LETTER, details()).contains("<form"));
 }
 
 #[test]
-fn an_empty_list_says_whether_that_is_good() {
-    let list = |filter: &SetAsideFilter| {
-        letters::render(&ListDeadLettersResponse::default(), filter, 0, true).into_string()
-    };
+fn an_empty_list_names_its_filter() {
+    let list = |filter: &SetAsideFilter| list(Vec::new(), filter, true);
     assert!(list(&SetAsideFilter::default()).contains("No dead letters. Everything was delivered"));
     let filter = SetAsideFilter {
         destination: "email".to_owned(),
@@ -103,48 +100,38 @@ fn an_empty_list_says_whether_that_is_good() {
 }
 
 #[test]
-fn what_is_shown_before_is_what_is_done() {
+fn a_confirmation_submits_the_ids_of_its_dry_run() {
+    let [_, discard] = DEAD_LETTERS;
     let all = SetAsideRequest {
         filter: Some(SetAsideFilter::default()),
         ..Default::default()
     };
-    let mut dry = report(&["", ""]);
-    let asked =
-        confirmation::render(IncidentOperation::DiscardLetters, all.clone(), &dry).into_string();
-    assert!(asked.contains("Discard 2 dead letters?"), "{asked}");
-    assert!(asked.contains("Affects 1 customer: "), "{asked}");
-    assert!(
-        asked.contains("/console/customers/default/a%2Fb"),
-        "{asked}"
+    let mut dry_run = report(&["", ""]);
+    let page = confirmation::render(discard, &all, &dry_run).into_string();
+    assert_contains(&page, &["Discard 2 dead letters?", "Affects 1 customer: "]);
+    assert_contains(&page, &["/console/customers/default/a%2Fb"]);
+    assert_eq!(page.matches(ID).count(), 2);
+    assert!(!page.contains(r#"name="all""#), "{page}");
+    // If the matches exceed one response, the filter is submitted.
+    dry_run.more = true;
+    let page = confirmation::render(discard, &all, &dry_run).into_string();
+    assert_contains(
+        &page,
+        &["Discard more than 2 dead letters?", r#"name="all""#],
     );
-    assert_eq!(asked.matches(ID).count(), 2);
-    assert!(!asked.contains(r#"name="all""#), "{asked}");
-    // Of more than one answer holds, the filter is meant.
-    dry.more = true;
-    let asked = confirmation::render(IncidentOperation::DiscardLetters, all, &dry).into_string();
-    assert!(
-        asked.contains("Discard more than 2 dead letters?"),
-        "{asked}"
-    );
-    assert!(
-        asked.contains(r#"name="all""#) && !asked.contains(ID),
-        "{asked}"
-    );
+    assert!(!page.contains(ID), "{page}");
 }
 
 #[test]
-fn what_became_of_many_is_told_by_what_was_said_of_them() {
+fn a_summary_groups_the_results_by_note() {
+    let ([replay, _], [_, discard]) = (DEAD_LETTERS, QUARANTINE);
     let ended = "its instance has ended";
     assert_eq!(
-        IncidentOperation::ReplayLetters.told(&report(&["", "", ended, ended, "expired"])),
+        replay.summary(&report(&["", "", ended, ended, "expired"])),
         "2 of 5 dead letters replayed.\n1 of them: expired.\n2 of them: its instance has ended."
     );
-    assert_eq!(
-        IncidentOperation::DiscardCommands.told(&report(&[""])),
-        "1 quarantined command discarded."
-    );
-    assert_eq!(
-        IncidentOperation::ReplayLetters.told(&report(&[])),
-        "There was no dead letter left to replay."
-    );
+    let one = discard.summary(&report(&[""]));
+    assert_eq!(one, "1 quarantined command discarded.");
+    let none = replay.summary(&report(&[]));
+    assert_eq!(none, "There was no dead letter left to replay.");
 }
