@@ -11,7 +11,6 @@ use journey_client::wire::AuditEntry;
 use maud::{Html, html};
 
 use self::actions::{AREAS, action_of};
-use crate::operations::keys::needs_role;
 use crate::routes;
 use crate::shell::address::with_query;
 use crate::shell::app::App;
@@ -20,6 +19,7 @@ use crate::shell::live::view;
 use crate::shell::page::{Page, Section};
 use crate::shell::visit::Visit;
 use crate::widgets::format::{count, instant};
+use crate::widgets::table::Table;
 use crate::widgets::ui::{self, field};
 
 const TITLE: &str = "Audit log";
@@ -54,7 +54,7 @@ impl Filter<'_> {
             && has_text()
     }
 
-    fn address(&self, before: &str) -> String {
+    fn url(&self, before: &str) -> String {
         let query = [
             ("user", self.user),
             ("area", self.area),
@@ -74,14 +74,7 @@ fn user_of(entry: &AuditEntry) -> &str {
 
 /// Reads the whole log, which the cluster limits to 10,000 entries, because the check needs all.
 async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
-    let entries = match read(&app.client, 0).await {
-        Ok(entries) => entries,
-        Err(error) => {
-            let text =
-                "You need the operator or admin role for all workspaces to read the audit log.";
-            return needs_role(error, Section::Audit, TITLE, text);
-        }
-    };
+    let entries = read(&app.client, 0).await?;
     let filter = Filter {
         user: visit.query("user"),
         area: visit.query("area"),
@@ -99,7 +92,7 @@ fn render(entries: &[AuditEntry], filter: &Filter<'_>) -> Html {
     html! {
         (ui::heading(TITLE, subtitle, &html! {}))
         @if let Some(last) = entries.last() {
-            (verdict(entries, last))
+            (chain_status(entries, last))
             (filter_form(entries, filter))
             @if shown.is_empty() {
                 (ui::empty("No matching entries", "Try another user, area or text.", &html! {
@@ -107,9 +100,9 @@ fn render(entries: &[AuditEntry], filter: &Filter<'_>) -> Html {
                 }))
             } @else { (table(&shown)) }
             div.actions {
-                @if filter.before.is_some() { a.button href=(filter.address("")) { "Newest" } }
+                @if filter.before.is_some() { a.button href=(filter.url("")) { "Newest" } }
                 @if let Some(oldest) = oldest {
-                    a.button href=(filter.address(&oldest.number.to_string())) { "Older" }
+                    a.button href=(filter.url(&oldest.number.to_string())) { "Older" }
                 }
             }
         } @else {
@@ -118,7 +111,7 @@ fn render(entries: &[AuditEntry], filter: &Filter<'_>) -> Html {
     }
 }
 
-fn verdict(entries: &[AuditEntry], last: &AuditEntry) -> Html {
+fn chain_status(entries: &[AuditEntry], last: &AuditEntry) -> Html {
     html! {
         @if let Some(reason) = first_break(entries) {
             p.callout.bad role="alert" { b { "The hash chain is broken: " } (reason) "." }
@@ -151,22 +144,19 @@ fn filter_form(entries: &[AuditEntry], filter: &Filter<'_>) -> Html {
     } }
 }
 
-fn table(entries: &[&AuditEntry]) -> Html {
-    html! { div.scroll tabindex="0" { table.stacked.audit {
-        thead { tr { th { "Action" } th { "Outcome" } th { "Details" } th { "User" } th { "Time" } th.n { "Entry" } } }
-        tbody { @for entry in entries { tr {
-            th scope="row" { (action_of(&entry.call).1) }
-            td data-label="Outcome" { @match entry.outcome.as_str() {
-                "" => {},
-                "OK" => span.tag.good { "OK" },
-                failure => { span.tag.bad { "Failed" } " " code { (failure) } },
-            } }
-            td data-label="Details" { (entry.subject) }
-            td data-label="User" { (user_of(entry)) }
-            td data-label="Time" { (instant(entry.at.as_ref())) }
-            td.n data-label="Entry" { (entry.number) }
-        } } }
-    } } }
+fn table<'e>(entries: &[&'e AuditEntry]) -> Table<&'e AuditEntry> {
+    Table::of(entries.iter().copied())
+        .class("audit")
+        .key("Action", |it| action_of(&it.call).1)
+        .text("Outcome", |it| match it.outcome.as_str() {
+            "" => html! {},
+            "OK" => html! { span.tag.good { "OK" } },
+            failure => html! { span.tag.bad { "Failed" } " " code { (failure) } },
+        })
+        .text("Details", |it| &it.subject)
+        .text("User", user_of)
+        .text("Time", |it| instant(it.at.as_ref()))
+        .number("Entry", |it| it.number)
 }
 
 #[cfg(test)]

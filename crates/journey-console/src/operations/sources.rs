@@ -1,4 +1,4 @@
-//! The sources of the nodes: how each is doing, and what it has set aside.
+//! The event sources of the nodes, with their state and their dead-lettered records.
 
 use axum::Router;
 use journey_client::wire::{ListSourcesRequest, ListSourcesResponse, Source, SourceState};
@@ -14,6 +14,7 @@ use crate::shell::page::{Page, Section};
 use crate::shell::visit::Visit;
 use crate::widgets::format::{count, instant};
 use crate::widgets::prose::prose;
+use crate::widgets::table::Table;
 use crate::widgets::ui;
 
 pub(crate) fn routes() -> Router<App> {
@@ -27,7 +28,7 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     Ok(Page::new(Section::Sources, "Sources", main).live())
 }
 
-fn render(listed: &ListSourcesResponse, chosen: &str) -> Html {
+fn render(listed: &ListSourcesResponse, selected: &str) -> Html {
     html! {
         (ui::heading("Sources", "The brokers, databases and directories from which nodes read events.", &html! {}))
         p { "To receive events over HTTP, create " a href=(routes::WRITE_KEYS) { "write keys" } " under Keys." }
@@ -39,31 +40,23 @@ fn render(listed: &ListSourcesResponse, chosen: &str) -> Html {
                 &html! {},
             ))
         } @else {
-            div.scroll tabindex="0" { table.stacked {
-                thead { tr {
-                    th { "Source" } th { "Input" } th { "State" }
-                    th.n { "Lag" } th.n { "Errors" } th.n { "Dead-lettered" }
-                } }
-                tbody { @for source in &listed.sources { (row(source)) } }
-            } }
+            (table(&listed.sources))
         }
         @for source in &listed.sources {
             @for problem in &source.problems { p.trouble { (source.name) ": " (prose(problem)) } }
         }
-        @if let Some(source) = listed.sources.iter().find(|it| it.name == chosen) { (details(source)) }
+        @if let Some(source) = listed.sources.iter().find(|it| it.name == selected) { (details(source)) }
     }
 }
 
-fn row(source: &Source) -> Html {
-    let n_rejected = source.producer.as_ref().map_or(0, |it| it.set_aside_total);
-    html! { tr {
-        th scope="row" { a href=(with_query(routes::SOURCES, &[("source", &source.name)])) { (source.name) } }
-        td data-label="Input" { (source.nodes.first().map_or("–", |on| &on.reads)) }
-        td data-label="State" { (state(source.state())) }
-        td.n data-label="Lag" { (count(source.lag)) }
-        td.n data-label="Errors" { (count(source.errors)) }
-        td.n data-label="Dead-lettered" { (count(n_rejected)) }
-    } }
+fn table(sources: &[Source]) -> Table<&Source> {
+    Table::of(sources)
+        .key("Source", |it| html! { a href=(with_query(routes::SOURCES, &[("source", &it.name)])) { (it.name) } })
+        .text("Input", |it| it.nodes.first().map_or("–", |on| &on.reads))
+        .text("State", |it| state(it.state()))
+        .number("Lag", |it| count(it.lag))
+        .number("Errors", |it| count(it.errors))
+        .number("Dead-lettered", |it| count(it.producer.as_ref().map_or(0, |it| it.set_aside_total)))
 }
 
 fn state(state: SourceState) -> Html {
@@ -74,25 +67,21 @@ fn state(state: SourceState) -> Html {
 fn details(source: &Source) -> Html {
     let producer = source.producer.clone().unwrap_or_default();
     let kind = source.nodes.first().map_or("", |on| &on.kind);
+    let nodes = Table::of(&source.nodes)
+        .key("Node", |it| format!("Node {}", it.node))
+        .text("Workspace", |it| &it.workspace)
+        .text("State", |it| state(it.state()))
+        .number("Accepted", |it| count(it.accepted))
+        .number("Duplicates", |it| count(it.duplicates))
+        .number("Errors", |it| count(it.errors))
+        .text("Last error", |it| prose(&it.last_error));
+    let records = Table::of(producer.set_aside.iter().rev())
+        .text("Time", |it| instant(it.at.as_ref()))
+        .text("Place", |it| html! { code { (it.place) } })
+        .text("Reason", |it| &it.reason);
     html! {
         h2 { (source.name) }
-        @if !source.nodes.is_empty() {
-            div.scroll tabindex="0" { table.stacked {
-                thead { tr {
-                    th { "Node" } th { "Workspace" } th { "State" }
-                    th.n { "Accepted" } th.n { "Duplicates" } th.n { "Errors" } th { "Last error" }
-                } }
-                tbody { @for on in &source.nodes { tr {
-                    th scope="row" { "Node " (on.node) }
-                    td data-label="Workspace" { (on.workspace) }
-                    td data-label="State" { (state(on.state())) }
-                    td.n data-label="Accepted" { (count(on.accepted)) }
-                    td.n data-label="Duplicates" { (count(on.duplicates)) }
-                    td.n data-label="Errors" { (count(on.errors)) }
-                    td data-label="Last error" { (prose(&on.last_error)) }
-                } } }
-            } }
-        }
+        @if !source.nodes.is_empty() { (nodes) }
         h3 { "Watermarks" }
         ul { @for watermark in &producer.watermarks { li { (watermark_words(kind, watermark)) } } }
         h3 { "Dead-lettered" }
@@ -101,12 +90,7 @@ fn details(source: &Source) -> Html {
                 "Newest first. " code { "journeyctl source record " (source.name) " PLACE" }
                 " prints a record with all its errors."
             }
-            div.scroll tabindex="0" { table {
-                thead { tr { th { "Time" } th { "Place" } th { "Reason" } } }
-                tbody { @for record in producer.set_aside.iter().rev() { tr {
-                    td { (instant(record.at.as_ref())) } td { code { (record.place) } } td { (record.reason) }
-                } } }
-            } }
+            (records)
         }
     }
 }

@@ -1,4 +1,4 @@
-//! The audited calls in words, grouped by area.
+//! The descriptions of the audited calls, grouped by area.
 
 /// Each area with its calls and their descriptions.
 pub(super) const AREAS: [(&str, &[(&str, &str)]); 6] = [

@@ -1,4 +1,4 @@
-//! The addresses, the filter and the table cells that the event pages share.
+//! The filter and the table columns that the event pages share.
 
 use journey_client::received_words::{customer_text, sender_text};
 use journey_client::wire::{ReceivedEvent, ReceivedEventFilter};
@@ -8,6 +8,7 @@ use crate::routes;
 use crate::shell::address::with_query;
 use crate::widgets::format::instant;
 use crate::widgets::links;
+use crate::widgets::table::Table;
 
 /// Reads a filter from a query or a form.
 pub(super) fn filter_from<'v>(value: impl Fn(&str) -> &'v str) -> ReceivedEventFilter {
@@ -24,11 +25,11 @@ pub(super) fn filter_from<'v>(value: impl Fn(&str) -> &'v str) -> ReceivedEventF
 /// The fields of a filter by their names in a query or a form.
 pub(super) fn pairs(filter: &ReceivedEventFilter) -> [(&'static str, &str); 5] {
     [
-        ("sender", filter.sender.as_str()),
-        ("event", filter.name.as_str()),
-        ("customer", filter.customer_id.as_str()),
-        ("reason", filter.reason.as_str()),
-        ("workspace", filter.workspace.as_str()),
+        ("sender", &filter.sender),
+        ("event", &filter.name),
+        ("customer", &filter.customer_id),
+        ("reason", &filter.reason),
+        ("workspace", &filter.workspace),
     ]
 }
 
@@ -38,9 +39,9 @@ pub(super) fn head(current: &str, filter: &ReceivedEventFilter, more_fields: Htm
     html! {
         h1 { "Events" }
         nav.tools aria-label="Event views" {
-            @for (address, name) in [(routes::EVENTS, "Live"), (routes::REJECTED_EVENTS, "Rejected events")] {
-                @let is_current = (address == current).then_some("page");
-                a href=(with_query(address, &pairs(filter))) aria-current=[is_current] { (name) }
+            @for (route, name) in [(routes::EVENTS, "Live"), (routes::REJECTED_EVENTS, "Rejected events")] {
+                @let is_current = (route == current).then_some("page");
+                a href=(with_query(route, &pairs(filter))) aria-current=[is_current] { (name) }
             }
         }
         form.tools action=(current) role="search" data-keep {
@@ -59,14 +60,8 @@ pub(super) fn notes(notes: &[String]) -> Html {
     html! { @for note in notes { p.warn { "Note: " (note) "." } } }
 }
 
-/// The page of a stored rejected event.
-pub(super) fn address_of(received: &ReceivedEvent) -> String {
-    let workspace = received
-        .event
-        .as_ref()
-        .map_or("", |it| it.workspace.as_str());
-    let address = routes::rejected_event(&received.id);
-    with_query(address, &[("workspace", workspace)])
+fn workspace_of(received: &ReceivedEvent) -> &str {
+    received.event.as_ref().map_or("", |it| &it.workspace)
 }
 
 /// The event's name, or a placeholder for input without one.
@@ -77,34 +72,36 @@ pub(super) fn name_of(received: &ReceivedEvent) -> &str {
 
 /// A link to the event's customer. The customer of a rejected event may not exist.
 pub(super) fn customer(received: &ReceivedEvent) -> Html {
-    let workspace = received
-        .event
-        .as_ref()
-        .map_or("", |it| it.workspace.as_str());
     let id = customer_text(received);
     html! {
         @if id.is_empty() { "–" }
-        @else if received.reason.is_empty() { (links::customer(workspace, &id)) }
+        @else if received.reason.is_empty() { (links::customer(workspace_of(received), &id)) }
         @else { (id) }
     }
 }
 
-/// The cells for the time, the sender and the customer.
-pub(super) fn origin_cells(received: &ReceivedEvent) -> Html {
-    html! {
-        td data-label="Received" { (instant(received.received_at.as_ref())) }
-        td data-label="Sender" { (sender_text(received)) }
-        td data-label="Customer" { (customer(received)) }
-    }
+/// The first columns of a table of events. Only a stored event has an id and a page.
+pub(super) fn table<'e>(
+    events: impl Iterator<Item = &'e ReceivedEvent>,
+) -> Table<&'e ReceivedEvent> {
+    let url = |it: &ReceivedEvent| {
+        with_query(
+            routes::rejected_event(&it.id),
+            &[("workspace", workspace_of(it))],
+        )
+    };
+    Table::of(events)
+        .class("events")
+        .key("Event", |it| html! { @if it.id.is_empty() { (name_of(it)) } @else { a href=(url(it)) { (name_of(it)) } } })
+        .text("Received", |it| instant(it.received_at.as_ref()))
+        .text("Sender", sender_text)
+        .text("Customer", customer)
 }
 
 /// The event's properties, or else the input that was rejected.
 pub(super) fn content(received: &ReceivedEvent) -> &str {
-    let properties = received
-        .event
-        .as_ref()
-        .map(|it| it.properties_json.as_str());
-    properties
-        .filter(|it| !it.is_empty())
-        .unwrap_or(&received.payload)
+    match &received.event {
+        Some(event) if !event.properties_json.is_empty() => &event.properties_json,
+        Some(_) | None => &received.payload,
+    }
 }

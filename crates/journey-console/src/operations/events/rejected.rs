@@ -9,9 +9,8 @@ use journey_client::wire::{
 use maud::{Html, html};
 use tokio::time::Instant;
 
-use super::parts::{
-    address_of, content, customer, filter_from, head, name_of, notes, origin_cells, pairs,
-};
+use super::parts::{content, customer, filter_from, head, name_of, notes, pairs, table};
+use crate::operations::parts::{done, hidden_fields, next_page};
 use crate::routes;
 use crate::shell::address::with_query;
 use crate::shell::app::App;
@@ -23,8 +22,10 @@ use crate::shell::visit::{Sent, Visit};
 use crate::widgets::format::{counted, instant};
 use crate::widgets::prose::prose;
 
+const HELP: &str = "docs/journeys/troubleshooting.md#replay-rejected-events";
+
 #[derive(Debug, Clone, Copy)]
-enum Change {
+pub(super) enum Change {
     Replay,
     Discard,
 }
@@ -37,18 +38,20 @@ pub(super) async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
         page_token: visit.query("from").to_owned(),
     };
     let page = app.client.list_rejected_events(request).await?;
-    let next = with_query(routes::REJECTED_EVENTS, &pairs(&filter));
-    let next = with_query(next, &[("from", &page.next_page_token)]);
     let total = counted(page.total, "rejected event");
     // Only ids can exclude later events, and the ids on other pages are not known.
     let (subject, selected) = if page.events.len() as u64 == page.total {
         (total.clone(), page.events.as_slice())
     } else {
-        (
-            format!("{total}, and all matching events that arrive before you confirm"),
-            [].as_slice(),
-        )
+        let subject = format!("{total}, and all matching events that arrive before you confirm");
+        (subject, [].as_slice())
     };
+    let table = table(page.events.iter())
+        .text(
+            "Reason",
+            |it| html! { span.bad { (it.reason) } br; (prose(&it.message)) },
+        )
+        .text("Replayable", |it| if it.replayable { "Yes" } else { "No" });
     let main = html! {
         (head(routes::REJECTED_EVENTS, &filter, html! {}))
         (notes(&page.notes))
@@ -56,32 +59,17 @@ pub(super) async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
             p { "No rejected events. Events that are rejected over HTTP are stored here for 7 days." }
         } @else {
             p { (total) ", newest first." }
-            @if visit.may_change() {
+            @if visit.may_post(routes::EVENTS_DISCARD) {
                 div {
                     (action(Change::Replay, "Replay all", &subject, &filter, selected))
                     (action(Change::Discard, "Discard all", &subject, &filter, selected))
                 }
             }
-            div.scroll tabindex="0" { table.stacked.events {
-                thead { tr {
-                    @for name in ["Event", "Received", "Sender", "Customer", "Reason", "Replayable"] { th { (name) } }
-                } }
-                tbody { @for received in &page.events { (row(received)) } }
-            } }
+            (table)
         }
-        @if !page.next_page_token.is_empty() { p { a href=(next) rel="next" { "Next page" } } }
+        (next_page(&with_query(routes::REJECTED_EVENTS, &pairs(&filter)), &page.next_page_token))
     };
-    Ok(Page::new(Section::Events, "Rejected events", main)
-        .help("docs/journeys/troubleshooting.md#replay-rejected-events"))
-}
-
-fn row(received: &ReceivedEvent) -> Html {
-    html! { tr {
-        th scope="row" { a href=(address_of(received)) { (name_of(received)) } }
-        (origin_cells(received))
-        td data-label="Reason" { span.bad { (received.reason) } br; (prose(&received.message)) }
-        td data-label="Replayable" { @if received.replayable { "Yes" } @else { "No" } }
-    } }
+    Ok(Page::new(Section::Events, "Rejected events", main).help(HELP))
 }
 
 /// A form that asks for confirmation. Without a selection, it applies to all events of the filter.
@@ -92,7 +80,7 @@ fn action(
     filter: &ReceivedEventFilter,
     selected: &[ReceivedEvent],
 ) -> Html {
-    let (address, verb, consequence) = match kind {
+    let (route, verb, consequence) = match kind {
         Change::Replay => (
             routes::EVENTS_REPLAY,
             "replay",
@@ -102,8 +90,8 @@ fn action(
     };
     html! { details {
         summary { (label) }
-        form method="post" action=(address) {
-            @for (name, value) in pairs(filter) { input type="hidden" name=(name) value=(value); }
+        form method="post" action=(route) {
+            (hidden_fields(&pairs(filter)))
             @for received in selected { input type="hidden" name="id" value=(received.id); }
             p { "This will " (verb) " " (subject) ". " (consequence) }
             button { "Yes, " (verb) }
@@ -131,7 +119,7 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
         @if !received.replayable {
             p { "This event cannot be replayed. Fix its sender, and send the event again." }
         }
-        @if visit.may_change() {
+        @if visit.may_post(routes::EVENTS_DISCARD) {
             div {
                 @if received.replayable { (action(Change::Replay, "Replay", "this event", &filter, selected)) }
                 (action(Change::Discard, "Discard", "this event", &filter, selected))
@@ -151,20 +139,11 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
             pre.letter { (content(&received)) }
         }
     };
-    Ok(Page::new(Section::Events, "Rejected event", main)
-        .help("docs/journeys/troubleshooting.md#replay-rejected-events"))
+    Ok(Page::new(Section::Events, "Rejected event", main).help(HELP))
 }
 
-pub(super) async fn replay(app: App, sent: Sent) -> Result<Done, Fault> {
-    apply(Change::Replay, &app, &sent).await
-}
-
-pub(super) async fn discard(app: App, sent: Sent) -> Result<Done, Fault> {
-    apply(Change::Discard, &app, &sent).await
-}
-
-async fn apply(kind: Change, app: &App, sent: &Sent) -> Result<Done, Fault> {
-    let filter = filter_from(|name| sent.field(name));
+pub(super) async fn apply(kind: Change, app: App, sent: Sent) -> Result<Done, Fault> {
+    let (client, filter) = (&app.client, filter_from(|name| sent.field(name)));
     let deadline = Instant::now() + INCIDENT_WAIT_MAX;
     let request = ChangeRejectedEventsRequest {
         filter: Some(filter.clone()),
@@ -174,8 +153,8 @@ async fn apply(kind: Change, app: &App, sent: &Sent) -> Result<Done, Fault> {
     };
     let pages = Pages::new(request, |it| async move {
         match kind {
-            Change::Replay => app.client.replay_rejected_events(it).await,
-            Change::Discard => app.client.discard_rejected_events(it).await,
+            Change::Replay => client.replay_rejected_events(it).await,
+            Change::Discard => client.discard_rejected_events(it).await,
         }
     });
     let sum = pages.until(|_| deadline <= Instant::now()).await?;
@@ -183,14 +162,11 @@ async fn apply(kind: Change, app: &App, sent: &Sent) -> Result<Done, Fault> {
 }
 
 fn outcome(kind: Change, filter: &ReceivedEventFilter, sum: &ChangeRejectedEventsResponse) -> Done {
-    let done = match kind {
+    let verb = match kind {
         Change::Replay => "replayed",
         Change::Discard => "discarded",
     };
-    let (mut text, next) = (
-        change_text(sum, done) + ".",
-        with_query(routes::REJECTED_EVENTS, &pairs(filter)),
-    );
+    let mut text = change_text(sum, verb) + ".";
     if !sum.next_page_token.is_empty() {
         text.push_str(" More events remain. Repeat the action, or use journeyctl.");
     }
@@ -199,11 +175,8 @@ fn outcome(kind: Change, filter: &ReceivedEventFilter, sum: &ChangeRejectedEvent
     }
     let is_complete =
         sum.done == sum.matched && sum.next_page_token.is_empty() && sum.notes.is_empty();
-    if is_complete {
-        Done::success(next, text)
-    } else {
-        Done::failure(next, text)
-    }
+    let next = with_query(routes::REJECTED_EVENTS, &pairs(filter));
+    done(is_complete, next, text)
 }
 
 #[cfg(test)]

@@ -5,7 +5,8 @@ use journey_client::wire::{ReceivedEvent, TailEventsRequest};
 use journey_types::{Value, json_of_map, read_json};
 use maud::{Html, html};
 
-use super::parts::{address_of, content, filter_from, head, name_of, notes, origin_cells};
+use super::parts::{content, filter_from, head, notes, table};
+use crate::operations::parts::comma_separated;
 use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
@@ -28,6 +29,9 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     let checkbox = html! {
         label { input type="checkbox" name="rejected" value="yes" checked[rejected_only]; "Only rejected" }
     };
+    let table = table(tailed.events.iter().rev().take(EVENTS_PER_PAGE as usize))
+        .text("Result", result)
+        .text("Content", preview);
     let main = html! {
         (head(routes::EVENTS, &filter, checkbox))
         div {
@@ -39,29 +43,16 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
         @if tailed.events.is_empty() {
             p { "Waiting for events. This page shows the events that arrive while it is open." }
         } @else {
-            div.scroll tabindex="0" { table.stacked.events {
-                thead { tr {
-                    @for name in ["Event", "Received", "Sender", "Customer", "Result", "Content"] { th { (name) } }
-                } }
-                tbody { @for received in tailed.events.iter().rev().take(EVENTS_PER_PAGE as usize) { (row(received)) } }
-            } }
+            (table)
         }
     };
     Ok(Page::new(Section::Events, "Live events", main).live())
 }
 
-fn row(received: &ReceivedEvent) -> Html {
+fn preview(received: &ReceivedEvent) -> Html {
     let content = without_context(content(received));
     let preview = &content[..content.floor_char_boundary(EVENT_PREVIEW_SIZE_BYTES_MAX)];
-    html! { tr {
-        th scope="row" {
-            @if received.id.is_empty() { (name_of(received)) }
-            @else { a href=(address_of(received)) { (name_of(received)) } }
-        }
-        (origin_cells(received))
-        td data-label="Result" { (result(received)) }
-        td data-label="Content" { code { (preview) @if preview.len() < content.len() { "…" } } }
-    } }
+    html! { code { (preview) @if preview.len() < content.len() { "…" } } }
 }
 
 /// Omits `context`, which SDKs add to every call. It would fill the preview.
@@ -81,11 +72,7 @@ fn result(received: &ReceivedEvent) -> Html {
             (status_word(received.status()))
             @if received.journeys_unknown { ", journeys unknown" }
         } @else {
-            "entered "
-            @for (idx, journey) in received.journeys.iter().enumerate() {
-                @if idx > 0 { ", " }
-                (links::journey(journey))
-            }
+            "entered " (comma_separated(received.journeys.iter().map(|id| links::journey(id))))
         }
     }
 }
