@@ -20,6 +20,7 @@ use crate::shell::page::{Page, Section};
 use crate::shell::visit::{Sent, Visit};
 use crate::widgets::format::{count, counted, size, span};
 use crate::widgets::prose::{prose, with_instants};
+use crate::widgets::table::Table;
 use crate::widgets::ui;
 
 /// Without a schedule, a backup is outdated after a day.
@@ -45,18 +46,15 @@ pub(crate) fn routes() -> Router<App> {
         .route(routes::RESTORE_REVIEW, view(review))
 }
 
-async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
-    let status = app
-        .client
-        .get_backup_status(wire::GetBackupStatusRequest {});
-    let status = status.await?;
+async fn show(app: App, _: Visit) -> Result<Page, Fault> {
+    let status = app.client.get_backup_status(Default::default()).await?;
     let listed = if status.destination.is_empty() {
         Ok(wire::ListBackupsResponse::default())
     } else {
         app.client.list_backups(Default::default()).await
     };
-    let listed = listed.map(|it| it.backups).map_err(|it| it.to_string());
-    let main = whole(&status, listed.as_deref(), now(), visit.may_change());
+    let listed = listed.map(|it| it.backups).map_err(Fault::from);
+    let main = render(&status, listed.as_deref(), now());
     let interval = match status.running {
         Some(_) => PROGRESS_INTERVAL,
         None => REFRESH_INTERVAL,
@@ -64,15 +62,13 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     Ok(Page::new(Section::Backups, "Backups", main).live_every(interval))
 }
 
-fn whole(
+fn render(
     status: &wire::BackupStatus,
-    listed: Result<&[wire::Backup], &String>,
+    listed: Result<&[wire::Backup], &Fault>,
     now: Timestamp,
-    may_change: bool,
 ) -> Html {
     let is_configured = !status.destination.is_empty() && status.has_key;
-    let can_start = may_change && is_configured && status.hold.is_none();
-    let actions = html! { @if can_start {
+    let actions = html! { @if is_configured && status.hold.is_none() {
         form method="post" action=(routes::BACKUPS) { button.first disabled[status.running.is_some()] { "Back up now" } }
     } };
     let backups = listed.unwrap_or_default();
@@ -92,7 +88,7 @@ fn whole(
                 }
                 // A directory does not exist before its first backup.
                 @if let (Err(error), Some(_)) = (listed, age) {
-                    p.callout.bad { "The destination cannot be listed: " (prose(error)) }
+                    p.callout.bad { "The destination cannot be listed. " (prose(error.text())) }
                 } @else if age.is_some() && backups.is_empty() {
                     p.callout.warn { "The configured destination contains no backup." }
                 }
@@ -150,30 +146,22 @@ fn running(progress: &wire::BackupProgress) -> Html {
 }
 
 fn cards(status: &wire::BackupStatus, backups: &[wire::Backup], age: Option<Duration>) -> Html {
-    let age = age.map_or_else(
-        || "None".to_owned(),
-        |it| match it.as_secs() {
-            0..60 => "Just now".to_owned(),
-            seconds => format!("{} ago", span(seconds)),
-        },
-    );
+    let age = match age.map(|it| it.as_secs()) {
+        None => "None".to_owned(),
+        Some(0..60) => "Just now".to_owned(),
+        Some(seconds) => format!("{} ago", span(seconds)),
+    };
     let interval = |ms: u64| match ms {
         0..60_000 => counted(ms / 1_000, "second"),
         ms => span(ms / 1_000),
     };
-    let (schedule, note) = match status.every_ms {
-        0 => (
-            "Off".to_owned(),
-            html! { "Backups are taken only on request." },
-        ),
-        every_ms => (
-            format!("Every {}", interval(every_ms)),
-            html! {
-                "Keeps " (counted(status.keep, "backup"))
-                @if status.full_every_ms > 0 { ", with a full one every " (interval(status.full_every_ms)) }
-            },
-        ),
-    };
+    let is_scheduled = status.every_ms > 0;
+    let schedule =
+        html! { @if is_scheduled { "Every " (interval(status.every_ms)) } @else { "Off" } };
+    let note = html! { @if is_scheduled {
+        "Keeps " (counted(status.keep, "backup"))
+        @if status.full_every_ms > 0 { ", with a full one every " (interval(status.full_every_ms)) }
+    } @else { "Backups are taken only on request." } };
     let stored = size(backups.iter().map(|it| it.size_bytes).sum());
     html! { div.cards {
         (ui::stat("Newest backup", &age, &html! {}))
@@ -182,20 +170,16 @@ fn cards(status: &wire::BackupStatus, backups: &[wire::Backup], age: Option<Dura
     } }
 }
 
-fn table(backups: &[wire::Backup]) -> Html {
-    html! { div.scroll tabindex="0" { table.stacked {
-        thead { tr {
-            th scope="col" { "Complete up to" } th scope="col" { "Type" } th scope="col" { "Name" }
-            th.n scope="col" { "Customers" } th.n scope="col" { "Size" }
-        } }
-        tbody { @for backup in backups.iter().rev() { tr {
-            th scope="row" { (with_instants(&backup.began_at)) }
-            td { span.tag { @if backup.base.is_empty() { "Full" } @else { "Incremental" } } }
-            td { code { (backup.name) } }
-            td.n data-label="Customers" { (count(backup.customers)) }
-            td.n data-label="Size" { (size(backup.size_bytes)) }
-        } } }
-    } } }
+fn table(backups: &[wire::Backup]) -> Table<&wire::Backup> {
+    Table::of(backups.iter().rev())
+        .key("Complete up to", |it| with_instants(&it.began_at))
+        .plain(
+            "Type",
+            |it| html! { span.tag { @if it.base.is_empty() { "Full" } @else { "Incremental" } } },
+        )
+        .plain("Name", |it| html! { code { (it.name) } })
+        .number("Customers", |it| count(it.customers))
+        .number("Size", |it| size(it.size_bytes))
 }
 
 async fn create(app: App, _: Sent) -> Result<Done, Fault> {
@@ -206,20 +190,16 @@ async fn create(app: App, _: Sent) -> Result<Done, Fault> {
         let text = "The backup has started. It continues if you close this page.";
         return Ok(Done::success(routes::BACKUPS, text));
     };
-    Ok(match result {
+    let text = match result {
         Ok(Some(backup)) => {
             let customers = counted(backup.customers, "customer");
-            Done::success(
-                routes::BACKUPS,
-                format!("The backup of {customers} is complete."),
-            )
+            let text = format!("The backup of {customers} is complete.");
+            return Ok(Done::success(routes::BACKUPS, text));
         }
-        Ok(None) => Done::failure(
-            routes::BACKUPS,
-            "The node stopped before the backup was complete.",
-        ),
-        Err(error) => Done::failure(routes::BACKUPS, format!("The backup failed: {error}")),
-    })
+        Ok(None) => "The node stopped before the backup was complete.".to_owned(),
+        Err(error) => format!("The backup failed. {}", Fault::from(error).text()),
+    };
+    Ok(Done::failure(routes::BACKUPS, text))
 }
 
 async fn finish(mut progress: BackupProgress) -> Result<Option<wire::Backup>, ClientError> {

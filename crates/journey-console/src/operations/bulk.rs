@@ -1,14 +1,13 @@
 //! Bulk operations: a form, a dry run as the confirmation, and a list with progress.
 //!
 //! ```text
-//!   form ──┐
-//!   atlas ─┼─► Proposal, in the URL ─► confirmation: dry run, reason ─► start ─► operation page
-//!   button ┘
+//!   form, recommendation or button ─► Proposal, in the URL ─► confirmation ─► operation page
 //! ```
 
 mod action;
 mod confirm;
 mod count;
+mod descriptions;
 mod detail;
 mod form;
 mod input;
@@ -16,7 +15,6 @@ mod list;
 mod names;
 mod proposal;
 mod start;
-mod words;
 
 use std::sync::Arc;
 
@@ -28,7 +26,7 @@ use maud::{Html, html};
 
 pub(crate) use self::action::Action;
 pub(crate) use self::count::{Counts, PAGE_INTERVAL};
-pub(crate) use self::input::instant as parse_local_time;
+pub(crate) use self::input::parse_local_time;
 pub(crate) use self::names::Names;
 pub(crate) use self::proposal::Proposal;
 pub(crate) use self::start::{Requester, start};
@@ -61,7 +59,7 @@ pub(crate) fn routes() -> Router<App> {
 }
 
 /// The page of an operation.
-pub(crate) fn address_of(number: u32) -> String {
+fn url_of(number: u32) -> String {
     routes::operation(&number.to_string())
 }
 
@@ -70,41 +68,36 @@ pub(crate) fn now() -> Timestamp {
     Timestamp::from_unix_ms(jiff::Timestamp::now().as_millisecond())
 }
 
-fn journey_address(journey: &str) -> String {
-    routes::journey(journey)
-}
-
-fn button(action: Action, journey: &str, step: &str) -> Html {
-    html! { a.button href=(action.address(journey, step)) { (icon(action.icon())) (action.label()) } }
+/// The buttons of the actions that the user may start.
+fn action_buttons(actions: &[Action], journey: &str, step: &str, visit: &Visit) -> Html {
+    let is_operator = visit.may_post(routes::JOURNEY_OPERATION);
+    html! { @for action in actions {
+        @if is_operator || !action.proposal(journey, step).needs_operator() {
+            a.button href=(action.address(journey, step)) { (icon(action.icon())) (action.label()) }
+        }
+    } }
 }
 
 /// The buttons that apply to a journey in any state.
-pub(crate) fn buttons(journey_id: &str, visit: &Visit) -> Html {
-    html! { @if visit.may_change() {
-        @for action in [Action::Accelerate, Action::Reschedule, Action::Launch] {
-            (button(action, journey_id, ""))
-        }
-        a.button href={ (journey_address(journey_id)) "/control" } { "More operations" }
-    } }
+pub(crate) fn buttons(journey: &str, visit: &Visit) -> Html {
+    let actions = [Action::Accelerate, Action::Reschedule, Action::Launch];
+    html! {
+        (action_buttons(&actions, journey, "", visit))
+        a.button href=(routes::journey_control(journey)) { "More operations" }
+    }
 }
 
 /// The buttons that depend on a journey's state: Pause, Resume and Promote canary.
 pub(crate) fn state_buttons(journey: &wire::Journey, visit: &Visit) -> Html {
-    let actions = [Action::Pause, Action::Resume, Action::Promote];
-    html! { @if visit.may_change() {
-        @for action in actions.into_iter().filter(|it| it.applies_to(journey)) {
-            (button(action, &journey.id, ""))
-        }
-    } }
+    let mut actions = vec![Action::Pause, Action::Resume, Action::Promote];
+    actions.retain(|it| it.applies_to(journey));
+    action_buttons(&actions, &journey.id, "", visit)
 }
 
 /// The buttons for the customers at one step.
 pub(crate) fn step_buttons(journey: &str, step: &str, visit: &Visit) -> Html {
-    html! { @if visit.may_change() {
-        @for action in [Action::Accelerate, Action::Reschedule, Action::Pause] {
-            (button(action, journey, step))
-        }
-    } }
+    let actions = [Action::Accelerate, Action::Reschedule, Action::Pause];
+    action_buttons(&actions, journey, step, visit)
 }
 
 #[cfg(test)]

@@ -16,9 +16,11 @@ use crate::shell::live::Done;
 use crate::shell::page::{Page, Section};
 use crate::shell::visit::{Sent, Visit};
 use crate::widgets::format::{count, counted, instant};
+use crate::widgets::table::Table;
 use crate::widgets::ui;
 
 const TITLE: &str = "Review the restore";
+const HELP: &str = "docs/operations/backup.md#review-and-release";
 
 /// The pages of a review so far.
 #[derive(Debug, Default)]
@@ -49,15 +51,15 @@ fn request(date: &str, zone: &str) -> Result<wire::ReviewRestoreRequest, Fault> 
     })
 }
 
-fn with_stop(path: String, visit: &Visit) -> String {
+fn with_stop_time(path: String, visit: &Visit) -> String {
     let pairs = ["stopped", "zone"].map(|name| (name, visit.query(name)));
     with_query(path, &pairs)
 }
 
 /// Starts a new count, under a URL of its own.
 pub(super) fn open(visit: Visit) -> std::future::Ready<Redirect> {
-    let address = with_stop(routes::restore_review(&now().unix_ms().to_string()), &visit);
-    std::future::ready(Redirect::to(&address))
+    let url = with_stop_time(routes::restore_review(&now().unix_ms().to_string()), &visit);
+    std::future::ready(Redirect::to(&url))
 }
 
 pub(super) async fn review(
@@ -65,21 +67,17 @@ pub(super) async fn review(
     visit: Visit,
     counts: Arc<Counts<Review>>,
 ) -> Result<Page, Fault> {
-    let status = app
-        .client
-        .get_backup_status(wire::GetBackupStatusRequest {});
+    let status = app.client.get_backup_status(Default::default());
     let Some(hold) = status.await?.hold else {
         let back = html! { a.button href=(routes::BACKUPS) { "Backups" } };
         let main = html! {
             h1 { (TITLE) }
             (ui::empty("The cluster is not held", "There is no restore to review.", &back))
         };
-        return Ok(Page::new(Section::Backups, TITLE, main)
-            .help("docs/operations/backup.md#review-and-release"));
+        return Ok(Page::new(Section::Backups, TITLE, main).help(HELP));
     };
-    let key = crate::shell::address::encoded(visit.param("key"));
-    let address = with_stop(routes::restore_review(&key.to_string()), &visit);
-    let (review, _) = counts.get(&address);
+    let url = with_stop_time(routes::restore_review(visit.param("key")), &visit);
+    let (review, _) = counts.get(&url);
     let mut review = review.lock().await;
     if !review.is_complete {
         let mut request = request(visit.query("stopped"), visit.query("zone"))?;
@@ -99,14 +97,13 @@ pub(super) async fn review(
         (ui::heading(TITLE, "The old cluster may have sent some of the messages that are due now.", &html! {}))
         div.split {
             div.stack {
-                section.panel { h2 { "Due at the release" } (due(&review, &names, &address)) }
-                @if visit.may_change() && !hold.drill { (release_form(&hold, &visit)) }
+                section.panel { h2 { "Due at the release" } (due(&review, &names, &url)) }
+                @if !hold.drill { (release_form(&hold, &visit)) }
             }
             (facts(&hold, &visit))
         }
     };
-    let page = Page::new(Section::Backups, TITLE, main)
-        .help("docs/operations/backup.md#review-and-release");
+    let page = Page::new(Section::Backups, TITLE, main).help(HELP);
     Ok(if review.is_complete {
         page
     } else {
@@ -114,31 +111,25 @@ pub(super) async fn review(
     })
 }
 
-fn due(review: &Review, names: &Names, address: &str) -> Html {
+fn due(review: &Review, names: &Names, url: &str) -> Html {
     let n_due: u64 = review.due.values().map(|it| it.0).sum();
     let n_duplicates: u64 = review.due.values().map(|it| it.1).sum();
+    let table = Table::of(&review.due)
+        .key("Step", |((journey, step, _), _)| html! { (names.journey_link(journey)) ": " (names.step(journey, step)) })
+        .plain("Kind", |((.., kind), _)| kind)
+        .number("Due", |(_, (n_due, _))| count(*n_due))
+        .number("Possible duplicates", |(_, (_, n))| count(*n));
     html! {
         @if review.is_complete {
             p.result { b { (count(n_due)) " due" } ", " (counted(n_duplicates, "possible duplicate")) }
         } @else {
             p.result {
                 span.tag.warn { "Partial count" } " At least " (count(n_due)) " due "
-                a.no-script href=(address) { "Continue counting" }
+                a.no-script href=(url) { "Continue counting" }
             }
             progress.wide aria-label="Counting" {}
         }
-        @if !review.due.is_empty() { div.scroll tabindex="0" { table.stacked {
-            thead { tr {
-                th scope="col" { "Step" } th scope="col" { "Kind" }
-                th.n scope="col" { "Due" } th.n scope="col" { "Possible duplicates" }
-            } }
-            tbody { @for ((journey, step, kind), (n_due, n_duplicates)) in &review.due { tr {
-                th scope="row" { (names.journey_link(journey)) ": " (names.step(journey, step)) }
-                td { (kind) }
-                td.n data-label="Due" { (count(*n_due)) }
-                td.n data-label="Possible duplicates" { (count(*n_duplicates)) }
-            } } }
-        } } }
+        @if !review.due.is_empty() { (table) }
     }
 }
 

@@ -3,7 +3,7 @@
 use journey_client::{timestamp_to_wire, wire};
 use journey_types::{TimeSpan, Timestamp};
 
-use super::whole;
+use super::render;
 
 const NOW: Timestamp = Timestamp::from_unix_ms(1_800_000_000_000);
 
@@ -17,7 +17,7 @@ fn page(every_hours: u64, age_hours: Option<i64>) -> String {
         ..Default::default()
     };
     let backups = Vec::from_iter(began_at.map(|_| wire::Backup::default()));
-    whole(&status, Ok(&backups), NOW, true).into_string()
+    render(&status, Ok(&backups), NOW).into_string()
 }
 
 #[test]
@@ -31,7 +31,7 @@ fn a_missing_or_old_backup_is_a_warning() {
 
 #[test]
 fn a_node_without_a_destination_explains_the_setup() {
-    let page = whole(&wire::BackupStatus::default(), Ok(&[]), NOW, true).into_string();
+    let page = render(&wire::BackupStatus::default(), Ok(&[]), NOW).into_string();
     assert!(page.contains("has no destination"), "{page}");
     assert!(!page.contains("Back up now"), "{page}");
 }

@@ -5,9 +5,10 @@ use journey_types::{DefinitionVersion, TimeSpan, Verb};
 
 use super::Proposal;
 use crate::routes;
+use crate::shell::address::with_query;
 use crate::widgets::ui::Icon;
 
-/// An action has one button and one form, and stands for one or more verbs.
+/// An action has one button and one form, and covers one or more verbs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Action {
     Pause,
@@ -32,7 +33,7 @@ impl Action {
         Self::Promote,
     ];
 
-    /// The action with this name in a URL or in a recommendation of the atlas.
+    /// The action with this name in a URL or in a recommendation.
     pub(crate) fn named(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|it| it.name() == name)
     }
@@ -138,21 +139,26 @@ impl Action {
         }
     }
 
-    /// Where the action's button leads. An action that needs no input skips its form.
-    pub(crate) fn address(self, journey: &str, step: &str) -> String {
-        let proposal = Proposal {
+    /// The action with its default options.
+    pub(crate) fn proposal(self, journey: &str, step: &str) -> Proposal {
+        Proposal {
             step: step.to_owned(),
             ..Proposal::new(journey, self.default_verb())
-        };
+        }
+    }
+
+    /// The URL of the action's button. An action that needs no input skips its form.
+    pub(crate) fn address(self, journey: &str, step: &str) -> String {
+        let proposal = self.proposal(journey, step);
         match self {
-            Self::Pause | Self::Resume | Self::Migrate | Self::Promote => proposal.address(),
+            Self::Pause | Self::Resume | Self::Migrate | Self::Promote => proposal.url(),
             Self::Stop | Self::Accelerate | Self::Reschedule | Self::Launch => {
-                crate::shell::address::with_query(self.form_address(journey), &[("step", step)])
+                with_query(self.form_url(journey), &[("step", step)])
             }
         }
     }
 
-    pub(super) fn form_address(self, journey: &str) -> String {
+    pub(super) fn form_url(self, journey: &str) -> String {
         routes::journey_operation(journey, self.name())
     }
 }

@@ -2,16 +2,17 @@
 
 use std::sync::Arc;
 
+use axum::http::StatusCode;
 use axum::response::Redirect;
 use data_encoding::HEXLOWER;
-use journey_client::{ClientError, directives_of};
+use journey_client::directives_of;
 use journey_types::{DirectiveText, Verb};
 use maud::{Html, html};
 use ring::rand::{SystemRandom, generate};
 
 use super::count::{Count, Counts, PAGE_INTERVAL};
 use super::start::{name_field, operation_id};
-use super::{Action, Names, Proposal, address_of, detail, journey_address, words};
+use super::{Action, Names, Proposal, descriptions, detail, url_of};
 use crate::marketing::forecast;
 use crate::routes;
 use crate::shell::app::App;
@@ -29,22 +30,19 @@ pub(super) async fn open(visit: Visit) -> Result<Redirect, Fault> {
     let key = generate::<[u8; 12]>(&SystemRandom::new());
     let key = key.map_err(|_| Fault::bad_request("The system provides no random numbers."))?;
     let key = HEXLOWER.encode(&key.expose());
-    Ok(Redirect::to(&own_address(&proposal, &key)))
+    Ok(Redirect::to(
+        &proposal.url_at(&routes::operation_dry_run(&key)),
+    ))
 }
 
-fn own_address(proposal: &Proposal, key: &str) -> String {
-    proposal.at(&routes::operation_dry_run(key))
-}
-
-/// What the page shows.
 #[derive(Debug)]
 pub(super) struct Confirmation {
     pub(super) proposal: Proposal,
-    pub(super) address: String,
+    pub(super) url: String,
     /// The directives of the operation that the proposal reverts.
     pub(super) reverted: Vec<DirectiveText>,
     pub(super) count: Count,
-    pub(super) error: Option<ClientError>,
+    pub(super) error: Option<Fault>,
     pub(super) names: Names,
 }
 
@@ -53,9 +51,6 @@ pub(super) async fn page(
     visit: Visit,
     counts: Arc<Counts<Count>>,
 ) -> Result<Page, Fault> {
-    if !visit.may_change() {
-        return Err(Fault::not_allowed());
-    }
     let (proposal, key) = (Proposal::of(&visit, None)?, visit.param("key"));
     let mut reverted = Vec::new();
     if let Verb::Revert(number) = proposal.verb {
@@ -70,19 +65,19 @@ pub(super) async fn page(
         count.advance(&app.client, &proposal).await.err()
     };
     let confirmation = Confirmation {
-        address: own_address(&proposal, key),
+        url: proposal.url_at(&routes::operation_dry_run(key)),
         proposal,
         reverted,
         count: count.clone(),
-        error,
+        error: error.map(Fault::from),
         names: Names::load(&app).await,
     };
     drop(count);
-    let main = confirmation.main(&name_field(&visit));
+    let main = confirmation.main(&visit);
     let page = Page::new(Section::Operations, confirmation.title(), main);
     Ok(match &confirmation.error {
         None if !confirmation.count.is_complete => page.live_every(PAGE_INTERVAL),
-        Some(error) if error.is_retryable() => page.live(),
+        Some(error) if error.status() == StatusCode::SERVICE_UNAVAILABLE => page.live(),
         None | Some(_) => page,
     })
 }
@@ -93,16 +88,18 @@ impl Confirmation {
             return format!("Revert operation {number}");
         }
         let journey = self.names.journey(&self.proposal.journey);
-        format!("{}: {journey}", words::label(&self.proposal.verb))
+        format!("{}: {journey}", descriptions::label(&self.proposal.verb))
     }
 
     /// Whether the node has rejected the directive itself, so that starting it would fail too.
     fn is_rejected(&self) -> bool {
         let error = self.error.as_ref();
-        error.is_some_and(|it| !it.is_retryable() && !it.is_permission_denied())
+        error.is_some_and(|it| {
+            ![StatusCode::SERVICE_UNAVAILABLE, StatusCode::FORBIDDEN].contains(&it.status())
+        })
     }
 
-    pub(super) fn main(&self, name_field: &Html) -> Html {
+    pub(super) fn main(&self, visit: &Visit) -> Html {
         let verb = &self.proposal.verb;
         let is_revert = matches!(verb, Verb::Revert(_));
         let undone = self.reverted.iter().map(|it| &it.verb);
@@ -110,14 +107,14 @@ impl Confirmation {
             (ui::heading(&self.title(), "Review the dry run. Nothing has changed yet.", &html! {}))
             div.split.operation-review {
                 div.stack {
-                    section.panel { (self.summary()) }
+                    section.panel { (self.summary(visit)) }
                     section.panel #dry-run { h2 { "Dry run" } (self.dry_run()) }
                 }
                 section.panel {
                     h2 { @if is_revert { "What a revert does" } @else { "If you revert it later" } }
-                    (words::revertibility(undone.chain((!is_revert).then_some(verb))))
+                    (descriptions::revertibility(undone.chain((!is_revert).then_some(verb))))
                 }
-                @if !self.is_rejected() { (self.form(name_field)) (self.forecast()) }
+                @if !self.is_rejected() { (self.form(visit)) (self.forecast()) }
             }
         }
     }
@@ -130,32 +127,32 @@ impl Confirmation {
         forecast::panel(self.names.workspace(journey), Vec::new(), directives)
     }
 
-    fn summary(&self) -> Html {
+    fn summary(&self, visit: &Visit) -> Html {
         let (proposal, names) = (&self.proposal, &self.names);
         let action = Action::of(&proposal.verb).filter(|it| *it != Action::Promote);
         html! {
             div.panel-title {
                 h2 { "Operation" }
-                @if let Some(action) = action {
-                    a href=(proposal.at(&action.form_address(&proposal.journey))) { "Change options" }
+                @if let Some(action) = action.filter(|_| visit.may_get(routes::JOURNEY_OPERATION)) {
+                    a href=(proposal.url_at(&action.form_url(&proposal.journey))) { "Change options" }
                 }
             }
             dl.facts {
                 @for directive in &self.reverted {
                     dt { "Reverts" }
-                    dd { (names.journey_link(&directive.journey)) ": " (words::directive(directive, names)) }
+                    dd { (names.journey_link(&directive.journey)) ": " (descriptions::directive(directive, names)) }
                 }
                 @if !proposal.journey.is_empty() {
                     dt { "Journey" } dd { (names.journey_link(&proposal.journey)) }
                     dt { "Change" }
                     dd.sentence {
-                        (words::verb(&proposal.directive(), names))
+                        (descriptions::verb(&proposal.directive(), names))
                         @if proposal.skips_pending { ", and skip the pending entries" }
                     }
                     dt { "Customers" } dd { (self.audience()) }
                 }
             }
-            p.quiet { (words::consequence(&proposal.verb)) }
+            p.quiet { (descriptions::consequence(&proposal.verb)) }
         }
     }
 
@@ -175,24 +172,24 @@ impl Confirmation {
     }
 
     fn dry_run(&self) -> Html {
-        let Count { effect, .. } = &self.count;
+        let effect = &self.count.effect;
         html! {
             @match &self.error {
                 Some(error) if self.is_rejected() => {
-                    p.callout.bad role="alert" { "This operation is not possible: " (prose(&error.to_string())) }
+                    p.callout.bad role="alert" { "This operation is not possible. " (prose(error.text())) }
                 }
-                Some(error) if error.is_permission_denied() => {
+                Some(error) if error.status() == StatusCode::FORBIDDEN => {
                     p.callout.warn { "A dry run needs the operator role." }
                 }
                 Some(error) => {
-                    p.callout.warn { "The count is interrupted, and will be retried: " (prose(&error.to_string())) }
+                    p.callout.warn { "The count is interrupted, and will be retried. " (prose(error.text())) }
                 }
                 None if self.count.is_complete => { (self.result()) }
                 None => { (self.progress()) }
             }
             (crate::editors::risks::callout(&effect.risks))
             (warnings(&effect.warnings))
-            (words::changes(effect, &self.names))
+            (descriptions::changes(effect, &self.names))
         }
     }
 
@@ -200,30 +197,28 @@ impl Confirmation {
         let (effect, verb) = (&self.count.effect, &self.proposal.verb);
         html! {
             @if let Some(n) = self.count.n_inside {
-                p.result { b { (words::customers(n)) } " in the journey" }
+                p.result { b { (descriptions::customers(n)) } " in the journey" }
             } @else if effect.people > 0 {
-                p.result { b { (words::customers(effect.people)) } " would be affected" }
+                p.result { b { (descriptions::customers(effect.people)) } " would be affected" }
             } @else if verb.controls() {
                 p { "The operation applies to the journey as a whole. It changes no individual customer now." }
             } @else {
                 p.callout.warn {
                     "No customers would be affected. Check the options and filters. "
-                    (words::customers(effect.customers)) " checked."
+                    (descriptions::customers(effect.customers)) " checked."
                 }
             }
         }
     }
 
     fn progress(&self) -> Html {
-        let Count {
-            effect, n_total, ..
-        } = &self.count;
-        let total = n_total.filter(|total| *total > effect.customers);
+        let effect = &self.count.effect;
+        let total = self.count.n_total.filter(|total| *total > effect.customers);
         html! {
             p.result {
                 @if effect.customers == 0 { "Counting…" } @else {
                     span.tag.warn { "Partial count" } " At least "
-                    b { (words::customers(effect.people)) } " would be affected"
+                    b { (descriptions::customers(effect.people)) } " would be affected"
                 }
             }
             progress.wide aria-label="Customers checked" value=[total.map(|_| effect.customers)] max=[total] {}
@@ -233,28 +228,28 @@ impl Confirmation {
                     @if let Some(total) = total { " of " (count(total)) } " customers checked. "
                 }
                 "You do not have to wait for the count. "
-                a.no-script href=(self.address) { "Continue counting" }
+                a.no-script href=(self.url) { "Continue counting" }
             }
         }
     }
 
-    /// Live updates leave the form alone, so typing is not interrupted.
-    fn form(&self, name_field: &Html) -> Html {
+    /// Live updates keep the form, so typing is not interrupted.
+    fn form(&self, visit: &Visit) -> Html {
         let verb = &self.proposal.verb;
         let ends_journey = matches!(verb, Verb::Stop { ends_running: true });
         let back = if let Verb::Revert(number) = verb {
-            address_of(*number)
+            url_of(*number)
         } else {
-            journey_address(&self.proposal.journey)
+            routes::journey(&self.proposal.journey)
         };
         let reason = html! { input name="reason" maxlength="250" autocomplete="off"; };
-        html! { form #confirm .panel.fields method="post" action=(self.address) data-keep {
+        html! { form #confirm .panel.fields method="post" action=(self.url) data-keep {
             div.row {
                 (ui::field("Reason", "Optional. Recorded in the audit log.", &reason))
-                (name_field)
+                (name_field(visit))
             }
             div.actions {
-                button.first[!ends_journey].danger[ends_journey] { (words::label(verb)) " now" }
+                button.first[!ends_journey].danger[ends_journey] { (descriptions::label(verb)) " now" }
                 a.button href=(back) { "Back" }
             }
         } }

@@ -1,5 +1,5 @@
 //! The dry run of a proposal. Each update of the confirmation adds one page of customers, so a
-//! count runs only while somebody watches it.
+//! count runs only while its page is open.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -13,7 +13,7 @@ use crate::shell::limits::LISTED_AT_ONCE;
 
 /// The counts that are kept for one caller. A count is small, and few confirmations are open at once.
 const COUNTS_MAX: usize = 32;
-/// The pause between two pages of a count. The node limits each page to two seconds.
+/// The interval between two pages of a count. The node limits each page to two seconds.
 pub(crate) const PAGE_INTERVAL: Duration = Duration::from_millis(50);
 /// How long a page waits for the number of all customers, which only scales a progress bar.
 const TOTAL_WAIT_MAX: Duration = Duration::from_secs(1);
@@ -94,8 +94,8 @@ pub(super) async fn n_customers(client: &Client) -> Option<u64> {
     };
     let listed = tokio::time::timeout(TOTAL_WAIT_MAX, client.list_workspaces(request));
     let listed = listed.await.ok()?.ok()?;
-    let is_whole = listed.partitions_counting == 0
+    let is_complete = listed.partitions_counting == 0
         && listed.partitions_missing.is_empty()
         && listed.next_page_token.is_empty();
-    is_whole.then(|| listed.workspaces.iter().map(|it| it.customers).sum())
+    is_complete.then(|| listed.workspaces.iter().map(|it| it.customers).sum())
 }

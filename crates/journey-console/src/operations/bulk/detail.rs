@@ -1,12 +1,12 @@
 //! The page of one operation, and its cancellation.
 
 use journey_client::{directives_of, wire};
-use journey_types::{DirectiveText, Verb};
+use journey_types::Verb;
 use maud::{Html, html};
 
 use super::list::{self, State};
 use super::start::{Requester, name_field};
-use super::{Names, Proposal, address_of, words};
+use super::{Names, Proposal, descriptions, url_of};
 use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
@@ -21,7 +21,6 @@ fn not_found() -> Fault {
         .with_link("All operations", routes::OPERATIONS)
 }
 
-/// The number in the path.
 fn number_of(visit: &Visit) -> Result<u32, Fault> {
     visit.param("number").parse().map_err(|_| not_found())
 }
@@ -47,20 +46,30 @@ pub(super) fn can_cancel(verbs: &[&Verb], state: State) -> bool {
     is_open && !verbs.iter().any(|it| it.controls())
 }
 
-pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
-    let number = number_of(&visit)?;
-    let (operation, names) = futures::join!(find(&app, number), Names::load(&app));
+/// The operation in the path, its state, and the panels with its facts and its effect.
+async fn load(app: &App, visit: &Visit) -> Result<(wire::Operation, State, Html), Fault> {
+    let (operation, names) = futures::join!(find(app, number_of(visit)?), Names::load(app));
     let operation = operation?;
-    let state = list::states(&app, std::slice::from_ref(&operation)).await[0];
+    let state = list::states(app, std::slice::from_ref(&operation)).await[0];
+    let panels = html! {
+        section.panel { (facts(&operation, state, &names)) }
+        section.panel { (effect(&operation, state, &names)) }
+    };
+    Ok((operation, state, panels))
+}
+
+pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
+    let (operation, state, panels) = load(&app, &visit).await?;
+    let number = operation.number;
     let directives = directives_of(&operation);
     let verbs: Vec<_> = directives.iter().flatten().map(|it| &it.verb).collect();
     let can_revert = operation.reverted_by == 0 && !matches!(verbs[..], [Verb::Revert(_), ..]);
-    let actions = html! { @if visit.may_change() {
+    let actions = html! { @if visit.may_post(routes::OPERATION_CANCEL) {
         @if can_cancel(&verbs, state) {
-            a.button href={ (address_of(number)) "/cancel" } { (icon(Icon::Close)) "Cancel" }
+            a.button href=(routes::operation_cancel(&number.to_string())) { (icon(Icon::Close)) "Cancel" }
         }
         @if can_revert {
-            a.button href=(Proposal::new("", Verb::Revert(number)).address()) { (icon(Icon::Undo)) "Revert" }
+            a.button href=(Proposal::new("", Verb::Revert(number)).url()) { (icon(Icon::Undo)) "Revert" }
         }
     } };
     let title = format!("Operation {number}: {}", list::kind(&directives));
@@ -68,34 +77,26 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
         p { a href=(routes::OPERATIONS) { "All operations" } }
         (ui::heading(&title, "", &actions))
         div.split {
-            div.stack {
-                section.panel { (facts(&operation, &directives, state, &names)) }
-                section.panel { (effect(&operation, state, &names)) }
-            }
+            div.stack { (panels) }
             @if can_revert {
-                section.panel { h2 { "If you revert it" } (words::revertibility(verbs.iter().copied())) }
+                section.panel { h2 { "If you revert it" } (descriptions::revertibility(verbs.iter().copied())) }
             }
         }
     };
     Ok(Page::new(Section::Operations, title, main).live())
 }
 
-fn facts(
-    operation: &wire::Operation,
-    directives: &[Option<DirectiveText>],
-    state: State,
-    names: &Names,
-) -> Html {
+fn facts(operation: &wire::Operation, state: State, names: &Names) -> Html {
     let by = |name: &str| html! { @if !name.is_empty() { " by " (name) } };
     html! { dl.facts {
         dt { "State" }
         dd {
-            (state.markup(operation.number))
+            (state.render(operation.number))
             @if operation.customers_left > 0 {
-                div.quiet { "About " (words::customers(operation.customers_left)) " left to check." }
+                div.quiet { "About " (descriptions::customers(operation.customers_left)) " left to check." }
             }
         }
-        dt { "Change" } dd { @for one in directives { (list::directive(one.as_ref(), names)) } }
+        dt { "Change" } dd { @for one in directives_of(operation) { (list::directive(one.as_ref(), names)) } }
         dt { "Requested" } dd { (instant(operation.at.as_ref())) (by(&operation.by)) }
         @if !operation.reason.is_empty() { dt { "Reason" } dd { (operation.reason) } }
         @if let Some(at) = &operation.cancelled_at {
@@ -106,36 +107,25 @@ fn facts(
 
 fn effect(operation: &wire::Operation, state: State, names: &Names) -> Html {
     let effect = operation.effect.clone().unwrap_or_default();
-    let so_far = if matches!(state, State::Applying(_)) {
-        " so far"
-    } else {
-        ""
-    };
+    let so_far = html! { @if matches!(state, State::Applying(_)) { " so far" } };
     html! {
         h2 { "Effect" }
         @if effect.people == 0 {
             p.quiet { "No individual customer was changed" (so_far) "." }
         } @else {
-            p.result { b { (words::customers(effect.people)) } " affected" (so_far) }
+            p.result { b { (descriptions::customers(effect.people)) } " affected" (so_far) }
         }
-        (words::changes(&effect, names))
+        (descriptions::changes(&effect, names))
     }
 }
 
 pub(super) async fn cancellation(app: App, visit: Visit) -> Result<Page, Fault> {
-    if !visit.may_change() {
-        return Err(Fault::not_allowed());
-    }
-    let number = number_of(&visit)?;
-    let (operation, names) = futures::join!(find(&app, number), Names::load(&app));
-    let operation = operation?;
-    let state = list::states(&app, std::slice::from_ref(&operation)).await[0];
+    let (wire::Operation { number, .. }, _, panels) = load(&app, &visit).await?;
     let title = format!("Cancel operation {number}");
     let main = html! {
         (ui::heading(&title, "Nothing has changed yet.", &html! {}))
         div.split { div.stack {
-            section.panel { (facts(&operation, &directives_of(&operation), state, &names)) }
-            section.panel { (effect(&operation, state, &names)) }
+            (panels)
             form #cancel .panel.fields method="post" data-keep {
                 p {
                     "The operation stops for the customers that it has not reached yet. A spread launch "
@@ -145,7 +135,7 @@ pub(super) async fn cancellation(app: App, visit: Visit) -> Result<Page, Fault> 
                 (name_field(&visit))
                 div.actions {
                     button.danger { "Cancel operation" }
-                    a.button href=(address_of(number)) { "Back" }
+                    a.button href=(url_of(number)) { "Back" }
                 }
             }
         } }
@@ -158,5 +148,5 @@ pub(super) async fn cancel(app: App, sent: Sent) -> Result<Done, Fault> {
     let request = wire::CancelOperationRequest { number, by };
     app.client.cancel_operation(request).await?;
     let text = format!("Operation {number} is cancelled.");
-    Ok(Done::success(address_of(number), text))
+    Ok(Done::success(url_of(number), text))
 }

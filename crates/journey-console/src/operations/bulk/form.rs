@@ -3,8 +3,9 @@
 use journey_types::{TimeSpan, Timestamp, Verb};
 use maud::{Html, html};
 
-use super::{Action, Names, Proposal, journey_address};
+use super::{Action, Names, Proposal};
 use crate::editors::drafts;
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::page::{Page, Section};
@@ -20,9 +21,6 @@ pub(super) fn action_of(visit: &Visit) -> Result<Action, Fault> {
 }
 
 pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
-    if !visit.may_change() {
-        return Err(Fault::not_allowed());
-    }
     let (action, journey) = (action_of(&visit)?, visit.param("id"));
     let (names, suggestions) = futures::join!(Names::require(&app), condition::suggestions(&app));
     let names = names?;
@@ -51,7 +49,7 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
                 &drafts::edit_button("journey", journey),
             ))
         } @else {
-            (form.markup())
+            (form.render())
         }
     };
     Ok(Page::new(Section::Operations, title, main))
@@ -99,10 +97,10 @@ macro_rules! given {
 }
 
 impl Form<'_> {
-    fn markup(&self) -> Html {
+    fn render(&self) -> Html {
         let journey = &self.proposal.journey;
         html! {
-            form.operation.stack method="post" action=(self.action.form_address(journey)) data-enhance {
+            form.operation.stack method="post" action=(self.action.form_url(journey)) data-enhance {
                 @match self.action {
                     Action::Accelerate => { (self.acceleration()) }
                     Action::Reschedule => { (self.rescheduling()) }
@@ -113,7 +111,7 @@ impl Form<'_> {
                 @if self.action != Action::Launch { (self.filters()) }
                 div.actions {
                     button.first { "Review" }
-                    a.button href=(journey_address(journey)) { "Back" }
+                    a.button href=(routes::journey(journey)) { "Back" }
                     span.quiet { "The next page shows a dry run. Nothing changes until you confirm it." }
                 }
             }
@@ -126,23 +124,13 @@ impl Form<'_> {
         let at_most = given!(self, Verb::WaitAtMost(it) => it.to_string());
         let target = given!(self, Verb::SkipTo(it) => it.as_str());
         let priority = given!(self, Verb::Prioritize(it) => u32::from(*it));
-        let by = number(
-            "percent",
-            "Percent",
-            "Of the remaining time, 1 to 100.",
-            percent.unwrap_or(50),
-        );
-        let to = duration_input(
-            "at_most",
-            "Longest wait",
-            at_most.as_deref().unwrap_or("1h"),
-        );
+        let hint = "Of the remaining time, 1 to 100.";
+        let by = number("percent", "Percent", hint, percent.unwrap_or(50));
+        let longest = at_most.as_deref().unwrap_or("1h");
+        let to = duration_input("at_most", "Longest wait", longest);
         let steps = self.step_select("target", "Choose a step", target.unwrap_or(""));
-        let skip = ui::field(
-            "Target step",
-            "Also choose the customers' current step below.",
-            &steps,
-        );
+        let hint = "Also choose the customers' current step below.";
+        let skip = ui::field("Target step", hint, &steps);
         let raise = number("priority", "Priority", "0 to 100.", priority.unwrap_or(90));
         html! { fieldset.panel.options {
             legend { "Method" }
@@ -176,9 +164,7 @@ impl Form<'_> {
     }
 
     fn launch(&self) -> Html {
-        let Proposal {
-            segment, condition, ..
-        } = &self.proposal;
+        let (segment, condition) = (&self.proposal.segment, &self.proposal.condition);
         let over = given!(self, Verb::Launch { over, .. } => *over).filter(|it| it.ms() > 0);
         let has_segments = !self.names.segments().is_empty();
         let audience = match (segment.is_empty(), condition.is_empty()) {
@@ -243,17 +229,17 @@ impl Form<'_> {
         condition::builder("where", "Condition", expression, scope, self.suggestions)
     }
 
-    fn segment_field(&self, none: &str) -> Html {
+    fn segment_field(&self, placeholder: &str) -> Html {
         let segments = self.names.segments();
-        let mut options = vec![("", none)];
+        let mut options = vec![("", placeholder)];
         options.extend(segments.iter().map(|it| (it.as_str(), it.as_str())));
         let select = ui::select("segment", &options, &self.proposal.segment);
         ui::field("Segment", "", &select)
     }
 
-    fn step_select(&self, name: &str, none: &str, selected: &str) -> Html {
+    fn step_select(&self, name: &str, placeholder: &str, selected: &str) -> Html {
         let steps = self.names.steps(&self.proposal.journey);
-        let mut options = vec![("", none)];
+        let mut options = vec![("", placeholder)];
         options.extend(steps.iter().map(|(id, name)| (id.as_str(), name.as_str())));
         ui::select(name, &options, selected)
     }

@@ -12,9 +12,9 @@ use crate::shell::visit::Sent;
 use crate::widgets::condition;
 use crate::widgets::duration::duration_of;
 
-/// Leads to the confirmation. Changes nothing.
+/// Redirects to the confirmation, and changes nothing.
 pub(super) fn review(_: App, sent: Sent) -> std::future::Ready<Result<Done, Fault>> {
-    std::future::ready(proposal(&sent).map(|it| Done::quiet(it.address())))
+    std::future::ready(proposal(&sent).map(|it| Done::quiet(it.url())))
 }
 
 fn proposal(sent: &Sent) -> Result<Proposal, Fault> {
@@ -88,7 +88,7 @@ fn verb(action: Action, sent: &Sent) -> Result<Verb, Fault> {
             Verb::WaitLonger(TimeSpan::from_ms(-by.ms()))
         }
         (Action::Reschedule, "date") => {
-            Verb::WaitUntil(instant(sent.field("date"), sent.field("zone"))?)
+            Verb::WaitUntil(parse_local_time(sent.field("date"), sent.field("zone"))?)
         }
         (Action::Accelerate | Action::Reschedule, _) => {
             return Err(Fault::bad_request("Choose how the waits should change."));
@@ -116,8 +116,8 @@ fn priority(text: &str) -> Result<Verb, Fault> {
     (priority.map(Verb::Prioritize)).ok_or_else(|| Fault::bad_request(text))
 }
 
-/// A local time in a named zone. A time that daylight saving skips or repeats is taken as calendars do.
-pub(crate) fn instant(local: &str, zone: &str) -> Result<Timestamp, Fault> {
+/// A local time in a named zone. A time that daylight saving skips or repeats is resolved as in calendar apps.
+pub(crate) fn parse_local_time(local: &str, zone: &str) -> Result<Timestamp, Fault> {
     let local: jiff::civil::DateTime =
         (local.parse()).map_err(|_| Fault::bad_request("Enter a date and a time."))?;
     let zoned = local.in_tz(zone.trim()).map_err(|_| {

@@ -2,22 +2,22 @@
 
 use journey_client::{UNKNOWN_DIRECTIVE, directives_of, wire, wire_to_timestamp};
 use journey_types::{DirectiveText, Timestamp, Verb};
-use maud::{Html, html};
+use maud::{Html, ToHtml as _, html};
 
 use super::count::n_customers;
-use super::{Names, address_of, words};
+use super::{Names, descriptions, url_of};
 use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::page::{Page, Section};
 use crate::shell::visit::Visit;
 use crate::widgets::format::instant;
+use crate::widgets::table::Table;
 use crate::widgets::ui;
 
 /// Directives of a change set that a row shows. The operation's page shows all of them.
 const DIRECTIVES_PER_ROW_MAX: usize = 3;
 
-/// How far an operation has come.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum State {
     /// The scan has not reached every customer. Holds the percentage, if it is known.
@@ -54,7 +54,7 @@ impl State {
         }
     }
 
-    pub(super) fn markup(self, number: u32) -> Html {
+    pub(super) fn render(self, number: u32) -> Html {
         let bar = |text: &str, percent: Option<u64>| {
             html! {
                 span.tag.warn { (text) @if let Some(percent) = percent { " " (percent) " %" } }
@@ -67,13 +67,12 @@ impl State {
             Self::Done => html! { span.tag.good { "Done" } },
             Self::Cancelled => html! { span.tag { "Cancelled" } },
             Self::RevertedBy(by) => html! {
-                span.tag { "Reverted" } " " a href=(address_of(by)) { "by operation " (by) }
+                span.tag { "Reverted" } " " a href=(url_of(by)) { "by operation " (by) }
             },
         }
     }
 }
 
-/// The states of operations now.
 pub(super) async fn states(app: &App, operations: &[wire::Operation]) -> Vec<State> {
     let n_total = if operations.iter().any(|it| it.customers_left > 0) {
         n_customers(&app.client).await
@@ -93,9 +92,9 @@ pub(super) fn directive(directive: Option<&DirectiveText>, names: &Names) -> Htm
     html! { div {
         (names.journey_link(&directive.journey)) ": "
         @if let Verb::Revert(number) = directive.verb {
-            a href=(address_of(number)) { (directive.verb) }
+            a href=(url_of(number)) { (directive.verb) }
         } @else {
-            (words::directive(directive, names))
+            (descriptions::directive(directive, names))
         }
     } }
 }
@@ -108,24 +107,22 @@ pub(super) fn kind(directives: &[Option<DirectiveText>]) -> &'static str {
     };
     // A publish can come with a migration.
     let is_uniform = matches!(first, Verb::Publish { .. })
-        || verbs.all(|verb| words::label(verb) == words::label(first));
+        || verbs.all(|verb| descriptions::label(verb) == descriptions::label(first));
     if is_uniform {
-        words::label(first)
+        descriptions::label(first)
     } else {
         "Change set"
     }
 }
 
 pub(super) async fn page(app: App, _: Visit) -> Result<Page, Fault> {
-    let listed = app
-        .client
-        .list_operations(wire::ListOperationsRequest::default());
+    let listed = app.client.list_operations(Default::default());
     let (listed, names) = futures::join!(listed, Names::load(&app));
     let operations = listed?.operations;
     let states = states(&app, &operations).await;
-    let atlas = html! { a.button href=(routes::RECOMMENDATIONS) { "Recommendations" } };
+    let recommendations = html! { a.button href=(routes::RECOMMENDATIONS) { "Recommendations" } };
     let main = html! {
-        (ui::heading("Operations", "Changes to many customers at once, newest first.", &atlas))
+        (ui::heading("Operations", "Changes to many customers at once, newest first.", &recommendations))
         @if operations.is_empty() {
             (ui::empty(
                 "No operations yet",
@@ -134,35 +131,28 @@ pub(super) async fn page(app: App, _: Visit) -> Result<Page, Fault> {
                 &html! { a.button.first href=(routes::JOURNEYS) { "Choose a journey" } },
             ))
         } @else {
-            div.scroll tabindex="0" { table.stacked.operations {
-                thead { tr { @for heading in ["Operation", "Change", "Requested", "State"] {
-                    th scope="col" { (heading) }
-                } } }
-                tbody { @for (operation, state) in operations.iter().zip(states) {
-                    (row(operation, state, &names))
-                } }
-            } }
+            (table(&operations, &states, &names))
         }
     };
     Ok(Page::new(Section::Operations, "Operations", main).live())
 }
 
-pub(super) fn row(operation: &wire::Operation, state: State, names: &Names) -> Html {
+pub(super) fn table(operations: &[wire::Operation], states: &[State], names: &Names) -> Html {
+    Table::of(operations.iter().zip(states))
+        .class("operations")
+        .key("Operation", |(it, _)| html! { a href=(url_of(it.number)) { "#" (it.number) " " (kind(&directives_of(it))) } })
+        .plain("Change", |(it, _)| changes(it, names))
+        .plain("Requested", |(it, _)| html! { (instant(it.at.as_ref())) @if !it.by.is_empty() { div.quiet { "by " (it.by) } } })
+        .plain("State", |(it, state)| state.render(it.number))
+        .to_html()
+}
+
+fn changes(operation: &wire::Operation, names: &Names) -> Html {
     let directives = directives_of(operation);
     let n_more = directives.len().saturating_sub(DIRECTIVES_PER_ROW_MAX);
-    html! { tr {
-        th scope="row" {
-            a href=(address_of(operation.number)) { "#" (operation.number) " " (kind(&directives)) }
-        }
-        td {
-            @for one in directives.iter().take(DIRECTIVES_PER_ROW_MAX) { (directive(one.as_ref(), names)) }
-            @if n_more > 0 { div.quiet { "and " (n_more) " more" } }
-            @if !operation.reason.is_empty() { div.quiet { "“" (operation.reason) "”" } }
-        }
-        td {
-            (instant(operation.at.as_ref()))
-            @if !operation.by.is_empty() { div.quiet { "by " (operation.by) } }
-        }
-        td { (state.markup(operation.number)) }
-    } }
+    html! {
+        @for one in directives.iter().take(DIRECTIVES_PER_ROW_MAX) { (directive(one.as_ref(), names)) }
+        @if n_more > 0 { div.quiet { "and " (n_more) " more" } }
+        @if !operation.reason.is_empty() { div.quiet { "“" (operation.reason) "”" } }
+    }
 }

@@ -24,12 +24,12 @@ const WAIT_MAX: Duration = Duration::from_secs(1);
 #[derive(Debug, Default)]
 pub(crate) struct Names {
     compiled: Option<Compiled>,
-    /// The result of [`Self::steps`] for each journey that was asked for.
+    /// The cached results of [`Self::steps`], by journey.
     steps: Mutex<BTreeMap<String, Vec<(String, String)>>>,
 }
 
 impl Names {
-    /// Gives up after [`WAIT_MAX`]. The documents are still compiled, for the next page.
+    /// Times out after [`WAIT_MAX`]. The compilation continues, for the next page.
     pub(crate) async fn load(app: &App) -> Self {
         let app = app.clone();
         let loading = tokio::spawn(async move { Self::require(&app).await.ok() });
@@ -37,7 +37,7 @@ impl Names {
         loaded.ok().and_then(|it| it.ok()?).unwrap_or_default()
     }
 
-    /// Waits for as long as it takes.
+    /// Loads the titles without a timeout.
     pub(super) async fn require(app: &App) -> Result<Self, Fault> {
         let compiled = app.published.compiled(&app.client).await?;
         Ok(Self {

@@ -34,7 +34,7 @@ impl Proposal {
         }
     }
 
-    /// Reads the query that [`Self::at`] wrote. Without a verb in it, `default` applies.
+    /// Reads the query that [`Self::url_at`] wrote. Without a verb in it, `default` applies.
     pub(super) fn of(visit: &Visit, default: Option<Verb>) -> Result<Self, Fault> {
         let verb = match visit.query("verb") {
             "" => default,
@@ -54,12 +54,12 @@ impl Proposal {
     }
 
     /// The link that opens the confirmation.
-    pub(crate) fn address(&self) -> String {
-        self.at(routes::NEW_OPERATION)
+    pub(crate) fn url(&self) -> String {
+        self.url_at(routes::NEW_OPERATION)
     }
 
     /// A path with the proposal as its query.
-    pub(super) fn at(&self, path: &str) -> String {
+    pub(super) fn url_at(&self, path: &str) -> String {
         let verb = serde_json::json!(self.verb).to_string();
         let pairs = [
             ("journey", self.journey.as_str()),
@@ -91,7 +91,12 @@ impl Proposal {
         !(self.step.is_empty() && self.segment.is_empty() && self.condition.is_empty())
     }
 
-    /// Whether it only holds a journey back. Such an operation may be an emergency.
+    /// Authors can only pause and resume a whole journey.
+    pub(crate) fn needs_operator(&self) -> bool {
+        self.has_filter() || ![Verb::PAUSE, Verb::Resume].contains(&self.verb)
+    }
+
+    /// Whether it only pauses a journey or rejects its entries, which may be an emergency.
     pub(super) const fn is_urgent(&self) -> bool {
         matches!(
             self.verb,

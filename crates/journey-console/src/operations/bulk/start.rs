@@ -6,7 +6,8 @@ use journey_types::Verb;
 use maud::{Html, html};
 use ring::digest::{SHA256, digest};
 
-use super::{Proposal, address_of, journey_address};
+use super::{Proposal, url_of};
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::live::Done;
@@ -14,7 +15,7 @@ use crate::shell::visit::{Sent, Visit};
 use crate::widgets::format::counted;
 use crate::widgets::ui;
 
-/// Who requests an operation, and why.
+/// The user who requests an operation, and the reason.
 #[derive(Debug)]
 pub(crate) struct Requester {
     pub(super) by: String,
@@ -32,7 +33,7 @@ impl Requester {
     }
 }
 
-/// Asks for the user's name, unless the user is signed in with one.
+/// The field for the user's name, unless the user is signed in with one.
 pub(super) fn name_field(visit: &Visit) -> Html {
     let input = html! { input name="by" maxlength="64" autocomplete="name"; };
     html! { @if visit.user().is_none() { (ui::field("Your name", "Optional.", &input)) } }
@@ -40,7 +41,7 @@ pub(super) fn name_field(visit: &Visit) -> Html {
 
 /// The idempotency key. It depends on the proposal, so an edited URL is a different operation.
 pub(super) fn operation_id(proposal: &Proposal, key: &str) -> String {
-    let hash = digest(&SHA256, proposal.at(key).as_bytes());
+    let hash = digest(&SHA256, proposal.url_at(key).as_bytes());
     HEXLOWER.encode(&hash.as_ref()[..16])
 }
 
@@ -50,20 +51,20 @@ pub(super) async fn confirmed(app: App, sent: Sent) -> Result<Done, Fault> {
     start(&app.client, &proposal, Requester::of(&sent), id).await
 }
 
-/// Starts the operation, and leads to its page. An empty `id` turns deduplication off.
+/// Starts the operation, and redirects to its page. An empty `id` turns deduplication off.
 pub(crate) async fn start(
     client: &Client,
     proposal: &Proposal,
     requester: Requester,
     id: String,
 ) -> Result<Done, Fault> {
-    if let Some(answer) = control(client, proposal, &requester, id.is_empty()).await? {
+    if let Some(response) = control(client, proposal, &requester, id.is_empty()).await? {
         let mut text = new_state(&proposal.verb).to_owned();
-        if !answer.changed {
+        if !response.changed {
             text.push_str(" It was already in this state.");
         }
-        text += &still_held(answer.control.map_or(0, |it| it.unanswered));
-        return Ok(Done::success(journey_address(&proposal.journey), text));
+        text += &in_flight_note(response.control.map_or(0, |it| it.unanswered));
+        return Ok(Done::success(routes::journey(&proposal.journey), text));
     }
     if proposal.skips_pending {
         let text = "Pending entries can be skipped only when you resume the whole journey.";
@@ -76,7 +77,7 @@ pub(crate) async fn start(
         id,
     };
     let started = client.start_operation(request).await?;
-    let (number, next) = (started.number, address_of(started.number));
+    let (number, next) = (started.number, url_of(started.number));
     if !started.partitions_missing.is_empty() {
         let missing = counted(started.partitions_missing.len() as u64, "partition");
         let text = format!(
@@ -85,8 +86,8 @@ pub(crate) async fn start(
         );
         return Ok(Done::failure(next, text));
     }
-    let held = still_held(started.unanswered);
-    let text = format!("Operation {number} is in effect.{held}");
+    let note = in_flight_note(started.unanswered);
+    let text = format!("Operation {number} is in effect.{note}");
     Ok(Done::success(next, text))
 }
 
@@ -145,7 +146,7 @@ const fn new_state(verb: &Verb) -> &'static str {
     }
 }
 
-fn still_held(n_effects: u64) -> String {
+fn in_flight_note(n_effects: u64) -> String {
     match n_effects {
         0 => String::new(),
         n => format!(

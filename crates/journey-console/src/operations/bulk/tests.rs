@@ -2,14 +2,15 @@
 
 use journey_client::{directive_to_wire, timestamp_to_wire, wire};
 use journey_types::{TimeSpan, Timestamp, Verb};
-use maud::html;
 
 use super::confirm::Confirmation;
 use super::count::{Count, Counts};
 use super::detail::can_cancel;
-use super::list::{State, row};
+use super::list::{State, table};
 use super::start::operation_id;
 use super::{Names, Proposal, input};
+use crate::operations::parts::assert_contains;
+use crate::shell::visit::Sent;
 
 const START: Timestamp = Timestamp::from_unix_ms(1_800_000_000_000);
 
@@ -51,22 +52,20 @@ fn the_state_follows_the_scan_and_then_the_spread() {
 }
 
 #[test]
-fn a_row_shows_what_who_and_why_as_text() {
+fn a_row_shows_the_change_and_escapes_the_user_and_the_reason() {
     let operation = wire::Operation {
         by: "<Eve>".to_owned(),
         reason: "<storm>".to_owned(),
         ..operation(Verb::WaitShorter(50))
     };
-    let row = row(&operation, State::Applying(Some(40)), &Names::default()).into_string();
-    for part in [
-        "#7 Accelerate",
-        "wait 50% shorter",
-        "&lt;Eve&gt;",
-        "&lt;storm&gt;",
-        "value=\"40\"",
-    ] {
-        assert!(row.contains(part), "{part}: {row}");
-    }
+    let row = table(
+        &[operation],
+        &[State::Applying(Some(40))],
+        &Names::default(),
+    )
+    .into_string();
+    assert_contains(&row, &["#7 Accelerate", "wait 50% shorter", "value=\"40\""]);
+    assert_contains(&row, &["&lt;Eve&gt;", "&lt;storm&gt;"]);
 }
 
 #[test]
@@ -78,7 +77,7 @@ fn a_partial_count_is_marked_and_does_not_block_the_start() {
     };
     let confirmation = Confirmation {
         proposal: Proposal::new("hello", Verb::WaitShorter(50)),
-        address: String::new(),
+        url: String::new(),
         reverted: Vec::new(),
         count: Count {
             effect,
@@ -88,15 +87,9 @@ fn a_partial_count_is_marked_and_does_not_block_the_start() {
         error: None,
         names: Names::default(),
     };
-    let page = confirmation.main(&html! {}).into_string();
-    for part in [
-        "Partial count",
-        "1,234 customers",
-        "200,000 of 1,400,000",
-        "Accelerate now",
-    ] {
-        assert!(page.contains(part), "{part}: {page}");
-    }
+    let page = confirmation.main(&Sent::of(Vec::new()).visit).into_string();
+    assert_contains(&page, &["Partial count", "1,234 customers"]);
+    assert_contains(&page, &["200,000 of 1,400,000", "Accelerate now"]);
 }
 
 #[test]
@@ -120,20 +113,14 @@ fn the_least_recently_used_count_is_dropped() {
 
 #[test]
 fn a_date_is_read_in_its_zone() {
-    let read = |local, zone| input::instant(local, zone).ok();
-    let utc = Timestamp::parse;
-    assert_eq!(
-        read("2027-03-01T09:00", "Europe/Berlin"),
-        utc("2027-03-01T08:00:00Z")
-    );
-    assert_eq!(
-        read("2027-07-01T09:00", " Europe/Berlin"),
-        utc("2027-07-01T07:00:00Z")
-    );
-    assert_eq!(
-        read("2027-03-28T02:30", "Europe/Berlin"),
-        utc("2027-03-28T01:30:00Z")
-    );
+    let read = |local, zone| input::parse_local_time(local, zone).ok();
+    for (local, zone, utc) in [
+        ("2027-03-01T09:00", "Europe/Berlin", "2027-03-01T08:00:00Z"),
+        ("2027-07-01T09:00", " Europe/Berlin", "2027-07-01T07:00:00Z"),
+        ("2027-03-28T02:30", "Europe/Berlin", "2027-03-28T01:30:00Z"),
+    ] {
+        assert_eq!(read(local, zone), Timestamp::parse(utc));
+    }
     assert_eq!(read("2027-03-01T09:00", "Berlin"), None);
     assert_eq!(read("", "UTC"), None);
 }

@@ -1,4 +1,4 @@
-//! Directives, their consequences and their effect, in words.
+//! The descriptions of directives, of their consequences and of their effect.
 
 use journey_client::wire;
 use journey_model::limits::REVERTIBLE_FOR;
@@ -9,6 +9,7 @@ use super::{Action, Names};
 use crate::widgets::condition::describe;
 use crate::widgets::format::{count, counted, span};
 use crate::widgets::prose::with_instants;
+use crate::widgets::table::Table;
 
 /// The name of the button that starts the verb.
 pub(super) fn label(verb: &Verb) -> &'static str {
@@ -19,17 +20,12 @@ pub(super) fn label(verb: &Verb) -> &'static str {
     }
 }
 
-/// The verb in the words of `journeyctl`, with the names of steps.
+/// The verb as `journeyctl` prints it, with the names of steps.
 pub(super) fn verb(directive: &DirectiveText, names: &Names) -> Html {
-    let text = if let Verb::SkipTo(step) = &directive.verb {
-        format!(
-            "skip to “{}”",
-            names.step(&directive.journey, step.as_str())
-        )
-    } else {
-        directive.verb.to_string()
+    let Verb::SkipTo(step) = &directive.verb else {
+        return with_instants(&directive.verb.to_string());
     };
-    with_instants(&text)
+    html! { "skip to “" (names.step(&directive.journey, step.as_str())) "”" }
 }
 
 /// The verb with its filters.
@@ -41,7 +37,7 @@ pub(super) fn directive(directive: &DirectiveText, names: &Names) -> Html {
     }
 }
 
-/// What happens when the operation starts.
+/// The consequences of starting the operation.
 pub(super) fn consequence(verb: &Verb) -> String {
     let text = match verb {
         Verb::Pause {
@@ -156,7 +152,7 @@ pub(super) fn revertibility<'v>(verbs: impl Iterator<Item = &'v Verb>) -> Html {
     }
 }
 
-/// A `ChangedInstances.change`, as what happens to an instance.
+/// The label of a `ChangedInstances.change`.
 fn change(code: &str) -> &str {
     match code {
         "entered" => "Entered the journey",
@@ -180,19 +176,16 @@ fn change(code: &str) -> &str {
 pub(super) fn changes(effect: &wire::OperationEffect, names: &Names) -> Html {
     let first = effect.changes.first().map(|it| &it.journey);
     let has_several = effect.changes.iter().any(|it| Some(&it.journey) != first);
-    html! { @if first.is_some() { div.scroll tabindex="0" { table.stacked {
-        thead { tr {
-            th scope="col" { "Step" } th scope="col" { "Change" } th.n scope="col" { "Instances" }
-        } }
-        tbody { @for line in &effect.changes { tr {
-            th scope="row" {
-                @if has_several { (names.journey_link(&line.journey)) ": " }
-                (names.step(&line.journey, &line.step))
+    let table = Table::of(&effect.changes)
+        .key("Step", |it| {
+            html! {
+                @if has_several { (names.journey_link(&it.journey)) ": " }
+                (names.step(&it.journey, &it.step))
             }
-            td { (change(&line.change)) }
-            td.n data-label="Instances" { (count(line.instances)) }
-        } } }
-    } } } }
+        })
+        .plain("Change", |it| change(&it.change))
+        .number("Instances", |it| count(it.instances));
+    html! { @if first.is_some() { (table) } }
 }
 
 /// `1 customer`, `1,200 customers`.
