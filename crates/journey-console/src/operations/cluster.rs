@@ -1,15 +1,13 @@
-//! The cluster: how it is as a whole, its nodes and partitions, and what can be changed of them.
+//! The cluster's health, its nodes and partitions, and the actions on them.
 
-mod leadership;
+mod labels;
 mod map;
 mod node;
-mod node_change;
-mod nodes;
+mod node_actions;
 mod overview;
 mod partition;
 mod partitions;
 mod upgrade;
-mod words;
 
 use axum::Router;
 
@@ -18,22 +16,14 @@ use crate::shell::app::App;
 use crate::shell::live::{change, view};
 
 pub(crate) fn routes() -> Router<App> {
-    let node = view(node::show).merge(change(node_change::carry_out));
-    let partition = view(partition::show).merge(change(leadership::transfer));
+    let node = view(node::show).merge(change(node_actions::apply));
+    let partition = view(partition::show).merge(change(partition::transfer_leader));
     let upgrade = view(upgrade::show).merge(change(upgrade::finalize));
     Router::new()
         .route(routes::CLUSTER, view(overview::show))
         .route(routes::NODE, node)
         .route(routes::PARTITION, partition)
         .route(routes::UPGRADE, upgrade)
-}
-
-fn node_address(node: u64) -> String {
-    routes::node(&node.to_string())
-}
-
-fn partition_address(partition: u32) -> String {
-    routes::partition(&partition.to_string())
 }
 
 #[cfg(test)]

@@ -1,93 +1,79 @@
-//! Where partitions lie, as a picture: a column for each partition, a row for each node.
+//! The placement map, with a column for each partition and a row for each node.
 //!
-//! It stays readable with hundreds of partitions, since it is cut into pieces that stand beside one
-//! another, or below on a phone. The table of partitions says the same in words.
+//! The map is split into blocks that wrap on a phone, so that hundreds of partitions stay readable.
+//! The table of partitions has the same content as text.
 
 use journey_client::wire::partition_replica::Role;
 use journey_client::wire::{ClusterNode, Partition, PartitionReplica};
 use maud::{Html, html};
 
-use super::partition_address;
-use super::words::health_word;
+use super::labels::{health_label, partition_url};
 
-/// Pixels of a piece's columns together: with the names of nodes it fits a phone.
+/// The width of all columns of a block, in pixels. With the node names, a block fits a phone.
 const COLUMNS_WIDTH: usize = 320;
-/// Columns of a piece where there are few partitions, and where there are many.
-const COLUMNS: (usize, usize) = (16, 32);
-/// Partitions that are few.
-const FEW: usize = 64;
-/// Pixels for the names of nodes.
+/// The width of the node names, in pixels.
 const NAMES_WIDTH: usize = 48;
-/// Pixels of a row, which also stand above the first one for the numbers of partitions.
+/// The height of a row, and of the partition numbers above the first row, in pixels.
 const ROW_HEIGHT: usize = 16;
-/// Columns between two that are numbered.
-const NUMBERED_EACH: usize = 8;
+/// The distance between two numbered columns.
+const NUMBERING_INTERVAL: usize = 8;
 
-/// What stands where a partition's column meets a node's row: each has a shape of its own.
+/// The state of a replica. Each state has its own shape.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Mark {
-    Leads,
-    Follows,
-    /// It joins or leaves.
-    Moves,
-    /// It does not answer, or follows nobody.
-    Fails,
+    Leader,
+    Follower,
+    Moving,
+    /// The replica is unreachable or has no leader.
+    Unhealthy,
 }
 
 impl Mark {
     const ALL: [(Self, &'static str); 4] = [
-        (Self::Leads, "leader"),
-        (Self::Follows, "follower"),
-        (Self::Moves, "joining or leaving"),
-        (Self::Fails, "unhealthy replica"),
+        (Self::Leader, "leader"),
+        (Self::Follower, "follower"),
+        (Self::Moving, "joining or leaving"),
+        (Self::Unhealthy, "unhealthy replica"),
     ];
 
     fn of(replica: &PartitionReplica) -> Self {
-        let is_in_order = replica.answers && replica.follows;
+        let is_healthy = replica.answers && replica.follows;
         match replica.role() {
-            Role::Joining | Role::Leaving => Self::Moves,
-            Role::Voter | Role::Unspecified if !is_in_order => Self::Fails,
-            Role::Voter | Role::Unspecified if replica.leads => Self::Leads,
-            Role::Voter | Role::Unspecified => Self::Follows,
+            Role::Joining | Role::Leaving => Self::Moving,
+            Role::Voter | Role::Unspecified if !is_healthy => Self::Unhealthy,
+            Role::Voter | Role::Unspecified if replica.leads => Self::Leader,
+            Role::Voter | Role::Unspecified => Self::Follower,
         }
     }
 
-    /// Within a cell that begins there.
+    /// Draws the mark in the cell whose top left corner is at `x` and `y`.
     fn draw(self, x: usize, y: usize, width: usize) -> Html {
         let (width, height) = (width - 2, ROW_HEIGHT - 2);
+        let inset = width / 4;
         let (name, left, top, width, height) = match self {
-            Self::Leads => ("leads", 1, 1, width, height),
-            Self::Follows => (
-                "follows",
-                1 + width / 4,
-                4,
-                width - width / 4 * 2,
-                height - 6,
-            ),
-            Self::Moves => ("moves", 2, 2, width - 2, height - 2),
-            Self::Fails => ("fails", 1, ROW_HEIGHT / 2 - 1, width, 3),
+            Self::Leader => ("leads", 1, 1, width, height),
+            Self::Follower => ("follows", 1 + inset, 4, width - 2 * inset, height - 6),
+            Self::Moving => ("moves", 2, 2, width - 2, height - 2),
+            Self::Unhealthy => ("fails", 1, ROW_HEIGHT / 2 - 1, width, 3),
         };
         html! { rect class=(name) x=(x + left) y=(y + top) width=(width) height=(height) {} }
     }
 }
 
 pub(super) fn map(nodes: &[ClusterNode], partitions: &[Partition]) -> Html {
-    let n_columns = match partitions.len() {
-        0..=FEW => COLUMNS.0,
-        _ => COLUMNS.1,
-    };
+    let n_columns = if partitions.len() <= 64 { 16 } else { 32 };
     html! {
         p.legend { @for (mark, meaning) in Mark::ALL { span {
             svg.map width="18" height=(ROW_HEIGHT) aria-hidden="true" { (mark.draw(0, 0, 18)) }
             " " (meaning)
         } " " } }
         div.maps aria-hidden="true" {
-            @for piece in partitions.chunks(n_columns) { (draw(piece, nodes, n_columns)) }
+            @for block in partitions.chunks(n_columns) { (draw(block, nodes, n_columns)) }
         }
     }
 }
 
-fn draw(piece: &[Partition], nodes: &[ClusterNode], n_columns: usize) -> Html {
+fn draw(block: &[Partition], nodes: &[ClusterNode], n_columns: usize) -> Html {
     let width = COLUMNS_WIDTH / n_columns;
     let height = (nodes.len() + 1) * ROW_HEIGHT;
     html! {
@@ -96,15 +82,15 @@ fn draw(piece: &[Partition], nodes: &[ClusterNode], n_columns: usize) -> Html {
             @for (row, node) in nodes.iter().enumerate() {
                 text x="0" y=((row + 2) * ROW_HEIGHT - 4) { "node " (node.node) }
             }
-            @for (column, partition) in piece.iter().enumerate() {
+            @for (column, partition) in block.iter().enumerate() {
                 @let x = NAMES_WIDTH + column * width;
-                @if column.is_multiple_of(NUMBERED_EACH) {
+                @if column.is_multiple_of(NUMBERING_INTERVAL) {
                     text x=(x) y=(ROW_HEIGHT - 4) { (partition.partition) }
                 }
-                // The table is for the keyboard: here it would take hundreds of steps.
-                a href=(partition_address(partition.partition)) tabindex="-1" {
-                    title { (words(partition)) }
-                    rect class=(health_word(partition.health())) x=(x) y=(ROW_HEIGHT)
+                // Keyboard users have the table. These links would be hundreds of tab stops.
+                a href=(partition_url(partition.partition)) tabindex="-1" {
+                    title { (tooltip(partition)) }
+                    rect class=(health_label(partition.health())) x=(x) y=(ROW_HEIGHT)
                         width=(width) height=(height - ROW_HEIGHT) {}
                     @for (row, node) in nodes.iter().enumerate() {
                         @let mut replicas = partition.replicas.iter();
@@ -118,12 +104,11 @@ fn draw(piece: &[Partition], nodes: &[ClusterNode], n_columns: usize) -> Html {
     }
 }
 
-/// A column in words.
-fn words(partition: &Partition) -> String {
+fn tooltip(partition: &Partition) -> String {
     let leader = match partition.leader_node {
         0 => "no leader".to_owned(),
         node => format!("led by node {node}"),
     };
-    let health = health_word(partition.health());
+    let health = health_label(partition.health());
     format!("Partition {}: {health}, {leader}", partition.partition)
 }

@@ -1,4 +1,4 @@
-//! The cluster as a whole: health, what to do, nodes, and where partitions lie.
+//! The cluster's health, its problems, its nodes and the placement of its partitions.
 
 use futures::try_join;
 use journey_client::FindingSubject;
@@ -8,8 +8,8 @@ use journey_client::wire::{
 };
 use maud::{Html, html};
 
-use super::words::{health_tag, node_link, reasons};
-use super::{map, nodes, partitions, upgrade};
+use super::labels::{health_tag, node_link, reasons};
+use super::{map, node, partitions, upgrade};
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::page::{Page, Section};
@@ -17,7 +17,7 @@ use crate::shell::visit::Visit;
 use crate::widgets::format::{count, counted, instant, span};
 use crate::widgets::prose::prose;
 
-/// Reasons of one finding that stand here: a node has one for each partition that fails.
+/// The reasons shown for each finding. A node has one for each failing partition.
 const REASONS_SHOWN: usize = 3;
 
 pub(super) async fn show(app: App, _: Visit) -> Result<Page, Fault> {
@@ -42,7 +42,7 @@ pub(super) fn render(
         (findings(&status.findings))
         (resize(status))
         h2 { "Nodes" }
-        (nodes::table(&status.nodes))
+        (node::table(&status.nodes))
         h2 { "Partitions" }
         p.quiet {
             "Each customer is stored in one partition, with replicas on several nodes. The leader "
@@ -59,7 +59,6 @@ pub(super) fn render(
     }
 }
 
-/// How it is, in a sentence.
 fn summary(status: &GetStatusResponse) -> String {
     let sums = status.partitions.unwrap_or_default();
     let meaning = match status.health() {
@@ -83,7 +82,7 @@ fn summary(status: &GetStatusResponse) -> String {
     )
 }
 
-/// What is not as it should be, the worst first, each with what to do.
+/// The problems with their advice, the most severe first.
 fn findings(findings: &[Finding]) -> Html {
     html! {
         @if !findings.is_empty() {
@@ -144,7 +143,7 @@ fn facts(status: &GetStatusResponse, upgrade: &Upgrade) -> Html {
     let metadata = status.metadata.clone().unwrap_or_default();
     html! {
         dl.facts {
-            dt { "Release" } dd { (upgrade::line(upgrade)) }
+            dt { "Release" } dd { (upgrade::summary(upgrade)) }
             dt { "Zones" } dd { (zones(status)) }
             dt { "Metadata" } dd {
                 @if metadata.leader_node == 0 { "no leader" } @else { "led by " (node_link(metadata.leader_node)) }

@@ -1,94 +1,74 @@
-//! All partitions: in a table, and those of which replicas are on their way.
+//! The table of partitions, and the list of replica moves.
 
 use journey_client::wire::partition_replica::Role;
 use journey_client::wire::{Partition, PartitionReplica};
 use maud::{Html, html};
 
-use super::partition_address;
-use super::words::{activity_word, health_tag, node_link, partition_link};
+use super::labels::{
+    activity_label, health_tag, node_link, partition_link, partition_url, role_label,
+};
+use crate::operations::parts::comma_separated;
 use crate::shell::limits::MOVES_SHOWN_MAX;
 use crate::widgets::format::{count, counted};
+use crate::widgets::table::Table;
 
-/// Entries that a replica may be behind without being told of: so many are under way at any time.
-const ENTRIES_UNDER_WAY: u64 = 1_000;
+/// A lag of up to this many entries is normal, because some entries are always in flight.
+const NORMAL_LAG_MAX: u64 = 1_000;
 
-pub(super) fn table(partitions: &[Partition]) -> Html {
+pub(super) fn table(partitions: &[Partition]) -> Table<&Partition> {
+    Table::of(partitions)
+        .key(
+            "Partition",
+            |it| html! { a href=(partition_url(it.partition)) { "Partition " (it.partition) } },
+        )
+        .text("Health", |it| health_tag(it.health()))
+        .text("Leader", |it| match it.leader_node {
+            0 => html! { span.bad { "none" } },
+            node => node_link(node),
+        })
+        .text("Replica nodes", |it| {
+            comma_separated(it.replicas.iter().map(placement))
+        })
+        .number("Max lag", |it| {
+            let reachable = it.replicas.iter().filter(|replica| replica.answers);
+            lag_text(reachable.map(|replica| replica.lag).max().unwrap_or(0))
+        })
+}
+
+/// The node of a replica, with its state if that is unusual.
+fn placement(replica: &PartitionReplica) -> Html {
     html! {
-        div.scroll tabindex="0" { table.stacked {
-            thead { tr {
-                th { "Partition" } th { "Health" } th { "Leader" } th { "Replica nodes" }
-                th.n { "Max lag" }
-            } }
-            tbody { @for partition in partitions { (row(partition)) } }
-        } }
+        (replica.node)
+        @if is_moving(replica) { " (" (role_label(replica.role())) ")" }
+        @else if !(replica.follows && replica.answers) { " (" (activity_label(replica)) ")" }
     }
 }
 
-fn row(partition: &Partition) -> Html {
-    let lags = partition.replicas.iter().filter(|replica| replica.answers);
-    let lag = lags.map(|replica| replica.lag).max().unwrap_or_default();
-    html! { tr {
-        th scope="row" {
-            a href=(partition_address(partition.partition)) { "Partition " (partition.partition) }
-        }
-        td data-label="Health" { (health_tag(partition.health())) }
-        td data-label="Leader" {
-            @if partition.leader_node == 0 { span.bad { "none" } } @else { (node_link(partition.leader_node)) }
-        }
-        td data-label="Replica nodes" {
-            (partition.replicas.iter().map(placed).collect::<Vec<_>>().join(", "))
-        }
-        td.n data-label="Max lag" { (behind(lag)) }
-    } }
+fn is_moving(replica: &PartitionReplica) -> bool {
+    matches!(replica.role(), Role::Joining | Role::Leaving)
 }
 
-/// The node of a replica, and what is to be known of it.
-fn placed(replica: &PartitionReplica) -> String {
-    let remark = match replica.role() {
-        Role::Joining => " (joining)",
-        Role::Leaving => " (leaving)",
-        Role::Unspecified | Role::Voter if replica.follows && replica.answers => "",
-        Role::Unspecified | Role::Voter => {
-            return format!("{} ({})", replica.node, activity_word(replica));
-        }
-    };
-    format!("{}{remark}", replica.node)
-}
-
-fn behind(lag: u64) -> String {
+fn lag_text(lag: u64) -> String {
     match lag {
-        0..=ENTRIES_UNDER_WAY => "up to date".to_owned(),
+        0..=NORMAL_LAG_MAX => "up to date".to_owned(),
         lag => format!("{} entries", count(lag)),
     }
 }
 
-/// What is on its way to other nodes.
 pub(super) fn moves(partitions: &[Partition]) -> Html {
-    let of_role = |partition: &Partition, role: Role| {
-        let replicas = partition.replicas.iter().filter(|it| it.role() == role);
-        replicas.cloned().collect::<Vec<_>>()
-    };
-    let moves = partitions.iter().map(|partition| {
-        let [joining, leaving] =
-            [Role::Joining, Role::Leaving].map(|role| of_role(partition, role));
-        (partition.partition, joining, leaving)
-    });
-    let moves: Vec<_> = moves
-        .filter(|(_, joining, leaving)| !joining.is_empty() || !leaving.is_empty())
-        .collect();
-    html! {
-        @if !moves.is_empty() {
-            h3 { "Replica moves: " (counted(moves.len() as u64, "partition")) }
-            ul { @for (partition, joining, leaving) in moves.iter().take(MOVES_SHOWN_MAX) { li {
-                (partition_link(*partition)) ":"
-                @for replica in joining {
-                    " " (node_link(replica.node)) " is joining, lag: " (behind(replica.lag)) ";"
-                }
-                @for replica in leaving { " " (node_link(replica.node)) " is leaving;" }
-            } } }
-            @if moves.len() > MOVES_SHOWN_MAX {
-                p.quiet { "and " (moves.len() - MOVES_SHOWN_MAX) " more" }
+    let has_move = |it: &&Partition| it.replicas.iter().any(is_moving);
+    let moves = Vec::from_iter(partitions.iter().filter(has_move));
+    html! { @if !moves.is_empty() {
+        h3 { "Replica moves: " (counted(moves.len() as u64, "partition")) }
+        ul { @for partition in moves.iter().take(MOVES_SHOWN_MAX) { li {
+            (partition_link(partition.partition)) ":"
+            @for replica in partition.replicas.iter().filter(|it| it.role() == Role::Joining) {
+                " " (node_link(replica.node)) " is joining, lag: " (lag_text(replica.lag)) ";"
             }
-        }
-    }
+            @for replica in partition.replicas.iter().filter(|it| it.role() == Role::Leaving) {
+                " " (node_link(replica.node)) " is leaving;"
+            }
+        } } }
+        @if moves.len() > MOVES_SHOWN_MAX { p.quiet { "and " (moves.len() - MOVES_SHOWN_MAX) " more" } }
+    } }
 }

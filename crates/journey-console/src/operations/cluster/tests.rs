@@ -1,4 +1,4 @@
-//! The pages of the cluster, made of what nodes say of themselves.
+//! The cluster's pages, rendered from status responses.
 
 use journey_client::wire::cluster_node::State;
 use journey_client::wire::partition_replica::Role;
@@ -6,8 +6,10 @@ use journey_client::wire::{
     ClusterHealth, ClusterNode, FinalizeUpgradeRequest, Finding, GetStatusResponse,
     JourneyPurposeChoice, Partition, PartitionReplica, PartitionSums, ResizeProgress, Upgrade,
 };
+use maud::ToHtml as _;
 
 use super::*;
+use crate::operations::parts::assert_contains;
 
 fn node_of(node: u64) -> ClusterNode {
     ClusterNode {
@@ -31,7 +33,7 @@ fn replica(node: u64) -> PartitionReplica {
     }
 }
 
-/// Led by the first of those nodes.
+/// The first node is the leader.
 fn partition_of(partition: u32, nodes: &[u64]) -> Partition {
     let mut replicas: Vec<_> = nodes.iter().copied().map(replica).collect();
     replicas[0].leads = true;
@@ -60,8 +62,17 @@ fn status_of(nodes: Vec<ClusterNode>) -> GetStatusResponse {
     }
 }
 
+fn page_of_node_2(status: &GetStatusResponse, has_actions: bool) -> String {
+    let page = node::render(status, 2, &[], has_actions);
+    page.expect("node 2 is a member").into_string()
+}
+
+fn upgrade_page(upgrade: &Upgrade, can_finalize: bool) -> String {
+    upgrade::render(upgrade, can_finalize).into_string()
+}
+
 #[test]
-fn a_finding_says_what_to_do_and_leads_to_its_node() {
+fn a_finding_has_advice_and_links_to_its_node() {
     let mut status = status_of(vec![node_of(1), node_of(3)]);
     status.health = ClusterHealth::Degraded.into();
     status.findings = vec![Finding {
@@ -98,7 +109,7 @@ fn the_overview_shows_a_resize_or_the_advice_to_start_one() {
 }
 
 #[test]
-fn a_map_of_256_partitions_on_9_nodes_is_cut_into_pieces_that_fit_a_phone() {
+fn a_map_of_256_partitions_on_9_nodes_is_split_into_blocks_that_fit_a_phone() {
     let nodes: Vec<_> = (1..=9).map(node_of).collect();
     let partitions: Vec<_> = (0..256)
         .map(|partition| partition_of(partition, &[1, 5, 9]))
@@ -112,7 +123,7 @@ fn a_map_of_256_partitions_on_9_nodes_is_cut_into_pieces_that_fit_a_phone() {
 }
 
 #[test]
-fn replicas_on_the_move_and_out_of_order_are_told_apart() {
+fn moving_and_unhealthy_replicas_are_marked() {
     let mut partition = partition_of(4, &[1, 2, 3, 5]);
     partition.replicas[1].role = Role::Leaving.into();
     partition.replicas[2].answers = false;
@@ -120,18 +131,10 @@ fn replicas_on_the_move_and_out_of_order_are_told_apart() {
     partition.replicas[3].lag = 12_000;
     let partitions = [partition];
     let moves = partitions::moves(&partitions).into_string();
-    for told in [
-        "partition 4",
-        "is joining, lag: 12,000 entries",
-        "is leaving",
-    ] {
-        assert!(moves.contains(told), "{told}: {moves}");
-    }
-    let table = partitions::table(&partitions).into_string();
-    assert!(
-        table.contains("1, 2 (leaving), 3 (unreachable), 5 (joining)"),
-        "{table}"
-    );
+    assert_contains(&moves, &["partition 4", "is leaving"]);
+    assert_contains(&moves, &["is joining, lag: 12,000 entries"]);
+    let table = partitions::table(&partitions).to_html().into_string();
+    assert_contains(&table, &["1, 2 (leaving), 3 (unreachable), 5 (joining)"]);
     let nodes = [1, 2, 3, 5].map(node_of);
     let map = map::map(&nodes, &partitions).into_string();
     assert_eq!(map.matches(r#"class="moves""#).count(), 2 + 1);
@@ -139,23 +142,19 @@ fn replicas_on_the_move_and_out_of_order_are_told_apart() {
 }
 
 #[test]
-fn draining_says_first_what_it_costs() {
+fn the_drain_form_states_its_consequences() {
     let status = status_of(vec![node_of(1), node_of(2), node_of(3)]);
-    let page = |may_change| {
-        let page = node::render(&status, 2, &[], may_change);
-        page.expect("node 2 is a member").into_string()
-    };
+    let page = |has_actions| page_of_node_2(&status, has_actions);
     assert!(page(true).contains("Its 3 replicas move to other nodes"));
     assert!(page(true).contains("Only 2 nodes can take them"));
     assert!(!page(false).contains("<form"));
 }
 
 #[test]
-fn nobody_is_drained_while_another_node_is_silent() {
+fn no_node_can_be_drained_while_another_is_unreachable() {
     let mut status = status_of(vec![node_of(1), node_of(2), node_of(3)]);
     status.nodes[2].answers = false;
-    let page = node::render(&status, 2, &[], true);
-    let page = page.expect("node 2 is a member").into_string();
+    let page = page_of_node_2(&status, true);
     assert!(!page.contains("Drain node 2") && page.contains("No node can be drained while"));
 }
 
@@ -163,10 +162,7 @@ fn nobody_is_drained_while_another_node_is_silent() {
 fn a_node_can_be_removed_once_it_is_empty_and_stopped() {
     let mut status = status_of(vec![node_of(1), node_of(2)]);
     let button = "Remove node 2";
-    let page = |status: &GetStatusResponse| {
-        let page = node::render(status, 2, &[], true);
-        page.expect("node 2 is a member").into_string()
-    };
+    let page = |status: &GetStatusResponse| page_of_node_2(status, true);
     assert!(!page(&status).contains(button));
     status.nodes[1].answers = false;
     assert!(!page(&status).contains(button));
@@ -176,7 +172,7 @@ fn a_node_can_be_removed_once_it_is_empty_and_stopped() {
 }
 
 #[test]
-fn only_a_replica_that_is_in_order_is_offered_the_lead() {
+fn leadership_can_be_transferred_only_to_a_healthy_replica() {
     let mut partition = partition_of(0, &[1, 3, 5]);
     partition.replicas[2].follows = false;
     let page = partition::render(&partition, true).into_string();
@@ -196,26 +192,14 @@ fn an_upgrade_can_be_finalized_when_every_node_reads_the_next_format() {
         nodes: vec![reads(5), reads(4)],
         ..Default::default()
     };
-    assert!(
-        !upgrade::render(&upgrade, true)
-            .into_string()
-            .contains("<form")
-    );
+    assert!(!upgrade_page(&upgrade, true).contains("<form"));
     upgrade.nodes[1] = reads(5);
-    assert!(
-        upgrade::render(&upgrade, true)
-            .into_string()
-            .contains("Finalize upgrade")
-    );
-    assert!(
-        !upgrade::render(&upgrade, false)
-            .into_string()
-            .contains("<form")
-    );
+    assert!(upgrade_page(&upgrade, true).contains("Finalize upgrade"));
+    assert!(!upgrade_page(&upgrade, false).contains("<form"));
 }
 
 #[test]
-fn the_upgrade_page_asks_about_journeys_and_callers() {
+fn the_upgrade_form_has_fields_for_journeys_and_callers() {
     let mut upgrade = Upgrade {
         format: 5,
         newest_format: 6,
@@ -226,36 +210,27 @@ fn the_upgrade_page_asks_about_journeys_and_callers() {
         }],
         ..Default::default()
     };
-    let page = upgrade::render(&upgrade, true).into_string();
-    for text in [
-        "choice:receipt",
-        "192.0.2.7",
-        "confirm_lockout",
-        "restricts the links",
-    ] {
-        assert!(page.contains(text), "{page}");
-    }
+    let page = upgrade_page(&upgrade, true);
+    assert_contains(&page, &["choice:receipt", "192.0.2.7"]);
+    assert_contains(&page, &["confirm_lockout", "restricts the links"]);
     assert!(!page.contains("journeyctl console"), "{page}");
-    let read_only = upgrade::render(&upgrade, false).into_string();
-    assert!(
-        read_only.contains("<code>journeyctl console</code>"),
-        "{read_only}"
-    );
+    let read_only = upgrade_page(&upgrade, false);
+    assert_contains(&read_only, &["<code>journeyctl console</code>"]);
 
     let mut request = FinalizeUpgradeRequest::default();
-    let missing = upgrade::missing_answer(&upgrade, &request);
+    let missing = upgrade::missing_input(&upgrade, &request);
     assert_eq!(missing, Some(crate::shell::lockout::UNCONFIRMED));
     request.confirm_lockout = true;
-    let missing = upgrade::missing_answer(&upgrade, &request);
+    let missing = upgrade::missing_input(&upgrade, &request);
     assert_eq!(missing, Some("Select a choice for each journey below."));
     request.choices.push(JourneyPurposeChoice {
         journey: "receipt".to_owned(),
         ..Default::default()
     });
-    assert_eq!(upgrade::missing_answer(&upgrade, &request), None);
+    assert_eq!(upgrade::missing_input(&upgrade, &request), None);
 
     upgrade.format = 6;
-    let page = upgrade::render(&upgrade, true).into_string();
+    let page = upgrade_page(&upgrade, true);
     assert!(page.contains("choice:receipt") && page.contains("Save choices"));
     assert!(!page.contains("restricts the links"), "{page}");
 }

@@ -1,4 +1,4 @@
-//! On the way to another release: what each node runs, and the end of an upgrade.
+//! The release of each node, and the finalization of an upgrade.
 
 use std::collections::BTreeSet;
 
@@ -9,7 +9,7 @@ use journey_client::wire::{
 use journey_types::StoredFormat;
 use maud::{Html, html};
 
-use super::words::node_link;
+use super::labels::node_link;
 use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::{Fault, READ_ONLY};
@@ -20,23 +20,24 @@ use crate::shell::visit::{Sent, Visit};
 use crate::widgets::format::counted;
 use crate::widgets::links::learn_more;
 use crate::widgets::prose::prose;
+use crate::widgets::table::Table;
 
-/// The start of the name of a journey's field, which its id follows.
+/// The field of a journey is named by this prefix and the journey's id.
 const CHOICE_PREFIX: &str = "choice:";
 const CHOICES: [(PurposeChoice, &str); 2] = [
     (PurposeChoice::Service, "Treat as service"),
     (PurposeChoice::RespectOptOuts, "Respect opt-outs"),
 ];
 
-/// Whether there is a newer format that every node reads.
+/// Whether there is a newer format that every node supports.
 fn is_ready(upgrade: &Upgrade) -> bool {
     let mut nodes = upgrade.nodes.iter();
     upgrade.newest_format > upgrade.format
         && nodes.all(|node| node.newest_format >= upgrade.newest_format)
 }
 
-/// Where the cluster is, in a line that leads to more.
-pub(super) fn line(upgrade: &Upgrade) -> Html {
+/// The releases and the state of the upgrade, with a link to this page.
+pub(super) fn summary(upgrade: &Upgrade) -> Html {
     let releases = upgrade.nodes.iter().map(|node| node.release.as_str());
     let releases: BTreeSet<_> = releases.filter(|release| !release.is_empty()).collect();
     let releases = releases.into_iter().collect::<Vec<_>>().join(" and ");
@@ -53,15 +54,15 @@ pub(super) fn line(upgrade: &Upgrade) -> Html {
 
 pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     let upgrade = app.client.get_upgrade(GetUpgradeRequest {}).await?;
-    let main = render(&upgrade, visit.may_change());
+    let main = render(&upgrade, visit.may_post(routes::UPGRADE));
     Ok(Page::new(Section::Cluster, "Upgrade", main)
         .help("docs/operations/upgrade.md")
         .live())
 }
 
-pub(super) fn render(upgrade: &Upgrade, may_change: bool) -> Html {
+pub(super) fn render(upgrade: &Upgrade, can_finalize: bool) -> Html {
     // The restore of an earlier backup activates the format without the choices.
-    let is_choice_left =
+    let needs_choices =
         upgrade.newest_format == upgrade.format && !upgrade.journeys_without_purpose.is_empty();
     html! {
         p { a href=(routes::CLUSTER) { "Back to cluster" } }
@@ -70,11 +71,8 @@ pub(super) fn render(upgrade: &Upgrade, may_change: bool) -> Html {
         @if upgrade.partitions_behind > 0 {
             p { (counted(upgrade.partitions_behind, "partition")) " did not adopt format " (upgrade.format) " yet." }
         }
-        div.scroll tabindex="0" { table.stacked {
-            thead { tr { th { "Node" } th { "Release" } th { "Newest supported format" } th { "Data encrypted" } } }
-            tbody { @for node in &upgrade.nodes { (row(node)) } }
-        } }
-        @if may_change && is_ready(upgrade) {
+        (table(&upgrade.nodes))
+        @if can_finalize && is_ready(upgrade) {
             h2 { "Finalize" }
             form.choice method="post" {
                 p {
@@ -95,13 +93,13 @@ pub(super) fn render(upgrade: &Upgrade, may_change: bool) -> Html {
                     button.danger { "Finalize upgrade" }
                 }
             }
-        } @else if may_change && is_choice_left {
+        } @else if can_finalize && needs_choices {
             h2 { "Journeys without a purpose" }
             form.choice method="post" {
                 (choices(&upgrade.journeys_without_purpose))
                 p.actions { button.first { "Save choices" } }
             }
-        } @else if is_ready(upgrade) || is_choice_left {
+        } @else if is_ready(upgrade) || needs_choices {
             p.quiet { (prose(READ_ONLY)) }
         }
     }
@@ -125,20 +123,28 @@ fn choices(journeys: &[String]) -> Html {
     }
 }
 
-fn row(node: &NodeRelease) -> Html {
-    html! { tr {
-        th scope="row" { (node_link(node.node)) }
-        @if node.newest_format == 0 {
-            td colspan="3" { "unreachable" }
-        } @else {
-            td data-label="Release" { (node.release) }
-            td data-label="Newest supported format" { (node.newest_format) }
-            td data-label="Data encrypted" { @if node.holds_unsealed { "not yet" } @else { "yes" } }
-        }
-    } }
+fn table(nodes: &[NodeRelease]) -> Table<&NodeRelease> {
+    let is_known = |it: &NodeRelease| it.newest_format > 0;
+    Table::of(nodes)
+        .key("Node", |it| node_link(it.node))
+        .text("Release", |it| {
+            if is_known(it) {
+                it.release.as_str()
+            } else {
+                "unreachable"
+            }
+        })
+        .text(
+            "Newest supported format",
+            |it| html! { @if is_known(it) { (it.newest_format) } },
+        )
+        .text(
+            "Data encrypted",
+            |it| html! { @if is_known(it) { @if it.holds_unsealed { "not yet" } @else { "yes" } } },
+        )
 }
 
-/// Puts the newest format in effect that every node reads.
+/// Activates the newest format that every node supports.
 pub(super) async fn finalize(app: App, sent: Sent) -> Result<Done, Fault> {
     let mut request = FinalizeUpgradeRequest {
         confirm_lockout: lockout::is_confirmed(&sent),
@@ -156,7 +162,7 @@ pub(super) async fn finalize(app: App, sent: Sent) -> Result<Done, Fault> {
     let upgrade = match app.client.finalize_upgrade(request.clone()).await {
         Err(error) if error.is_failed_precondition() => {
             let upgrade = app.client.get_upgrade(GetUpgradeRequest {}).await?;
-            let text = missing_answer(&upgrade, &request).ok_or(error)?;
+            let text = missing_input(&upgrade, &request).ok_or(error)?;
             return Ok(Done::failure(routes::UPGRADE, text));
         }
         finalized => finalized?,
@@ -166,7 +172,7 @@ pub(super) async fn finalize(app: App, sent: Sent) -> Result<Done, Fault> {
 }
 
 /// The error for a form that was loaded before a caller or a journey appeared.
-pub(super) fn missing_answer(
+pub(super) fn missing_input(
     upgrade: &Upgrade,
     request: &FinalizeUpgradeRequest,
 ) -> Option<&'static str> {
@@ -176,12 +182,7 @@ pub(super) fn missing_answer(
     if !request.confirm_lockout && !upgrade.anonymous_callers.is_empty() {
         return Some(lockout::UNCONFIRMED);
     }
-    let has_choice = |journey: &String| {
-        request
-            .choices
-            .iter()
-            .any(|choice| choice.journey == *journey)
-    };
+    let has_choice = |id: &String| request.choices.iter().any(|it| it.journey == *id);
     let is_complete = upgrade.journeys_without_purpose.iter().all(has_choice);
     (!is_complete).then_some("Select a choice for each journey below.")
 }

@@ -1,15 +1,15 @@
-//! How nodes, partitions and replicas are, in the words that `journeyctl` has for them.
+//! The labels and links of nodes, partitions and replicas. `journeyctl` prints the same labels.
 
 use journey_client::wire::cluster_node::State;
 use journey_client::wire::partition_replica::Role;
-use journey_client::wire::{ClusterHealth, ClusterNode, PartitionReplica};
+use journey_client::wire::{ClusterHealth, PartitionReplica};
 use maud::{Html, html};
 
-use super::{node_address, partition_address};
+use crate::routes;
 use crate::widgets::prose::prose;
 
-/// A health in one word, which also is the class of what has it.
-pub(super) const fn health_word(health: ClusterHealth) -> &'static str {
+/// The label is also a CSS class.
+pub(super) const fn health_label(health: ClusterHealth) -> &'static str {
     match health {
         ClusterHealth::Unspecified => "unknown",
         ClusterHealth::Healthy => "healthy",
@@ -19,11 +19,11 @@ pub(super) const fn health_word(health: ClusterHealth) -> &'static str {
 }
 
 pub(super) fn health_tag(health: ClusterHealth) -> Html {
-    let word = health_word(health);
-    html! { span class=(format!("tag {word}")) { (word) } }
+    let label = health_label(health);
+    html! { span class={ "tag " (label) } { (label) } }
 }
 
-pub(super) const fn state_word(state: State) -> &'static str {
+pub(super) const fn state_label(state: State) -> &'static str {
     match state {
         State::Unspecified => "unknown",
         State::Joining => "joining",
@@ -34,8 +34,8 @@ pub(super) const fn state_word(state: State) -> &'static str {
     }
 }
 
-/// What a state means for the replicas of a node.
-pub(super) const fn state_meaning(state: State) -> &'static str {
+/// The effect of a state on the replicas of a node.
+pub(super) const fn state_description(state: State) -> &'static str {
     match state {
         State::Unspecified => "",
         State::Joining => "The node is copying the metadata. It receives replicas next.",
@@ -48,16 +48,7 @@ pub(super) const fn state_meaning(state: State) -> &'static str {
     }
 }
 
-/// What keeps a node from serving, in short; a finding says why.
-pub(super) const fn trouble_word(node: &ClusterNode) -> Option<&'static str> {
-    match (node.answers, node.serving) {
-        (false, _) => Some("unreachable"),
-        (true, false) => Some("not serving"),
-        (true, true) => None,
-    }
-}
-
-/// The reasons that a finding strings together, the first of many.
+/// The first `n_max` reasons of a finding.
 pub(super) fn reasons(text: &str, n_max: usize) -> Html {
     let reasons: Vec<&str> = text.split("; ").collect();
     let n_more = reasons.len().saturating_sub(n_max);
@@ -67,8 +58,7 @@ pub(super) fn reasons(text: &str, n_max: usize) -> Html {
     }
 }
 
-/// Whether a replica comes or goes.
-pub(super) const fn role_word(role: Role) -> &'static str {
+pub(super) const fn role_label(role: Role) -> &'static str {
     match role {
         Role::Unspecified => "unknown",
         Role::Voter => "voter",
@@ -77,7 +67,7 @@ pub(super) const fn role_word(role: Role) -> &'static str {
     }
 }
 
-pub(super) const fn activity_word(replica: &PartitionReplica) -> &'static str {
+pub(super) const fn activity_label(replica: &PartitionReplica) -> &'static str {
     match (replica.answers, replica.leads, replica.follows) {
         (false, _, _) => "unreachable",
         (true, true, _) => "leader",
@@ -86,10 +76,18 @@ pub(super) const fn activity_word(replica: &PartitionReplica) -> &'static str {
     }
 }
 
+pub(super) fn node_url(node: u64) -> String {
+    routes::node(&node.to_string())
+}
+
+pub(super) fn partition_url(partition: u32) -> String {
+    routes::partition(&partition.to_string())
+}
+
 pub(super) fn node_link(node: u64) -> Html {
-    html! { a href=(node_address(node)) { "node " (node) } }
+    html! { a href=(node_url(node)) { "node " (node) } }
 }
 
 pub(super) fn partition_link(partition: u32) -> Html {
-    html! { a href=(partition_address(partition)) { "partition " (partition) } }
+    html! { a href=(partition_url(partition)) { "partition " (partition) } }
 }
