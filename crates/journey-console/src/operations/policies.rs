@@ -1,15 +1,16 @@
-//! Policies: what they hold back, the rules themselves, and global variables that journeys read.
+//! The policies page: deferred and skipped messages, global variables and the rules.
 
-mod bad_outcomes;
-mod global_holdout;
 mod global_variables;
-mod held_back;
+mod reports;
 pub(crate) mod rules;
+mod skip_reasons;
 
 use axum::Router;
 use futures::join;
+use journey_client::wire::ListContextRequest;
 use maud::html;
 
+use crate::operations::parts::or_error;
 use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
@@ -21,36 +22,26 @@ use crate::widgets::download::file;
 pub(crate) fn routes() -> Router<App> {
     Router::new()
         .route(routes::POLICIES, view(show))
-        .route(routes::GLOBAL_HOLDOUT, view(global_holdout::show))
-        .route(routes::BAD_OUTCOMES, view(bad_outcomes::show))
-        .route(routes::SKIPPED_DOWNLOAD, file(held_back::download))
+        .route(routes::GLOBAL_HOLDOUT, view(reports::global_holdout))
+        .route(routes::BAD_OUTCOMES, view(reports::bad_outcomes))
+        .route(routes::SKIPPED_DOWNLOAD, file(skip_reasons::download))
         .route(routes::GLOBAL_VARIABLES, change(global_variables::set))
 }
 
-/// Each part stands for itself: one that cannot be had now says so.
 async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
-    let (held_back, facts, published) = join!(
-        held_back::today(&app.client),
-        global_variables::facts(&app.client),
-        rules::published(&app.client),
+    let (skipped, variables, published) = join!(
+        skip_reasons::load(&app.client),
+        app.client.list_context(ListContextRequest::default()),
+        rules::load(&app.client),
     );
     let main = html! {
         h1 { "Policies" }
         h2 { "Held messages" }
-        @match &held_back {
-            Ok(skip_reasons) => (held_back::section(skip_reasons)),
-            Err(error) => p.trouble { (error) }
-        }
+        (or_error(skipped, |it| skip_reasons::section(&it)))
         h2 { "Global variables" }
-        @match &facts {
-            Ok(facts) => (global_variables::section(facts, visit.may_change())),
-            Err(error) => p.trouble { (error) }
-        }
+        (or_error(variables, |it| global_variables::section(&it.facts, &visit)))
         h2 { "Rules" }
-        @match &published {
-            Ok(published) => (rules::section(published)),
-            Err(error) => p.trouble { (error) }
-        }
+        (or_error(published, |it| rules::section(&it, &visit)))
     };
     Ok(Page::new(Section::Policies, "Policies", main).live())
 }

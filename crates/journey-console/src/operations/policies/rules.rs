@@ -1,4 +1,4 @@
-//! The rules of all policies together, in words, with the documents that they stand in.
+//! The combined rules of all policies as sentences, and their source documents.
 
 use futures::future::try_join_all;
 use journey_client::wire::{Document, GetDocumentRequest, ListDocumentsRequest};
@@ -13,16 +13,16 @@ use maud::{Html, html};
 
 use crate::editors::yaml;
 use crate::routes;
+use crate::shell::visit::Visit;
 use crate::widgets::format::{counted, instant};
 
-/// The policies that are published.
 pub(super) struct Published {
     documents: Vec<Document>,
     catalog: Result<Catalog, CatalogError>,
 }
 
-/// Reads them with their texts.
-pub(super) async fn published(client: &Client) -> Result<Published, ClientError> {
+/// Loads the published policies with their sources.
+pub(super) async fn load(client: &Client) -> Result<Published, ClientError> {
     let request = ListDocumentsRequest {
         kind: DocumentKind::Policy.to_string(),
         ..Default::default()
@@ -36,12 +36,11 @@ pub(super) async fn published(client: &Client) -> Result<Published, ClientError>
         })
     });
     let documents = try_join_all(reads).await?.into_iter();
-    let documents = documents.filter_map(|answer| answer.document).collect();
-    Ok(read(documents))
+    let documents = documents.filter_map(|response| response.document).collect();
+    Ok(compile(documents))
 }
 
-/// What published documents say together.
-pub(super) fn read(documents: Vec<Document>) -> Published {
+pub(super) fn compile(documents: Vec<Document>) -> Published {
     let texts = documents.iter().map(|document| PublishedDocument {
         kind: DocumentKind::Policy,
         id: document.id.clone(),
@@ -54,11 +53,9 @@ pub(super) fn read(documents: Vec<Document>) -> Published {
     Published { documents, catalog }
 }
 
-/// The rules alone, for pages that say what holds for a customer.
+/// The rules in effect. Empty if they do not compile; the policies page shows the error.
 pub(crate) async fn active(client: &Client) -> Result<Policies, ClientError> {
-    let published = published(client).await?;
-    // The page of the policies says what is wrong with them.
-    Ok(published.catalog.unwrap_or_default().policies)
+    Ok(load(client).await?.catalog.unwrap_or_default().policies)
 }
 
 /// The `default_purpose` that applies to a workspace, if a policy sets one.
@@ -66,11 +63,11 @@ pub(crate) async fn default_purpose(
     client: &Client,
     workspace: Option<&WorkspaceId>,
 ) -> Result<Option<String>, ClientError> {
-    let catalog = published(client).await?.catalog.unwrap_or_default();
+    let catalog = load(client).await?.catalog.unwrap_or_default();
     Ok(catalog.around(workspace).policies.default_purpose.clone())
 }
 
-pub(super) fn section(published: &Published) -> Html {
+pub(super) fn section(published: &Published, visit: &Visit) -> Html {
     html! {
         @if published.documents.is_empty() {
             p {
@@ -78,24 +75,23 @@ pub(super) fn section(published: &Published) -> Html {
                 "All others require an opt-in."
             }
         }
-        p { a href=(routes::RULES) { "Set frequency caps, quiet hours and tracking" } }
+        @if visit.may_post(routes::RULES) {
+            p { a href=(routes::RULES) { "Set frequency caps, quiet hours and tracking" } }
+        }
         @match &published.catalog {
-            Ok(catalog) => { (super::global_holdout::rules(catalog)) (super::bad_outcomes::rules(catalog)) (rules(&catalog.policies)) }
+            Ok(catalog) => { (super::reports::links(catalog)) (rules(&catalog.policies)) }
             Err(error) => p.trouble { (error) }
         }
-        @for document in &published.documents { (written(document)) }
-    }
-}
-
-/// A document as its author wrote it.
-fn written(document: &Document) -> Html {
-    html! {
-        details {
-            summary { "Policy " (document.id) " (YAML)" }
-            p.quiet { "Version " (document.version) ", " (instant(document.published_at.as_ref())) }
-            pre { (document.source) }
+        @for document in &published.documents {
+            details {
+                summary { "Policy " (document.id) " (YAML)" }
+                p.quiet { "Version " (document.version) ", " (instant(document.published_at.as_ref())) }
+                pre { (document.source) }
+            }
+            @if visit.may_post(routes::YAML_PUBLISH) {
+                p { a href=(yaml::address_of("policy", &document.id)) { "Edit policy " (document.id) } }
+            }
         }
-        p { a href=(yaml::address_of("policy", &document.id)) { "Edit policy " (document.id) } }
     }
 }
 
@@ -103,7 +99,7 @@ fn rules(policies: &Policies) -> Html {
     let email = ChannelKind::Email.main_channel();
     let email = email.filter(|it| !policies.channels.contains_key(it));
     html! {
-        @if let Some(text) = email.and_then(|it| suppression_in_words(policies, &it)) {
+        @if let Some(text) = email.and_then(|it| describe_suppression(policies, &it)) {
             p { "Email: " (text) "." }
         }
         @if let Some(purpose) = &policies.default_purpose {
@@ -118,68 +114,60 @@ fn rules(policies: &Policies) -> Html {
         div.columns {
             @if !policies.caps.is_empty() { div {
                 h3 { "Frequency caps" }
-                ul { @for (name, cap) in &policies.caps { li { b { (name) } ": " (cap_in_words(cap)) } } }
+                ul { @for (name, cap) in &policies.caps { li { b { (name) } ": " (describe_cap(cap)) } } }
             } }
             @if !policies.quiet_hours.is_empty() { div {
                 h3 { "Quiet hours" }
-                ul { @for hours in &policies.quiet_hours { li { (hours_in_words(hours)) } } }
+                ul { @for hours in &policies.quiet_hours { li { (describe_hours(hours)) } } }
             } }
             @if !policies.purposes.is_empty() { div {
                 h3 { "Purposes" }
                 ul { @for (name, rule) in &policies.purposes { li {
                     b { (name) }
                     @if let Some(label) = &rule.label { " (" (label.text(None)) ")" }
-                    ": " (purpose_in_words(rule))
+                    ": " (describe_purpose(rule))
                 } } }
             } }
             @if !policies.channels.is_empty() { div {
                 h3 { "Channels" }
-                ul { @for (name, rule) in &policies.channels { li { b { (name) } ": " (channel_in_words(rule))
-                    @if let Some(text) = suppression_in_words(policies, name) { "; " (text) }
+                ul { @for (name, rule) in &policies.channels { li { b { (name) } ": " (describe_channel(rule))
+                    @if let Some(text) = describe_suppression(policies, name) { "; " (text) }
                 } } }
             } }
             @if !policies.exclusive.is_empty() { div {
                 h3 { "Exclusive groups" }
-                ul { @for (name, group) in &policies.exclusive { li { b { (name) } ": " (group_in_words(group)) } } }
+                ul { @for (name, group) in &policies.exclusive { li { b { (name) } ": " (describe_group(group)) } } }
             } }
         }
     }
 }
 
-fn cap_in_words(cap: &Cap) -> String {
-    let window = match cap.period {
-        None => format!("in {}", cap.per),
-        Some(CalendarPeriod::Day) => "per calendar day".to_owned(),
-        Some(CalendarPeriod::Week) => "per calendar week".to_owned(),
-        Some(CalendarPeriod::Month) => "per calendar month".to_owned(),
-    };
-    let mut text = format!("at most {} {window}", counted(cap.max, "message"));
-    let each = match cap.scope {
-        CapScope::Customer => "",
-        CapScope::Purpose => ", per purpose",
-        CapScope::Journey => ", per journey",
-        CapScope::Channel => ", per channel",
-    };
-    text.push_str(each);
-    for (word, names) in [
-        ("for", cap.coverage.purposes.as_deref().map(list)),
-        ("by", cap.coverage.channels.as_deref().map(list)),
-        ("from", cap.coverage.journeys.as_deref().map(list)),
-    ] {
-        if let Some(names) = names {
-            text.push_str(&format!(", counting messages {word} {names}"));
+fn describe_cap(cap: &Cap) -> Html {
+    let coverage = &cap.coverage;
+    html! {
+        "at most " (counted(cap.max, "message"))
+        @match cap.period {
+            None => { " in " (cap.per) }
+            Some(CalendarPeriod::Day) => " per calendar day",
+            Some(CalendarPeriod::Week) => " per calendar week",
+            Some(CalendarPeriod::Month) => " per calendar month",
         }
+        @match cap.scope {
+            CapScope::Customer => {}
+            CapScope::Purpose => ", per purpose",
+            CapScope::Journey => ", per journey",
+            CapScope::Channel => ", per channel",
+        }
+        @if let Some(purposes) = &coverage.purposes { ", counting messages for " (list(purposes)) }
+        @if let Some(channels) = &coverage.channels { ", counting messages by " (list(channels)) }
+        @if let Some(journeys) = &coverage.journeys { ", counting messages from " (list(journeys)) }
+        @if let Some(least) = cap.shrinks_to { ", down to " (least) " for unhappy customers" }
+        @if cap.opt_in { ", only in journeys that list this cap" }
+        ". A message over the cap " (describe_action(cap.action))
     }
-    if let Some(least) = cap.shrinks_to {
-        text.push_str(&format!(", down to {least} for unhappy customers"));
-    }
-    if cap.opt_in {
-        text.push_str(", only in journeys that list this cap");
-    }
-    text + ". A message over the cap " + &action_in_words(cap.action)
 }
 
-fn action_in_words(action: HoldAction) -> String {
+fn describe_action(action: HoldAction) -> String {
     match action {
         HoldAction::Defer(at_most) => format!("is deferred for up to {at_most}."),
         HoldAction::Skip => "is skipped.".to_owned(),
@@ -187,44 +175,31 @@ fn action_in_words(action: HoldAction) -> String {
     }
 }
 
-fn hours_in_words(hours: &QuietHours) -> String {
-    let zone = match &hours.zone {
-        ZoneChoice::Customer => "in the customer's time zone",
-        ZoneChoice::Named(zone) => zone,
-    };
-    let except = match hours.except.as_slice() {
-        [] => String::new(),
-        except => format!(", except for {}", list(except)),
-    };
-    let action = action_in_words(hours.action);
-    format!(
-        "from {} to {} {zone}{except}. A message {action}",
-        hours.from, hours.to
-    )
+fn describe_hours(hours: &QuietHours) -> Html {
+    html! {
+        "from " (hours.from) " to " (hours.to) " "
+        @match &hours.zone {
+            ZoneChoice::Customer => "in the customer's time zone",
+            ZoneChoice::Named(zone) => (zone),
+        }
+        @if !hours.except.is_empty() { ", except for " (list(&hours.except)) }
+        ". A message " (describe_action(hours.action))
+    }
 }
 
-fn purpose_in_words(rule: &PurposeRule) -> String {
-    let mut text = if rule.is_granted {
-        "sent unless the customer opts out"
-    } else {
-        "sent only if the customer opts in"
+fn describe_purpose(rule: &PurposeRule) -> Html {
+    html! {
+        @if rule.is_granted { "sent unless the customer opts out" } @else { "sent only if the customer opts in" }
+        @if !rule.channels.is_empty() { "; separate consent for " (list(&rule.channels)) }
     }
-    .to_owned();
-    if !rule.channels.is_empty() {
-        text.push_str(&format!("; separate consent for {}", list(&rule.channels)));
-    }
-    text
 }
 
-fn suppression_in_words(policies: &Policies, channel: &Channel) -> Option<String> {
-    let causes = policies
-        .suppress_on(channel)
-        .iter()
-        .map(|cause| match cause {
-            SuppressionCause::Bounced => "a hard bounce",
-            SuppressionCause::Complained => "a spam complaint",
-        });
-    let mut causes: Vec<String> = causes.map(str::to_owned).collect();
+fn describe_suppression(policies: &Policies, channel: &Channel) -> Option<String> {
+    let describe = |cause: &SuppressionCause| match cause {
+        SuppressionCause::Bounced => "a hard bounce".to_owned(),
+        SuppressionCause::Complained => "a spam complaint".to_owned(),
+    };
+    let mut causes = Vec::from_iter(policies.suppress_on(channel).iter().map(describe));
     let limit = policies.soft_bounce_limit(channel);
     if limit > 0 {
         causes.push(counted(u32::from(limit), "consecutive soft bounce"));
@@ -232,7 +207,7 @@ fn suppression_in_words(policies: &Policies, channel: &Channel) -> Option<String
     (!causes.is_empty()).then(|| format!("an address is suppressed after {}", causes.join(" or ")))
 }
 
-fn channel_in_words(rule: &ChannelRule) -> Html {
+fn describe_channel(rule: &ChannelRule) -> Html {
     html! {
         @match &rule.address {
             Some(address) => { "to " code { (address.source()) } }
@@ -246,9 +221,9 @@ fn channel_in_words(rule: &ChannelRule) -> Html {
     }
 }
 
-fn group_in_words(group: &ExclusiveGroup) -> String {
+fn describe_group(group: &ExclusiveGroup) -> String {
     let journeys = list(&group.journeys);
-    let action = action_in_words(group.action);
+    let action = describe_action(group.action);
     format!(
         "among {journeys}, only the running journey with the highest priority sends. A message \
          from another journey {action}"

@@ -1,11 +1,14 @@
-//! What policies held back, and their rules in words.
+//! The rules, the skip reasons and the global variables of the policies page.
 
 use journey_client::wire::{ContextFact, Document, Instruction, JourneyObstacle, ObstacleCount};
 
-use super::{global_variables, held_back, rules};
+use super::{global_variables, rules, skip_reasons};
+use crate::operations::parts::{assert_contains, read_only};
+use crate::routes;
+use crate::shell::visit::Sent;
 use crate::widgets::download::Row;
 
-const TYPED: &str = "<script>=1+1</script>";
+const USER_INPUT: &str = "<script>=1+1</script>";
 
 const HOUSE: &str = r#"
 policy: house
@@ -28,9 +31,13 @@ fn document(source: &str) -> Document {
     }
 }
 
+fn rules_section(documents: Vec<Document>) -> String {
+    rules::section(&rules::compile(documents), &Sent::of(Vec::new()).visit).into_string()
+}
+
 #[test]
 fn rules_read_as_sentences() {
-    let html = rules::section(&rules::read(vec![document(HOUSE)])).into_string();
+    let html = rules_section(vec![document(HOUSE)]);
     for sentence in [
         "<b>news</b>: at most 2 messages in 1w, counting messages for marketing. A message over \
          the cap is deferred",
@@ -50,14 +57,14 @@ fn rules_read_as_sentences() {
 
 #[test]
 fn a_cluster_without_a_policy_shows_its_defaults() {
-    let page = rules::section(&rules::read(Vec::new())).into_string();
+    let page = rules_section(Vec::new());
     assert!(page.contains("Email: an address is suppressed after a hard bounce"));
 }
 
 #[test]
 fn rules_that_cannot_be_read_are_shown_as_written() {
     let source = "policy: house\nnobody: knows <script>";
-    let html = rules::section(&rules::read(vec![document(source)])).into_string();
+    let html = rules_section(vec![document(source)]);
     assert!(html.contains("class=\"trouble\""), "{html}");
     assert!(html.contains("nobody: knows &lt;script&gt;"), "{html}");
 }
@@ -74,7 +81,7 @@ fn skip_reason(code: &str, today: u64) -> JourneyObstacle {
             detail: code.to_owned(),
             count: 1_000,
             workspace: "default".to_owned(),
-            customer_id: TYPED.to_owned(),
+            customer_id: USER_INPUT.to_owned(),
             last_at: None,
             today,
         }),
@@ -82,31 +89,25 @@ fn skip_reason(code: &str, today: u64) -> JourneyObstacle {
 }
 
 #[test]
-fn what_was_held_back_leads_to_those_who_wait() {
-    let skip_reasons = [
+fn a_skip_reason_links_to_its_step() {
+    let rows = [
         skip_reason("message_deferred", 20),
         skip_reason("message_refused", 0),
     ];
-    let html = held_back::section(&skip_reasons).into_string();
+    let html = skip_reasons::section(&rows).into_string();
     assert!(html.contains("<b>20</b>deferred today"), "{html}");
-    assert!(
-        html.contains("/console/journeys/promo%2Fspring/steps/offer"),
-        "{html}"
-    );
+    assert_contains(&html, &["/console/journeys/promo%2Fspring/steps/offer"]);
     let (today, earlier) = html.split_once("Before today").unwrap();
     assert!(today.contains("message_deferred") && !today.contains("message_refused"));
     assert!(earlier.contains("message_refused"));
     assert!(!html.contains("<script"), "{html}");
-    let cells = skip_reasons[0].cells();
-    assert!(
-        cells.contains(&("last customer".to_owned(), TYPED.into())),
-        "{cells:?}"
-    );
+    let cells = rows[0].cells();
+    assert!(cells.contains(&("last customer".to_owned(), USER_INPUT.into())));
 }
 
 #[test]
-fn global_variables_say_who_said_them() {
-    let fact = ContextFact {
+fn a_global_variable_shows_the_user_who_set_it() {
+    let variable = ContextFact {
         name: "call_centre_wait".to_owned(),
         r#type: "text".to_owned(),
         value_json: "\"long\"".to_owned(),
@@ -115,23 +116,14 @@ fn global_variables_say_who_said_them() {
         said: Some(Instruction {
             reason: String::new(),
             at: None,
-            by: TYPED.to_owned(),
+            by: USER_INPUT.to_owned(),
         }),
     };
-    let html = global_variables::section(std::slice::from_ref(&fact), true).into_string();
-    assert!(
-        html.contains("&lt;script&gt;=1+1") && !html.contains("<script"),
-        "{html}"
-    );
-    assert!(html.contains("method=\"post\""));
-    assert!(
-        !global_variables::section(&[fact], false)
-            .into_string()
-            .contains("method=\"post\"")
-    );
-    assert_eq!(
-        global_variables::json("text", "007 \"x\""),
-        r#""007 \"x\"""#
-    );
+    let html = global_variables::section(&[variable], &Sent::of(Vec::new()).visit).into_string();
+    assert_contains(&html, &["&lt;script&gt;=1+1", "method=\"post\""]);
+    assert!(!html.contains("<script"), "{html}");
+    assert!(!read_only(routes::POLICIES, html).contains("method=\"post\""));
+    let text = global_variables::json("text", "007 \"x\"");
+    assert_eq!(text, r#""007 \"x\"""#);
     assert_eq!(global_variables::json("int", " 7 "), "7");
 }
