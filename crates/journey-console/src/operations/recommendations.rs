@@ -1,4 +1,4 @@
-//! The atlas: what to pause or restart, to accelerate and to launch, and all journeys side by side.
+//! The journeys to pause, restart, accelerate or launch, and a comparison of all journeys.
 
 mod curve;
 pub(crate) mod touchpoint_map;
@@ -7,9 +7,9 @@ use axum::Router;
 use journey_client::wire::{Atlas, AtlasAdvice, AtlasJourney, AtlasRelation, GetAtlasRequest};
 use maud::{Html, html};
 
-use crate::operations::bulk::{Action, Names, Proposal};
+use crate::operations::bulk::{Action, Names};
+use crate::operations::parts::next_page;
 use crate::routes;
-use crate::shell::address::{path, with_query};
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::live::view;
@@ -18,6 +18,7 @@ use crate::shell::visit::Visit;
 use crate::widgets::format::{count, counted, share};
 use crate::widgets::links;
 use crate::widgets::prose::prose;
+use crate::widgets::table::Table;
 use crate::widgets::ui::{self, Icon, icon};
 
 const TITLE: &str = "Recommendations";
@@ -36,16 +37,17 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
         ..Default::default()
     };
     let (atlas, names) = futures::join!(app.client.get_atlas(request), Names::load(&app));
-    let main = whole(&atlas?, &names, from.is_empty(), visit.may_change());
+    let is_operator = visit.may_post(routes::JOURNEY_OPERATION);
+    let main = render(&atlas?, &names, from.is_empty(), is_operator);
     Ok(Page::new(Section::Atlas, TITLE, main))
 }
 
-fn whole(atlas: &Atlas, names: &Names, is_first_page: bool, may_change: bool) -> Html {
-    let ranking = |title: &str, symbol: Icon, none: &str, lines: &[AtlasAdvice]| {
+fn render(atlas: &Atlas, names: &Names, is_first_page: bool, is_operator: bool) -> Html {
+    let ranking = |title: &str, symbol: Icon, empty_text: &str, lines: &[AtlasAdvice]| {
         html! { section.panel {
             h2 { (icon(symbol)) (title) }
-            @if lines.is_empty() { p.quiet { (none) } } @else {
-                ol { @for line in lines { (recommendation(line, names, may_change)) } }
+            @if lines.is_empty() { p.quiet { (empty_text) } } @else {
+                ol { @for line in lines { (recommendation(line, names, is_operator)) } }
             }
         } }
     };
@@ -74,52 +76,52 @@ fn whole(atlas: &Atlas, names: &Names, is_first_page: bool, may_change: bool) ->
             (table("Customer journeys", &of_customers, names))
             (table("Employee journeys", &of_employees, names))
         }
-        @if !atlas.next_page_token.is_empty() {
-            p { a href=(with_query(routes::RECOMMENDATIONS, &[("from", &atlas.next_page_token)])) { "Next page" } }
-        }
+        (next_page(routes::RECOMMENDATIONS, &atlas.next_page_token))
     }
 }
 
 fn table(title: &str, journeys: &[&AtlasJourney], names: &Names) -> Html {
-    html! { @if !journeys.is_empty() {
-        h2 { (title) }
-        div.scroll tabindex="0" { table.stacked.atlas {
-            thead { tr {
-                th scope="col" { "Journey" } th.n scope="col" { "Entered" } th.n scope="col" { "Customers" }
-                th scope="col" { "Goal" } th scope="col" { "Emotional curve" } th scope="col" { "Busiest step" }
-                th scope="col" { "Overlaps and dependencies" }
-            } }
-            tbody { @for journey in journeys { (row(journey, names)) } }
-        } }
-    } }
+    let table = Table::of(journeys.iter().copied())
+        .class("atlas")
+        .key("Journey", |it| html! {
+            (links::titled_journey(&it.id, &it.title))
+            @if it.state != "running" { " " span.tag.warn { (it.state) } }
+            @if !it.owner.is_empty() { div.quiet { (it.owner) } }
+        })
+        .number("Entered", |it| count(it.entered))
+        .number("Customers", |it| count(it.people))
+        .text("Goal", |it| html! { @if !it.goal.is_empty() {
+            (it.goal) " " b.share { (share(it.goal_reached, it.entered)) }
+            @if it.entered > 0 { progress aria-hidden="true" value=(it.goal_reached) max=(it.entered) {} }
+        } })
+        .text("Emotional curve", |it| curve::of_journey(it, names))
+        .plain("Busiest step", |it| html! {
+            @if it.at_fullest_step > 0 {
+                (counted(it.at_fullest_step, "instance")) " at " (names.step_link(&it.id, &it.fullest_step))
+            }
+            @if it.parked > 0 { div.bad { (count(it.parked)) " parked" } }
+        })
+        .plain("Overlaps and dependencies", |it| relations(it, names));
+    html! { @if !journeys.is_empty() { h2 { (title) } (table) } }
 }
 
-/// The label and the address of a recommendation's button.
-fn button(line: &AtlasAdvice) -> Option<(&'static str, String)> {
+/// The label and the URL of a recommendation's button.
+fn button(line: &AtlasAdvice, is_operator: bool) -> Option<(&'static str, String)> {
     let Some(action) = Action::named(&line.action) else {
-        let retry = [
-            "console",
-            "journeys",
-            &line.journey,
-            "steps",
-            &line.step,
-            "retry",
-        ];
         return match line.action.as_str() {
             "write" => Some(("Create a journey", routes::GALLERY.to_owned())),
-            "retry" if !line.step.is_empty() => Some(("Retry", path(&retry))),
+            "retry" if !line.step.is_empty() => {
+                Some(("Retry", routes::step_retry(&line.journey, &line.step)))
+            }
             _ => None,
         };
     };
-    let proposal = Proposal {
-        step: line.step.clone(),
-        segment: line.segment.clone(),
-        ..Proposal::new(&line.journey, action.default_verb())
-    };
-    Some((action.label(), proposal.address()))
+    let mut proposal = action.proposal(&line.journey, &line.step);
+    proposal.segment.clone_from(&line.segment);
+    (is_operator || !proposal.needs_operator()).then(|| (action.label(), proposal.url()))
 }
 
-fn recommendation(line: &AtlasAdvice, names: &Names, may_change: bool) -> Html {
+fn recommendation(line: &AtlasAdvice, names: &Names, is_operator: bool) -> Html {
     let subject = match line.journey.as_str() {
         "" => line.segment.as_str(),
         journey => names.journey(journey),
@@ -132,8 +134,8 @@ fn recommendation(line: &AtlasAdvice, names: &Names, may_change: bool) -> Html {
             }
             p.sentence.quiet { (prose(&line.reason)) "." }
         }
-        @if let Some((label, address)) = button(line).filter(|_| may_change) {
-            a.button href=(address) aria-label={ (label) ": " (subject) } { (label) }
+        @if let Some((label, url)) = button(line, is_operator) {
+            a.button href=(url) aria-label={ (label) ": " (subject) } { (label) }
         }
     } }
 }
@@ -149,43 +151,17 @@ fn related(relation: &AtlasRelation, names: &Names) -> Html {
     }
 }
 
-fn row(journey: &AtlasJourney, names: &Names) -> Html {
-    let has_goal = !journey.goal.is_empty();
+fn relations(journey: &AtlasJourney, names: &Names) -> Html {
     let mut relations = journey.overlaps.iter().chain(&journey.dependencies);
     let first = relations.next();
     let others: Vec<_> = relations.collect();
-    html! { tr {
-        th scope="row" {
-            (links::titled_journey(&journey.id, &journey.title))
-            @if journey.state != "running" { " " span.tag.warn { (journey.state) } }
-            @if !journey.owner.is_empty() { div.quiet { (journey.owner) } }
-        }
-        td.n data-label="Entered" { (count(journey.entered)) }
-        td.n data-label="Customers" { (count(journey.people)) }
-        td data-label=[has_goal.then_some("Goal")] { @if has_goal {
-            (journey.goal) " " b.share { (share(journey.goal_reached, journey.entered)) }
-            @if journey.entered > 0 {
-                progress aria-hidden="true" value=(journey.goal_reached) max=(journey.entered) {}
-            }
+    html! {
+        @if let Some(relation) = first { div.sentence { (related(relation, names)) } }
+        @if !others.is_empty() { details {
+            summary.quiet { (others.len()) " more" }
+            @for relation in others { div.sentence { (related(relation, names)) } }
         } }
-        td data-label="Emotional curve" { (curve::of_journey(journey, names)) }
-        td {
-            @if journey.at_fullest_step > 0 {
-                (counted(journey.at_fullest_step, "instance")) " at "
-                a href=(routes::step(&journey.id, &journey.fullest_step)) {
-                    (names.step(&journey.id, &journey.fullest_step))
-                }
-            }
-            @if journey.parked > 0 { div.bad { (count(journey.parked)) " parked" } }
-        }
-        td {
-            @if let Some(relation) = first { div.sentence { (related(relation, names)) } }
-            @if !others.is_empty() { details {
-                summary.quiet { (others.len()) " more" }
-                @for relation in others { div.sentence { (related(relation, names)) } }
-            } }
-        }
-    } }
+    }
 }
 
 #[cfg(test)]

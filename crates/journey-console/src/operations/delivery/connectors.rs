@@ -1,19 +1,21 @@
 //! The state of each connector, and its connection test.
 
-use journey_client::wire;
 use journey_client::wire::connector_status::Breaker;
 use journey_client::wire::connector_test_stage::Outcome;
+use journey_client::wire::{self, ConnectorStatus};
 use maud::{Html, html};
 
 use super::on_node;
+use crate::operations::parts::done;
 use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::live::Done;
-use crate::shell::visit::Sent;
+use crate::shell::visit::{Sent, Visit};
 use crate::widgets::format::{count, instant};
+use crate::widgets::table::Table;
 
-/// The `class` of a failure, in words.
+/// The description of a failure's `class`.
 fn cause(class: &str) -> &str {
     match class {
         "network" => "connection failed",
@@ -37,7 +39,7 @@ fn cause(class: &str) -> &str {
 }
 
 /// A sentence if the connector cannot deliver.
-pub(super) fn problem(connector: &wire::ConnectorStatus) -> Option<String> {
+pub(super) fn problem(connector: &ConnectorStatus) -> Option<String> {
     let is_suspended = matches!(connector.breaker(), Breaker::Open | Breaker::HalfOpen);
     let failure = connector.last_failure.as_ref();
     let failure = failure.filter(|_| connector.failing || is_suspended)?;
@@ -45,58 +47,63 @@ pub(super) fn problem(connector: &wire::ConnectorStatus) -> Option<String> {
     Some(format!("The connector “{name}” is failing: {cause}."))
 }
 
-pub(super) fn table(connectors: &[wire::ConnectorStatus], may_change: bool) -> Html {
+pub(super) fn section(connectors: &[ConnectorStatus], visit: &Visit) -> Html {
+    let can_test = visit.may_post(routes::DELIVERY_TEST);
+    let table = Table::of(connectors)
+        .class("delivery")
+        .key("Connector", name)
+        .plain("State", state)
+        .text("Circuit breaker", |it| match it.breaker() {
+            Breaker::Closed | Breaker::Unspecified => html! { "Closed" },
+            Breaker::Open => html! { span.bad { "Open: sending is suspended" } },
+            Breaker::HalfOpen => html! { span.warn { "Half open: trying again" } },
+        })
+        .number("Attempts", |it| count(it.attempts))
+        .number("Failed", |it| count(it.failed_attempts))
+        .text("Last error", last_error)
+        .when(can_test, |table| table.plain("Connection", test_form));
     html! { @if connectors.is_empty() {
         p.panel.quiet.none {
             "No connectors are configured. A connector sends email through your provider, or calls a webhook. "
-            a href=(routes::PROVIDERS) { "Add a provider" }
+            @if visit.may_get(routes::PROVIDERS) { a href=(routes::PROVIDERS) { "Add a provider" } }
         }
     } @else {
-        div.scroll tabindex="0" { table.stacked.delivery {
-            thead { tr {
-                th scope="col" { "Connector" } th scope="col" { "State" } th scope="col" { "Circuit breaker" }
-                th.n scope="col" { "Attempts" } th.n scope="col" { "Failed" } th scope="col" { "Last error" }
-                @if may_change { td {} }
-            } }
-            tbody { @for connector in connectors { (row(connector, may_change)) } }
-        } }
+        (table)
         p.hint { "Attempts are counted since the node started. A test checks the connection and sends no message." }
     } }
 }
 
-fn row(connector: &wire::ConnectorStatus, may_change: bool) -> Html {
-    let failure = connector.last_failure.as_ref();
-    html! { tr {
-        th scope="row" {
-            (connector.name) (on_node(connector.node))
-            div.quiet {
-                (connector.kind)
-                @for channel in &connector.channels { " · " (channel) }
-                " · workspace " (connector.workspace)
-            }
+fn name(connector: &ConnectorStatus) -> Html {
+    html! {
+        (connector.name) (on_node(connector.node))
+        div.quiet {
+            (connector.kind) @for channel in &connector.channels { " · " (channel) }
+            " · workspace " (connector.workspace)
         }
-        td {
-            @if problem(connector).is_some() { span.tag.bad { "Failing" } }
-            @else if connector.attempts == 0 { span.tag { "Not used yet" } }
-            @else { span.tag.good { "Working" } }
-        }
-        td data-label="Circuit breaker" { @match connector.breaker() {
-            Breaker::Closed | Breaker::Unspecified => { "Closed" }
-            Breaker::Open => { span.bad { "Open: sending is suspended" } }
-            Breaker::HalfOpen => { span.warn { "Half open: trying again" } }
-        } }
-        td.n data-label="Attempts" { (count(connector.attempts)) }
-        td.n data-label="Failed" { (count(connector.failed_attempts)) }
-        td data-label=[failure.map(|_| "Last error")] { @if let Some(failure) = failure {
-            div.sentence { (cause(&failure.class)) }
-            @if !failure.reason.is_empty() { div.quiet { (failure.reason) } }
-            div.quiet { (instant(failure.at.as_ref())) }
-        } }
-        @if may_change { td.n { form method="post" action=(routes::DELIVERY_TEST) {
-            input type="hidden" name="name" value=(connector.name);
-            input type="hidden" name="node" value=(connector.node);
-            button aria-label={ "Test " (connector.name) @if connector.node > 0 { " on node " (connector.node) } } { "Test" }
-        } } }
+    }
+}
+
+fn state(connector: &ConnectorStatus) -> Html {
+    html! {
+        @if problem(connector).is_some() { span.tag.bad { "Failing" } }
+        @else if connector.attempts == 0 { span.tag { "Not used yet" } }
+        @else { span.tag.good { "Working" } }
+    }
+}
+
+fn last_error(connector: &ConnectorStatus) -> Html {
+    html! { @if let Some(failure) = &connector.last_failure {
+        div.sentence { (cause(&failure.class)) }
+        @if !failure.reason.is_empty() { div.quiet { (failure.reason) } }
+        div.quiet { (instant(failure.at.as_ref())) }
+    } }
+}
+
+fn test_form(connector: &ConnectorStatus) -> Html {
+    html! { form method="post" action=(routes::DELIVERY_TEST) {
+        input type="hidden" name="name" value=(connector.name);
+        input type="hidden" name="node" value=(connector.node);
+        button aria-label={ "Test " (connector.name) @if connector.node > 0 { " on node " (connector.node) } } { "Test" }
     } }
 }
 
@@ -121,9 +128,5 @@ pub(super) async fn test(app: App, sent: Sent) -> Result<Done, Fault> {
             Outcome::Skipped | Outcome::Unspecified => format!("\n{name}: skipped ({detail})"),
         };
     }
-    Ok(if has_failed {
-        Done::failure(routes::DELIVERY, text)
-    } else {
-        Done::success(routes::DELIVERY, text)
-    })
+    Ok(done(!has_failed, routes::DELIVERY, text))
 }

@@ -3,7 +3,10 @@
 use journey_client::wire;
 use journey_client::wire::delivery_destination::Kind;
 
-use super::{Names, problems, whole};
+use super::{Names, problems, render};
+use crate::operations::parts::read_only;
+use crate::routes;
+use crate::shell::visit::Sent;
 
 fn failing(node: u64) -> wire::ConnectorStatus {
     wire::ConnectorStatus {
@@ -16,6 +19,11 @@ fn failing(node: u64) -> wire::ConnectorStatus {
         }),
         ..Default::default()
     }
+}
+
+fn read_only_page(status: &wire::DeliveryStatus) -> String {
+    let page = render(status, &Names::default(), &Sent::of(Vec::new()).visit);
+    read_only(routes::DELIVERY, page.into_string())
 }
 
 #[test]
@@ -45,7 +53,7 @@ fn each_problem_is_reported_once() {
         "The connector “<crm>” is failing: no response in time.",
     ];
     assert_eq!(problems(&status), expected);
-    let page = whole(&status, &Names::default(), false).into_string();
+    let page = read_only_page(&status);
     assert!(!page.contains("<crm>") && !page.contains("<form"), "{page}");
     status.unreported_nodes = vec![3];
     assert!(problems(&status)[0].contains("on the nodes that responded"));
@@ -54,7 +62,7 @@ fn each_problem_is_reported_once() {
         unserved_journeys: vec!["sync".to_owned()],
         ..destination(Kind::Webhook, "crm", 0)
     }];
-    let page = whole(&status, &Names::default(), false).into_string();
+    let page = read_only_page(&status);
     assert!(page.contains("It is used by 1 journey."), "{page}");
     assert!(page.contains(">HTTP calls<"), "{page}");
     status.destinations = vec![wire::DeliveryDestination {
@@ -63,6 +71,6 @@ fn each_problem_is_reported_once() {
         ..destination(Kind::Channel, "email", 0)
     }];
     assert!(problems(&status)[0].contains("“email” in the workspace “shop”"));
-    let page = whole(&status, &Names::default(), false).into_string();
+    let page = read_only_page(&status);
     assert!(page.contains("Not in every workspace"), "{page}");
 }

@@ -1,11 +1,13 @@
-//! The page of the atlas.
+//! The recommendations and their buttons.
 
 use journey_client::wire::{Atlas, AtlasAdvice, AtlasJourney};
 
-use super::{Names, button, whole};
+use super::{Names, button, render};
+use crate::operations::parts::{assert_contains, read_only};
+use crate::routes;
 
 #[test]
-fn rankings_lead_to_what_they_name_and_stand_on_the_first_page() {
+fn recommendations_link_to_their_subject_and_are_only_on_the_first_page() {
     let atlas = Atlas {
         journeys: vec![AtlasJourney {
             owner: "<care>".to_owned(),
@@ -18,20 +20,17 @@ fn rankings_lead_to_what_they_name_and_stand_on_the_first_page() {
         }],
         ..Default::default()
     };
-    let page =
-        |is_first, may_change| whole(&atlas, &Names::default(), is_first, may_change).into_string();
-    let first = page(true, true);
-    assert!(first.contains("/console/segments/shop%2Fvip"), "{first}");
-    assert!(first.contains("&lt;care&gt;"), "{first}");
-    assert!(first.contains("Launch</h2>"), "{first}");
-    assert!(first.contains("Create a journey"), "{first}");
-    assert!(!page(false, true).contains("Launch</h2>"));
-    assert!(!page(true, false).contains("Create a journey"));
+    let page = |is_first| render(&atlas, &Names::default(), is_first, true).into_string();
+    let first = page(true);
+    assert_contains(&first, &["/console/segments/shop%2Fvip", "&lt;care&gt;"]);
+    assert_contains(&first, &["Launch</h2>", "Create a journey"]);
+    assert!(!page(false).contains("Launch</h2>"));
+    assert!(!read_only(routes::RECOMMENDATIONS, first).contains("Create a journey"));
 }
 
 #[test]
 fn a_button_keeps_the_filters_of_its_recommendation() {
-    let address = |action: &str, step: &str, segment: &str| {
+    let url = |action: &str, step: &str, segment: &str| {
         let line = AtlasAdvice {
             action: action.to_owned(),
             journey: "help".to_owned(),
@@ -39,11 +38,25 @@ fn a_button_keeps_the_filters_of_its_recommendation() {
             segment: segment.to_owned(),
             ..Default::default()
         };
-        button(&line).map(|it| it.1).unwrap_or_default()
+        button(&line, true).map(|it| it.1).unwrap_or_default()
     };
-    assert!(address("accelerate", "wait", "").ends_with("&step=wait"));
-    assert!(address("launch", "", "vip").ends_with("&segment=vip"));
+    assert!(url("accelerate", "wait", "").ends_with("&step=wait"));
+    assert!(url("launch", "", "vip").ends_with("&segment=vip"));
     let retry = "/console/journeys/help/steps/ask/retry";
-    assert_eq!(address("retry", "ask", ""), retry);
-    assert_eq!(address("unknown", "", ""), "");
+    assert_eq!(url("retry", "ask", ""), retry);
+    assert_eq!(url("unknown", "", ""), "");
+}
+
+#[test]
+fn an_author_gets_buttons_only_to_pause_and_resume_a_whole_journey() {
+    let has_button = |action: &str, step: &str| {
+        let line = AtlasAdvice {
+            action: action.to_owned(),
+            step: step.to_owned(),
+            ..Default::default()
+        };
+        button(&line, false).is_some()
+    };
+    assert!(has_button("pause", "") && has_button("resume", ""));
+    assert!(!has_button("pause", "wait") && !has_button("launch", ""));
 }

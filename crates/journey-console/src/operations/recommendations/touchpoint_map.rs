@@ -10,7 +10,6 @@ use maud::{Html, html};
 
 use super::curve;
 use crate::editors::drafts::edit_button;
-use crate::marketing::archive;
 use crate::operations::bulk::Names;
 use crate::routes;
 use crate::shell::address::with_query;
@@ -18,7 +17,7 @@ use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::page::{Page, Section};
 use crate::shell::visit::Visit;
-use crate::widgets::format::{count, counted, share};
+use crate::widgets::format::{capitalized, count, counted, share};
 use crate::widgets::links;
 use crate::widgets::prose::prose;
 use crate::widgets::ui::{self, Icon, icon};
@@ -31,33 +30,25 @@ const PERIODS: [(&str, &str); 3] = [
     ("90d", "Last 90 days"),
 ];
 
-fn address(id: &str) -> String {
-    routes::touchpoint_map(id)
-}
-
 /// Links to the published maps, for the Reports page.
 pub(crate) async fn links(app: &App) -> Html {
-    let catalog = app
-        .published
-        .compiled(&app.client)
-        .await
-        .unwrap_or_default()
-        .catalog;
+    let compiled = app.published.compiled(&app.client).await;
+    let catalog = compiled.unwrap_or_default().catalog;
     html! { @if !catalog.touchpoint_maps.is_empty() {
         h2 { "Touchpoint maps" }
-        div.tiles { @for (id, map) in catalog.touchpoint_maps.iter() { a.tile href=(address(id.as_str())) {
+        div.tiles { @for (id, map) in catalog.touchpoint_maps.iter() { a.tile href=(routes::touchpoint_map(id.as_str())) {
             h3 { (map.title.as_deref().unwrap_or(id.as_str())) }
             p { (icon(Icon::Person)) " " (map.persona.name) }
         } } }
     } }
 }
 
-/// The section of the atlas that lists the maps.
+/// The section of the Recommendations page that lists the maps.
 pub(super) fn tiles(maps: &[TouchpointMapSummary]) -> Html {
     html! { @if !maps.is_empty() {
         h2 { "Touchpoint maps" }
         div.tiles { @for map in maps { div.tile {
-            h3 { a href=(address(&map.id)) { (if map.title.is_empty() { &map.id } else { &map.title }) } }
+            h3 { a href=(routes::touchpoint_map(&map.id)) { (if map.title.is_empty() { &map.id } else { &map.title }) } }
             p { (icon(Icon::Person)) " " (map.persona) }
             p { (counted(map.touchpoints, "touchpoint")) }
             @if map.broken_links > 0 { p { span.tag.bad { (counted(map.broken_links, "broken link")) } } }
@@ -81,21 +72,16 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     let (map, names) = futures::join!(app.client.get_touchpoint_map(request), Names::load(&app));
     let map = map?;
     let title = if map.title.is_empty() { id } else { &map.title };
-    let actions = html! { @if visit.may_change() {
-        a.button href=(archive::address_of(KIND, id)) { "Archive · Delete" }
+    let actions = html! {
+        a.button href=(routes::archive_document(KIND, id)) { "Archive · Delete" }
         (edit_button(KIND, id))
-    } };
-    let tab = |(days, label): (&'static str, &'static str)| {
-        (
-            label,
-            with_query(address(id), &[("from", days)]),
-            days == from,
-        )
     };
+    let url = |days| with_query(routes::touchpoint_map(id), &[("from", days)]);
+    let tabs = PERIODS.map(|(days, label)| (label, url(days), days == from));
     let main = html! {
         (ui::heading(title, "Customer journey map", &actions))
         @if let Some(persona) = &map.persona { (card(persona)) }
-        (ui::tabs("Period", &PERIODS.map(tab)))
+        (ui::tabs("Period", &tabs))
         (table(&map, &names))
         section.panel {
             h2 { "About these numbers" }
@@ -148,7 +134,7 @@ fn table(map: &TouchpointMap, names: &Names) -> Html {
                 }
                 td.curves colspan=(all.len()) { (chart(&all)) }
             }
-            (row("Expected", &|it| html! { (label(&it.expected)) }))
+            (row("Expected", &|it| html! { (capitalized(&it.expected)) }))
             (row("Measured", &measured))
             (row("Reach", &reach))
             (row("Drop-off", &drop_off))
@@ -184,22 +170,13 @@ fn chart(all: &[&Touchpoint]) -> Html {
     } }
 }
 
-/// `Very positive` for `very_positive`.
-fn label(word: &str) -> String {
-    let mut label = word.replace('_', " ");
-    if let Some(first) = label.get_mut(..1) {
-        first.make_ascii_uppercase();
-    }
-    label
-}
-
 fn measured(touchpoint: &Touchpoint) -> Html {
     let results = touchpoint.results.as_ref();
     let Some((results, valence)) = results.and_then(|it| Some((it, it.valence?))) else {
         return html! { span.quiet { "Unknown" } };
     };
     html! {
-        (label(&results.emotion))
+        (capitalized(&results.emotion))
         small.quiet { (format!("{valence:+.2}")) ", " (counted(results.signals, "signal")) }
         div { @match touchpoint.verdict() {
             Verdict::AsExpected => { span.tag.good { "As expected" } }
