@@ -1,21 +1,21 @@
-//! What people really do: the map, heat maps of pages, and what is different today.
+//! Process mining: the process map, heat maps and anomalies.
 //!
 //! ```text
-//!   Question ─► the archive, as the caller may read it ─► Analysis ─► kept for a minute ─► page
+//!   Query ─► the archive, with the permissions of the caller ─► analysis ─► cache ─► page
 //! ```
 
-mod changes;
-mod map;
-mod question;
-mod reading;
-mod zones;
+mod analysis;
+mod anomalies;
+mod heat_maps;
+mod process_map;
+mod query;
 
 use std::sync::Arc;
 
 use axum::Router;
 use maud::{Html, html};
 
-use self::question::Question;
+use self::query::Query;
 use crate::routes;
 use crate::shell::address::with_query;
 use crate::shell::app::App;
@@ -23,29 +23,22 @@ use crate::shell::fault::Fault;
 use crate::shell::live::view;
 use crate::shell::page::{Page, Section};
 
-/// Each caller has routes of its own, so nobody is shown what another has read.
+/// Each caller has its own routes, so callers never share a cached result.
 pub(crate) fn routes() -> Router<App> {
-    let (maps, zones) = (
-        Arc::new(map::State::default()),
-        Arc::new(zones::State::default()),
-    );
+    let (state, cache) = (Arc::default(), Arc::default());
+    let process_map = move |app, visit| process_map::show(Arc::clone(&state), app, visit);
+    let heat_maps = move |app, visit| heat_maps::show(Arc::clone(&cache), app, visit);
     Router::new()
-        .route(
-            routes::PROCESS_MAP,
-            view(move |app, visit| map::show(Arc::clone(&maps), app, visit)),
-        )
-        .route(
-            routes::HEAT_MAP,
-            view(move |app, visit| zones::show(Arc::clone(&zones), app, visit)),
-        )
-        .route(routes::ANOMALIES, view(changes::show))
+        .route(routes::PROCESS_MAP, view(process_map))
+        .route(routes::HEAT_MAP, view(heat_maps))
+        .route(routes::ANOMALIES, view(anomalies::show))
 }
 
-/// Whoever may not read the archive, or has mistyped, still has the form and the other pages.
-fn refused(current: &str, question: &Question, fault: &Fault) -> Page {
+/// The page keeps the form and the links, so that the user can correct the query.
+fn error_page(current: &str, query: &Query, fault: &Fault) -> Page {
     let main = html! {
-        (heading(current, question.workspace()))
-        (question.form())
+        (heading(current, query.workspace()))
+        (query.form())
         p.trouble role="alert" { (fault.text()) }
     };
     Page::new(Section::Discovery, "Process mining", main)
@@ -55,9 +48,9 @@ fn heading(current: &str, workspace: &str) -> Html {
     html! {
         h1 { "Process mining" }
         nav.tools aria-label="Process mining" {
-            @for (address, name) in [(routes::PROCESS_MAP, "Process map"), (routes::HEAT_MAP, "Heat maps"), (routes::ANOMALIES, "Anomalies")] {
-                a href=(with_query(address, &[("workspace", workspace)]))
-                    aria-current=[(address == current).then_some("page")] { (name) }
+            @for (route, name) in [(routes::PROCESS_MAP, "Process map"), (routes::HEAT_MAP, "Heat maps"), (routes::ANOMALIES, "Anomalies")] {
+                a href=(with_query(route, &[("workspace", workspace)]))
+                    aria-current=[(route == current).then_some("page")] { (name) }
             }
         }
     }

@@ -14,8 +14,8 @@ use maud::{Html, html};
 
 pub(crate) use self::change::{panel, publish_panel};
 use self::numbers::{
-    PARKED_HINT, ROWS_MAX, SAMPLING_TIME_MAX, WEEK_DAYS, amount, basis, estimate_card, number,
-    volumes, workspace_name,
+    PARKED_HINT, ROWS_MAX, SAMPLING_TIME_MAX, WEEK_DAYS, amount, basis, estimate_card, n_skipped,
+    number, volumes, workspace_name,
 };
 use crate::operations::bulk::Names;
 use crate::routes;
@@ -26,6 +26,7 @@ use crate::shell::page::{Page, Section};
 use crate::shell::visit::Visit;
 use crate::widgets::links;
 use crate::widgets::prose::prose;
+use crate::widgets::table::Table;
 use crate::widgets::ui;
 
 /// The periods to choose from. The first is the default.
@@ -68,9 +69,9 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
             label { input type="checkbox" name="repeat" value="yes" checked[repeats]; "Repeat last week" }
             button { "Show" }
         }
-        @match &forecast {
-            Ok(forecast) => { (results(forecast, &names, workspace_name(workspace))) }
-            Err(error) => { p.callout.bad role="alert" { "The forecast failed: " (prose(&error.to_string())) } }
+        @match forecast {
+            Ok(forecast) => { (results(&forecast, &names, workspace_name(workspace))) }
+            Err(error) => { p.callout.bad role="alert" { "The forecast failed. " (prose(Fault::from(error).text())) } }
         }
         p.hint { "Days are in the time zone " (visit.time_zone()) ". A forecast changes nothing and sends nothing." }
     };
@@ -79,7 +80,6 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
 
 fn results(forecast: &Forecast, names: &Names, workspace: &str) -> Html {
     let live = &forecast.live;
-    let n_skipped: i64 = live.holds.iter().map(|it| it.skipped).sum();
     let cost_note =
         html! { @if live.cost <= 0.0 { "Set a channel's " code { "cost" } " in a policy." } };
     html! {
@@ -87,7 +87,7 @@ fn results(forecast: &Forecast, names: &Names, workspace: &str) -> Html {
             (estimate_card("Messages", live.messages, number))
             (estimate_card("Recipients", live.recipients, number))
             (ui::stat("Cost", &amount(live.cost), &cost_note))
-            (ui::stat("Skipped messages", &number(n_skipped), &html! {}))
+            (ui::stat("Skipped messages", &number(n_skipped(live)), &html! {}))
         }
         (basis(forecast))
         @for (journey, n) in &live.parked { p.callout.warn {
@@ -98,44 +98,38 @@ fn results(forecast: &Forecast, names: &Names, workspace: &str) -> Html {
             section.panel { h2 { "By journey" } (volumes("Journey", &live.journeys, &|id| names.journey_link(id))) }
             section.panel { h2 { "By channel" } (volumes("Channel", &live.channels, &|id| html! { (id) })) }
             section.panel { h2 { "Held back" } (holds(live, names)) }
-            section.panel { h2 { "Who gets the most" } (most(live, workspace, forecast.is_exact())) }
+            section.panel { h2 { "Who gets the most" } (top_recipients(live, workspace, forecast.is_exact())) }
         }
     }
 }
 
 fn holds(live: &Scenario, names: &Names) -> Html {
+    let table = Table::of(live.holds.iter().take(ROWS_MAX))
+        .plain("Journey and reason", |it| {
+            html! {
+                (names.journey_link(&it.journey))
+                div.sentence.quiet { (prose(&describe_reason(&it.reason))) }
+            }
+        })
+        .number("Deferred", |it| number(it.deferred))
+        .number("Skipped", |it| number(it.skipped));
     html! { @if live.holds.is_empty() {
         p.quiet { "No cap, quiet hours or other rule holds a message back." }
     } @else {
-        table {
-            thead { tr {
-                th scope="col" { "Journey and reason" }
-                th.n scope="col" { "Deferred" } th.n scope="col" { "Skipped" }
-            } }
-            tbody { @for hold in live.holds.iter().take(ROWS_MAX) { tr {
-                td {
-                    (names.journey_link(&hold.journey))
-                    div.sentence.quiet { (prose(&describe_reason(&hold.reason))) }
-                }
-                td.n { (number(hold.deferred)) } td.n { (number(hold.skipped)) }
-            } } }
-        }
+        (table)
         (numbers::more(live.holds.len()))
         p.hint { "One message can be deferred several times." }
     } }
 }
 
-fn most(live: &Scenario, workspace: &str, is_exact: bool) -> Html {
-    let busiest = live.customers_by_messages.iter().rev().take(ROWS_MAX);
+fn top_recipients(live: &Scenario, workspace: &str, is_exact: bool) -> Html {
+    let table = Table::of(live.customers_by_messages.iter().rev().take(ROWS_MAX))
+        .number("Messages", |(n_messages, _)| n_messages)
+        .number("Customers", |(_, n_customers)| number(*n_customers));
     html! { @if live.customers_by_messages.is_empty() {
         p.quiet { "No messages." }
     } @else {
-        table {
-            thead { tr { th.n scope="col" { "Messages" } th.n scope="col" { "Customers" } } }
-            tbody { @for (n_messages, n_customers) in busiest { tr {
-                td.n { (n_messages) } td.n { (number(*n_customers)) }
-            } } }
-        }
+        (table)
         (numbers::more(live.customers_by_messages.len()))
         @if !live.top_customers.is_empty() {
             h3 { "Top customers" @if !is_exact { " in the sample" } }

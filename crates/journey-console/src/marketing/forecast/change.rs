@@ -14,7 +14,7 @@ use maud::{Html, html};
 use super::calendar::date_text;
 use super::numbers::{
     PARKED_HINT, ROWS_MAX, SAMPLING_TIME_MAX, WEEK_DAYS, amount, basis, estimate_card, more,
-    number, signed, workspace_name,
+    n_skipped, number, signed, workspace_name,
 };
 use crate::routes;
 use crate::shell::app::App;
@@ -22,6 +22,7 @@ use crate::shell::fault::Fault;
 use crate::shell::page::{Page, Section};
 use crate::shell::visit::Sent;
 use crate::widgets::prose::prose;
+use crate::widgets::table::Table;
 use crate::widgets::ui;
 
 /// The period of a review's forecast.
@@ -85,16 +86,16 @@ pub(super) async fn show(State(app): State<App>, sent: Sent) -> Result<Html, Fau
     }
     let main = html! {
         h1 { "Forecast" }
-        div #loaded { @match &forecast {
+        div #loaded { @match forecast {
             Ok(forecast) => {
                 p.quiet {
                     "The change over " (request.days) " days in workspace “" (workspace_name(&request.workspace)) "”, "
                     @if request.repeat_days > 0 { "if customers repeat their last week." }
                     @else { "if no new events arrive. Entries by future events are not included." }
                 }
-                @if let Some(change) = &forecast.change { (difference(forecast, change)) }
+                @if let Some(change) = &forecast.change { (difference(&forecast, change)) }
             }
-            Err(error) => { p.quiet { "No forecast is available: " (prose(&error.to_string())) } }
+            Err(error) => { p.quiet { "No forecast is available. " (prose(Fault::from(error).text())) } }
         } }
     };
     let page = Page::new(Section::Forecast, "Forecast", main);
@@ -112,14 +113,16 @@ pub(super) fn difference(forecast: &Forecast, change: &Change) -> Html {
     days.sort_by_key(|(_, old, new)| Reverse(old.abs_diff(*new)));
     days.truncate(DAYS_LISTED_MAX);
     days.sort_unstable();
+    let table = Table::of(&days)
+        .plain("Days that change most", |(date, ..)| {
+            date_text(date, "%a, %-d %b")
+        })
+        .number("Before", |(_, old, _)| number(*old))
+        .number("After", |(.., new)| number(*new))
+        .number("Change", |(_, old, new)| signed(new - old));
     let more_cost = after.cost - before.cost;
-    let cost = format!(
-        "{}{}",
-        if more_cost > 0.0 { "+" } else { "" },
-        amount(more_cost)
-    );
-    let more_skipped = after.holds.iter().map(|it| it.skipped).sum::<i64>()
-        - before.holds.iter().map(|it| it.skipped).sum::<i64>();
+    let cost = html! { @if more_cost > 0.0 { "+" } (amount(more_cost)) };
+    let more_skipped = n_skipped(after) - n_skipped(before);
     let more_parked = after.parked.values().sum::<i64>() - before.parked.values().sum::<i64>();
     html! {
         div.cards {
@@ -132,16 +135,7 @@ pub(super) fn difference(forecast: &Forecast, change: &Change) -> Html {
             p.callout.warn { "A step would fail and park " (number(more_parked)) " more instances. " (PARKED_HINT) }
         }
         (by_journey(before, after))
-        @if !days.is_empty() { table {
-            thead { tr {
-                th scope="col" { "Days that change most" } th.n scope="col" { "Before" }
-                th.n scope="col" { "After" } th.n scope="col" { "Change" }
-            } }
-            tbody { @for (date, old, new) in &days { tr {
-                td { (date_text(date, "%a, %-d %b")) }
-                td.n { (number(*old)) } td.n { (number(*new)) } td.n { (signed(new - old)) }
-            } } }
-        } }
+        @if !days.is_empty() { (table) }
         (basis(forecast))
     }
 }
@@ -157,21 +151,11 @@ fn by_journey(before: &Scenario, after: &Scenario) -> Html {
             changes.entry(hold.journey.as_str()).or_default().1 += sign * hold.skipped;
         }
     }
-    let mut rows: Vec<_> = changes
-        .into_iter()
-        .filter(|(_, it)| *it != (0, 0))
-        .collect();
+    let mut rows = Vec::from_iter(changes.into_iter().filter(|(_, it)| *it != (0, 0)));
     rows.sort_by_key(|(_, (messages, _))| Reverse(messages.unsigned_abs()));
-    html! { @if !rows.is_empty() {
-        table {
-            thead { tr {
-                th scope="col" { "Journey" } th.n scope="col" { "Change in messages" }
-                th.n scope="col" { "Change in skips" }
-            } }
-            tbody { @for (journey, (messages, skipped)) in rows.iter().take(ROWS_MAX) { tr {
-                td { (journey) } td.n { (signed(*messages)) } td.n { (signed(*skipped)) }
-            } } }
-        }
-        (more(rows.len()))
-    } }
+    let table = Table::of(rows.iter().take(ROWS_MAX))
+        .plain("Journey", |(journey, _)| journey)
+        .number("Change in messages", |(_, (n, _))| signed(*n))
+        .number("Change in skips", |(_, (_, n))| signed(*n));
+    html! { @if !rows.is_empty() { (table) (more(rows.len())) } }
 }

@@ -4,11 +4,12 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use journey_client::forecast::{Estimate, Forecast, Volume};
+use journey_client::forecast::{Estimate, Forecast, Scenario, Volume};
 use maud::{Html, html};
 
 use crate::widgets::format::{count, counted};
 use crate::widgets::prose::prose;
+use crate::widgets::table::Table;
 use crate::widgets::ui;
 
 /// After this time, no further customers are sampled, so that a result arrives within seconds.
@@ -28,13 +29,14 @@ pub(super) const fn workspace_name(workspace: &str) -> &str {
     }
 }
 
+pub(super) fn n_skipped(scenario: &Scenario) -> i64 {
+    scenario.holds.iter().map(|it| it.skipped).sum()
+}
+
 /// `1,200`, `−3`.
 pub(super) fn number(n: i64) -> String {
-    format!(
-        "{}{}",
-        if n < 0 { "−" } else { "" },
-        count(n.unsigned_abs())
-    )
+    let sign = if n < 0 { "−" } else { "" };
+    format!("{sign}{}", count(n.unsigned_abs()))
 }
 
 /// `+1,200`, `−3`, `0`.
@@ -59,7 +61,7 @@ pub(super) fn estimate_card(label: &str, estimate: Estimate, text: fn(i64) -> St
     ui::stat(label, &text(estimate.value), &margin(estimate))
 }
 
-/// States how many customers the forecast rests on, and its limits.
+/// The sample size of the forecast, and its limitations.
 pub(super) fn basis(forecast: &Forecast) -> Html {
     let customers = counted(forecast.sampled_customers, "customer");
     html! { p.hint {
@@ -80,19 +82,13 @@ pub(super) fn volumes(
     let mut rows: Vec<_> = volumes.iter().collect();
     rows.sort_by_key(|(_, volume)| Reverse(volume.messages));
     let has_cost = volumes.values().any(|it| it.cost > 0.0);
-    html! { @if rows.is_empty() { p.quiet { "No messages." } } @else {
-        table {
-            thead { tr {
-                th scope="col" { (heading) } th.n scope="col" { "Messages" }
-                @if has_cost { th.n scope="col" { "Cost" } }
-            } }
-            tbody { @for (id, volume) in rows.iter().take(ROWS_MAX) { tr {
-                td { (name(id)) } td.n { (number(volume.messages)) }
-                @if has_cost { td.n { (amount(volume.cost)) } }
-            } } }
-        }
-        (more(rows.len()))
-    } }
+    let table = Table::of(rows.iter().take(ROWS_MAX))
+        .plain(heading, |(id, _)| name(id))
+        .number("Messages", |(_, it)| number(it.messages))
+        .when(has_cost, |table| {
+            table.number("Cost", |(_, it)| amount(it.cost))
+        });
+    html! { @if rows.is_empty() { p.quiet { "No messages." } } @else { (table) (more(rows.len())) } }
 }
 
 /// Reports the rows that a table omits.

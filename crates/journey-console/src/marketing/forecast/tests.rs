@@ -11,7 +11,7 @@ const fn ones(sum: i64) -> ForecastSum {
     ForecastSum { sum, squares }
 }
 
-/// So many customers get one SMS each on a day.
+/// `count` customers get one SMS each on one day.
 fn scenario(day: u32, count: u64) -> MessageForecast {
     let messages = ForecastMessages {
         day,
@@ -62,7 +62,10 @@ fn a_sample_shows_its_size_and_margins() {
             "Change in messages</span><b>−1,000</b><div class=\"note\">± 186",
         ),
         (&review, "Change in cost</span><b>−50.00</b>"),
-        (&review, "<td>&lt;offer&gt;</td><td class=\"n\">−1,000</td>"),
+        (
+            &review,
+            "<td>&lt;offer&gt;</td><td class=\"n\" data-label=\"Change in messages\">−1,000</td>",
+        ),
         (&review, "+3,000"),
     ] {
         assert!(shown.contains(text), "{text} in {shown}");

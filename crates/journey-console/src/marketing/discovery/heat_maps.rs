@@ -5,9 +5,9 @@ use std::sync::Arc;
 use journey_discovery::{HeatMap, ZoneStudy};
 use maud::{Html, html};
 
-use super::question::Question;
-use super::reading::Kept;
-use super::{heading, refused};
+use super::analysis::Cache;
+use super::query::Query;
+use super::{error_page, heading};
 use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
@@ -16,19 +16,21 @@ use crate::shell::page::{Page, Section};
 use crate::shell::visit::Visit;
 use crate::widgets::format::{count, share};
 
-pub(super) type State = Kept<Vec<HeatMap>>;
-
-pub(super) async fn show(kept: Arc<State>, app: App, visit: Visit) -> Result<Page, Fault> {
-    let question = Question::of(&visit, &[]);
-    let answer = match kept.answer(&app, &question, ZoneStudy::default()).await {
-        Ok(answer) => answer,
-        Err(fault) => return Ok(refused(routes::HEAT_MAP, &question, &fault)),
+pub(super) async fn show(
+    cache: Arc<Cache<Vec<HeatMap>>>,
+    app: App,
+    visit: Visit,
+) -> Result<Page, Fault> {
+    let query = Query::of(&visit, &[]);
+    let outcome = match cache.get_or_run(&app, &query, ZoneStudy::default()).await {
+        Ok(outcome) => outcome,
+        Err(fault) => return Ok(error_page(routes::HEAT_MAP, &query, &fault)),
     };
-    let pages = &answer.report;
+    let pages = &outcome.report;
     let main = html! {
-        (heading(routes::HEAT_MAP, question.workspace()))
-        (question.form())
-        (answer.caveat())
+        (heading(routes::HEAT_MAP, query.workspace()))
+        (query.form())
+        (outcome.sample_warning())
         @if pages.is_empty() {
             p { "No exposure or click events have the property " code { "zone" } "." }
         } @else {

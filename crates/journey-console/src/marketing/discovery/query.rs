@@ -1,4 +1,4 @@
-//! What is asked of the archive, as it stands in an address and in a form.
+//! The query of an analysis, in a URL and in a form.
 
 use std::collections::BTreeMap;
 
@@ -10,30 +10,33 @@ use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::visit::Visit;
 
-/// The name of a field, what people call it, and an example.
+/// The name, the label and the placeholder of a field.
 pub(super) type Field = (&'static str, &'static str, &'static str);
 
-/// Those that say which events are read.
-const EVENTS: [Field; 4] = [
+/// The fields that select the events.
+const EVENT_FIELDS: [Field; 4] = [
     ("workspace", "Workspace", "default"),
     ("since", "Time range", "all, or 7d"),
     ("segment", "Segment", "all customers"),
     ("where", "Filter", "channel=web"),
 ];
 
-/// The fields of a form, as they were filled in.
+/// The non-empty values of the form.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Question {
-    own: &'static [Field],
+pub(super) struct Query {
+    page_fields: &'static [Field],
     values: BTreeMap<&'static str, String>,
 }
 
-impl Question {
-    pub(super) fn of(visit: &Visit, own: &'static [Field]) -> Self {
-        let fields = own.iter().chain(&EVENTS);
+impl Query {
+    pub(super) fn of(visit: &Visit, page_fields: &'static [Field]) -> Self {
+        let fields = page_fields.iter().chain(&EVENT_FIELDS);
         let values = fields.map(|(name, ..)| (*name, nfc(visit.query(name).trim()).into_owned()));
         let values = values.filter(|(_, value)| !value.is_empty()).collect();
-        Self { own, values }
+        Self {
+            page_fields,
+            values,
+        }
     }
 
     pub(super) fn text(&self, name: &str) -> Option<String> {
@@ -56,21 +59,17 @@ impl Question {
     pub(super) async fn selection(&self, app: &App, now: Timestamp) -> Result<Selection, Fault> {
         let mut selection = Selection::default();
         selection.since = self.span("since")?.map(|span| now.minus(span));
-        for condition in self
-            .values
-            .get("where")
-            .into_iter()
-            .flat_map(|it| it.split(','))
-        {
-            let unusable =
+        let filter = self.values.get("where");
+        for condition in filter.into_iter().flat_map(|it| it.split(',')) {
+            let invalid =
                 |form| Fault::bad_request(format!("Invalid filter `{condition}`: {form}."));
-            selection.require(condition.parse().map_err(unusable)?);
+            selection.require(condition.parse().map_err(invalid)?);
         }
         if let Some(segment) = self.values.get("segment") {
             let mut members = Members::default();
-            let take = |id: &str| members.insert(id);
+            let insert = |id: &str| members.insert(id);
             app.client
-                .each_member(self.workspace(), segment, take)
+                .each_member(self.workspace(), segment, insert)
                 .await?;
             selection.members = Some(members);
         }
@@ -79,14 +78,14 @@ impl Question {
 
     pub(super) fn form(&self) -> Html {
         html! { form.question {
-            @for (name, label, example) in self.own.iter().chain(&EVENTS) {
+            @for (name, label, example) in self.page_fields.iter().chain(&EVENT_FIELDS) {
                 label { (label) input name=(name) value=[self.values.get(name)] placeholder=(example); }
             }
             button.first { "Analyze" }
         } }
     }
 
-    /// For another form of the same page.
+    /// The query as hidden fields, for another form of the same page.
     pub(super) fn hidden(&self) -> Html {
         html! { @for (name, value) in &self.values { input type="hidden" name=(name) value=(value); } }
     }

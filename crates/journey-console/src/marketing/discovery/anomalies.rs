@@ -1,7 +1,7 @@
 //! The page of anomalies.
 
-use journey_client::wire::{Change, ListChangesRequest};
-use maud::{Html, html};
+use journey_client::wire::ListChangesRequest;
+use maud::html;
 
 use super::heading;
 use crate::routes;
@@ -11,6 +11,7 @@ use crate::shell::page::{Page, Section};
 use crate::shell::visit::Visit;
 use crate::widgets::format::{count, counted, instant};
 use crate::widgets::prose::prose;
+use crate::widgets::table::Table;
 
 pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     let workspace = visit.query("workspace");
@@ -18,6 +19,17 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
         workspace: workspace.to_owned(),
     };
     let listed = app.client.list_changes(request).await?;
+    let table = Table::of(&listed.changes)
+        .key(
+            "Anomaly",
+            |it| html! { span.tag.bad[!it.is_over] { (it.kind) } " " (prose(&it.text)) },
+        )
+        .number("Customers", |it| count(it.people))
+        .text("Since", |it| instant(it.since.as_ref()))
+        .text(
+            "Until",
+            |it| html! { @if it.is_over { (instant(it.last_seen.as_ref())) } @else { "ongoing" } },
+        );
     let main = html! {
         (heading(routes::ANOMALIES, workspace))
         form.question data-keep {
@@ -36,21 +48,7 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
                 " Excludes " (counted(listed.partitions_missing, "partition")) " with no results yet."
             }
         }
-        @if listed.changes.is_empty() { p { "No anomalies." } } @else {
-            div.scroll tabindex="0" { table.stacked {
-                thead { tr { th { "Anomaly" } th.n { "Customers" } th { "Since" } th { "Until" } } }
-                tbody { @for change in &listed.changes { (row(change)) } }
-            } }
-        }
+        @if listed.changes.is_empty() { p { "No anomalies." } } @else { (table) }
     };
     Ok(Page::new(Section::Discovery, "Anomalies", main).live())
-}
-
-fn row(change: &Change) -> Html {
-    html! { tr {
-        th scope="row" { span.tag.bad[!change.is_over] { (change.kind) } " " (prose(&change.text)) }
-        td.n data-label="Customers" { (count(change.people)) }
-        td data-label="Since" { (instant(change.since.as_ref())) }
-        td data-label="Until" { @if change.is_over { (instant(change.last_seen.as_ref())) } @else { "ongoing" } }
-    } }
 }

@@ -11,7 +11,7 @@ use parking_lot::Mutex;
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::question::Question;
+use super::query::Query;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::limits::{
@@ -22,107 +22,107 @@ use crate::widgets::format::count;
 /// How long a page waits for the nodes before it falls back to a sample.
 const NODES_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// What a study has found.
 #[derive(Debug)]
-pub(super) struct Answer<R> {
-    question: Question,
+pub(super) struct Outcome<R> {
+    query: Query,
     pub(super) report: R,
-    /// Where not all was read: how many events, of how many partitions that were begun, of how many.
-    cut: Option<(u64, usize, usize)>,
+    /// If only a sample was read: the number of its events, of its partitions and of all partitions.
+    sample: Option<(u64, usize, usize)>,
 }
 
-/// The latest answer.
+/// The latest outcome.
 #[derive(Debug)]
-pub(super) struct Kept<R>(Arc<Mutex<Option<Arc<Answer<R>>>>>);
+pub(super) struct Cache<R>(Arc<Mutex<Option<Arc<Outcome<R>>>>>);
 
-impl<R> Default for Kept<R> {
+impl<R> Default for Cache<R> {
     fn default() -> Self {
         Self(Arc::default())
     }
 }
 
-impl<R: Send + Sync + 'static> Kept<R> {
-    pub(super) async fn answer<S: Mergeable<Report = R>>(
+impl<R: Send + Sync + 'static> Cache<R> {
+    pub(super) async fn get_or_run<S: Mergeable<Report = R>>(
         &self,
         app: &App,
-        question: &Question,
+        query: &Query,
         study: S,
-    ) -> Result<Arc<Answer<R>>, Fault> {
-        // Also for what is kept: a token may have been revoked.
-        let workspace = question.workspace().to_owned();
+    ) -> Result<Arc<Outcome<R>>, Fault> {
+        // This call also precedes a cache hit, because the token may have been revoked.
+        let workspace = query.workspace().to_owned();
         let request = DescribeArchiveRequest { workspace };
         let archive = app.client.describe_archive(request).await?;
-        let kept = self.0.lock().clone();
-        if let Some(kept) = kept.filter(|it| it.question == *question) {
-            return Ok(kept);
+        let cached = self.0.lock().clone();
+        if let Some(cached) = cached.filter(|it| it.query == *query) {
+            return Ok(cached);
         }
-        let seat = timeout(ANALYSIS_TIMEOUT, Arc::clone(&app.analyses).acquire_owned()).await;
-        let Ok(Ok(seat)) = seat else {
-            return Err(Fault::bad_request(
+        let permit = timeout(ANALYSIS_TIMEOUT, Arc::clone(&app.analyses).acquire_owned()).await;
+        let Ok(Ok(permit)) = permit else {
+            return Err(bad_request(
                 "Another analysis is reading the archive. Try again.",
             ));
         };
         let now = wire_to_timestamp(&archive.now.unwrap_or_default());
-        let selection = question.selection(app, now).await?;
-        let asked = journey_discovery::Question { study, selection };
-        let request = asked.request(question.workspace()).map_err(unusable)?;
+        let selection = query.selection(app, now).await?;
+        let question = journey_discovery::Question { study, selection };
+        let request = question.request(query.workspace()).map_err(bad_request)?;
         let on_nodes = timeout(NODES_TIMEOUT, app.client.analyze_archive(request)).await;
-        let (report, cut) = if let Some(done) = on_nodes.unwrap_or(Ok(None))? {
-            let report = spawn_blocking(move || (asked.report(&done.result), seat).0).await;
-            (report.map_err(unusable)?.map_err(unusable)?, None)
+        let (report, sample) = if let Some(done) = on_nodes.unwrap_or(Ok(None))? {
+            let report = spawn_blocking(move || (question.report(&done.result), permit).0).await;
+            (report.map_err(bad_request)?.map_err(bad_request)?, None)
         } else {
             let size_bytes = app.memory.task_size_bytes(ANALYSIS_MEMORY_BYTES);
             let memory = timeout(ANALYSIS_TIMEOUT, app.memory.reserve(size_bytes)).await;
             let memory = memory.map_err(|_| journey_transport::MemoryError::Busy)?;
-            let mut analysis = Analysis::new(asked.study, usize::MAX);
-            let cut = read(app, &archive, question, &asked.selection, &mut analysis).await?;
-            let report = spawn_blocking(move || (analysis.finish(), seat, memory).0).await;
-            (report.map_err(unusable)?.map_err(unusable)?, cut)
+            let mut analysis = Analysis::new(question.study, usize::MAX);
+            let sample = read(app, &archive, query, &question.selection, &mut analysis).await?;
+            let report = spawn_blocking(move || (analysis.finish(), permit, memory).0).await;
+            (report.map_err(bad_request)?.map_err(bad_request)?, sample)
         };
-        let question = question.clone();
-        let answer = Arc::new(Answer {
-            question,
+        let query = query.clone();
+        let outcome = Arc::new(Outcome {
+            query,
             report,
-            cut,
+            sample,
         });
-        self.keep(&answer);
-        Ok(answer)
+        self.store(&outcome);
+        Ok(outcome)
     }
 
-    fn keep(&self, answer: &Arc<Answer<R>>) {
-        *self.0.lock() = Some(Arc::clone(answer));
-        let (kept, answer) = (Arc::clone(&self.0), Arc::downgrade(answer));
+    fn store(&self, outcome: &Arc<Outcome<R>>) {
+        *self.0.lock() = Some(Arc::clone(outcome));
+        let (cache, outcome) = (Arc::clone(&self.0), Arc::downgrade(outcome));
         tokio::spawn(async move {
             sleep(ANALYSIS_KEPT_FOR).await;
-            kept.lock().take_if(|it| Arc::as_ptr(it) == answer.as_ptr());
+            cache
+                .lock()
+                .take_if(|it| Arc::as_ptr(it) == outcome.as_ptr());
         });
     }
 }
 
-impl<R> Answer<R> {
-    /// Says so where it is of a part of the events.
-    pub(super) fn caveat(&self) -> Html {
-        html! { @if let Some((n_events, n_begun, n_partitions)) = self.cut { p.warn {
-            "This is a sample: the first " (count(n_events)) " events, from " (n_begun) " of "
+impl<R> Outcome<R> {
+    pub(super) fn sample_warning(&self) -> Html {
+        html! { @if let Some((n_events, n_started, n_partitions)) = self.sample { p.warn {
+            "This is a sample: the first " (count(n_events)) " events, from " (n_started) " of "
             (n_partitions) " partitions. Choose a shorter time range, or run " code { "journeyctl discover" }
             ", which reads all events."
         } } }
     }
 }
 
-/// Partition by partition, so that a part is a fair sample of people.
+/// Reads one partition after another, so that a partial read is an unbiased sample of customers.
 async fn read<S: Study>(
     app: &App,
     archive: &DescribeArchiveResponse,
-    question: &Question,
+    query: &Query,
     selection: &Selection,
     analysis: &mut Analysis<S>,
 ) -> Result<Option<(u64, usize, usize)>, Fault> {
     let since = selection.received_since();
     let (deadline, mut n_events) = (Instant::now() + ANALYSIS_TIMEOUT, 0);
-    for (n_begun, partition) in (1..).zip(&archive.partitions) {
+    for (n_started, partition) in (1..).zip(&archive.partitions) {
         let mut request = ReadArchiveRequest {
-            workspace: question.workspace().to_owned(),
+            workspace: query.workspace().to_owned(),
             partition: partition.partition,
             last_index: partition.last_index,
             since: since.map(timestamp_to_wire),
@@ -130,15 +130,15 @@ async fn read<S: Study>(
         };
         loop {
             if n_events >= ANALYZED_EVENTS_MAX || Instant::now() >= deadline {
-                return Ok(Some((n_events, n_begun, archive.partitions.len())));
+                return Ok(Some((n_events, n_started, archive.partitions.len())));
             }
             let page = app.client.read_archive(request.clone()).await?;
             for archived in page.events {
                 let event = event_from_archive(archived.event.unwrap_or_default());
-                let event = event.map_err(unusable)?;
+                let event = event.map_err(bad_request)?;
                 if selection.matches(&event) {
                     n_events += 1;
-                    analysis.push(&event).map_err(unusable)?;
+                    analysis.push(&event).map_err(bad_request)?;
                 }
             }
             if page.is_last {
@@ -150,6 +150,6 @@ async fn read<S: Study>(
     Ok(None)
 }
 
-fn unusable(error: impl ToString) -> Fault {
+fn bad_request(error: impl ToString) -> Fault {
     Fault::bad_request(error.to_string())
 }
