@@ -27,9 +27,9 @@ const COLLECTIONS: [(&str, usize); 14] = [
 /// The sidebar alone has 23 pages. A crawl that finds few more has failed.
 const KINDS_MIN: usize = 35;
 
-/// The route of an address, without its ids and its query.
-fn kind_of(address: &str) -> String {
-    let path = address.split('?').next().unwrap_or_default();
+/// The route of a URL, without its ids and its query.
+fn kind_of(url: &str) -> String {
+    let path = url.split('?').next().unwrap_or_default();
     let (mut kind, mut n_ids) = (String::new(), 0);
     for segment in path.split('/').skip(4) {
         kind.push('/');
@@ -51,13 +51,13 @@ pub(super) async fn crawl(browser: &Browser, sign_in_url: &str) -> anyhow::Resul
     tab.wait_for_text("Needs attention").await?;
     let home: String = serde_json::from_value(tab.evaluate("location.href")?)?;
     let mut kinds = BTreeSet::from([kind_of(&home)]);
-    let (mut addresses, mut problems) = (VecDeque::from([home]), Vec::new());
-    while let Some(address) = addresses.pop_front() {
-        tab.visit(&address).await?;
+    let (mut urls, mut problems) = (VecDeque::from([home]), Vec::new());
+    while let Some(url) = urls.pop_front() {
+        tab.visit(&url).await?;
         let status =
             tab.evaluate("performance.getEntriesByType('navigation')[0].responseStatus")?;
         if status != 200 {
-            problems.push(format!("{address}: status {status}"));
+            problems.push(format!("{url}: status {status}"));
         }
         for (width, scheme) in [(375, "dark"), (1_440, "light")] {
             tab.set_screen(width, scheme)?;
@@ -66,7 +66,7 @@ pub(super) async fn crawl(browser: &Browser, sign_in_url: &str) -> anyhow::Resul
             }
         }
         let links: Vec<String> = serde_json::from_value(tab.evaluate(LINKS)?)?;
-        addresses.extend(links.into_iter().filter(|link| kinds.insert(kind_of(link))));
+        urls.extend(links.into_iter().filter(|link| kinds.insert(kind_of(link))));
     }
     assert!(problems.is_empty(), "{}", problems.join("\n"));
     assert!(kinds.len() >= KINDS_MIN, "{kinds:#?}");
