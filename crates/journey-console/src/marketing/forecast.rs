@@ -97,8 +97,8 @@ fn results(forecast: &Forecast, names: &Names, workspace: &str) -> Html {
         div.halves {
             section.panel { h2 { "By journey" } (volumes("Journey", &live.journeys, &|id| names.journey_link(id))) }
             section.panel { h2 { "By channel" } (volumes("Channel", &live.channels, &|id| html! { (id) })) }
-            section.panel { h2 { "Held back" } (holds(live, names)) }
-            section.panel { h2 { "Who gets the most" } (top_recipients(live, workspace, forecast.is_exact())) }
+            section.panel { h2 { "Deferred and skipped" } (holds(live, names)) }
+            section.panel { h2 { "Messages per customer" } (top_recipients(live, workspace, forecast.is_exact())) }
         }
     }
 }

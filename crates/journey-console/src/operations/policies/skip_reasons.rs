@@ -77,7 +77,7 @@ pub(super) async fn download(
     mut download: Download,
 ) -> Result<Download, Fault> {
     load(&app.client).await?.iter().all(|it| download.push(it));
-    Ok(download.named("held back by policies"))
+    Ok(download.named("skip reasons"))
 }
 
 impl Row for JourneyObstacle {
@@ -89,12 +89,12 @@ impl Row for JourneyObstacle {
             ("journey", (&*self.journey).into()),
             ("step", skip_reason.name.into()),
             ("code", skip_reason.code.into()),
-            ("why", skip_reason.text.into()),
+            ("reason", skip_reason.text.into()),
             ("today", Cell::Count(skip_reason.today)),
-            ("in all", Cell::Count(skip_reason.count)),
+            ("total", Cell::Count(skip_reason.count)),
             ("last customer", skip_reason.customer_id.into()),
             ("workspace", skip_reason.workspace.into()),
-            ("last", last_at.into()),
+            ("last at", last_at.into()),
         ];
         cells.map(|(head, cell)| (head.to_owned(), cell)).into()
     }
