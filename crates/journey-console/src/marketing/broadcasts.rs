@@ -18,46 +18,34 @@ use axum::routing::post;
 use journey_edit::broadcast::{PREFIX, name_of};
 
 use crate::routes;
-use crate::shell::address::path;
 use crate::shell::app::App;
 use crate::shell::live::{change, view};
 
 pub(crate) fn routes() -> Router<App> {
-    let step = |name: &str| format!("/console/drafts/{{draft}}/broadcast/{name}");
+    let broadcast = view(results::page).merge(change(results::control));
+    let new = view(create::page).merge(change(create::create));
+    let audience = view(audience::page).merge(change(audience::save));
     let schedule = view(settings::schedule).merge(change(settings::save_schedule));
+    let goal = view(settings::goal).merge(change(settings::save_goal));
+    let review = view(review::page).merge(change(review::send));
     Router::new()
         .route(routes::BROADCASTS, view(list::page))
-        .route(
-            routes::BROADCAST,
-            view(results::page).merge(change(results::control)),
-        )
+        .route(routes::BROADCAST, broadcast)
         .route(routes::BROADCAST_DUPLICATE, change(create::duplicate))
         .route(routes::BROADCAST_EDIT, change(edit::open))
         .route(routes::BROADCAST_RESEND, change(create::resend))
-        .route(
-            routes::NEW_BROADCAST,
-            view(create::page).merge(change(create::create)),
-        )
-        .route(
-            &step("audience"),
-            view(audience::page).merge(change(audience::save)),
-        )
-        .route(&step("count"), post(audience::count))
-        .route(&step("schedule"), schedule)
-        .route(
-            &step("goal"),
-            view(settings::goal).merge(change(settings::save_goal)),
-        )
-        .route(
-            &step("review"),
-            view(review::page).merge(change(review::send)),
-        )
-        .route(&step("proofread"), post(proofread::next_page))
-        .route(&step("exclude"), change(proofread::exclude))
-        .route(&step("copy"), view(proofread::copy))
-        .route(&step("approve"), change(review::approve))
-        .route(&step("duplicate"), change(create::duplicate_draft))
-        .route(&step("discard"), change(create::discard))
+        .route(routes::NEW_BROADCAST, new)
+        .route(routes::WIZARD_AUDIENCE, audience)
+        .route(routes::WIZARD_COUNT, post(audience::count))
+        .route(routes::WIZARD_SCHEDULE, schedule)
+        .route(routes::WIZARD_GOAL, goal)
+        .route(routes::WIZARD_REVIEW, review)
+        .route(routes::WIZARD_PROOFREAD, post(proofread::next_page))
+        .route(routes::WIZARD_EXCLUDE, change(proofread::exclude))
+        .route(routes::WIZARD_COPY, view(proofread::copy))
+        .route(routes::WIZARD_APPROVE, change(review::approve))
+        .route(routes::WIZARD_DUPLICATE, change(create::duplicate_draft))
+        .route(routes::WIZARD_DISCARD, change(create::discard))
 }
 
 /// Whether a journey is a broadcast.
@@ -72,9 +60,5 @@ pub(crate) fn address_of(journey_id: &str) -> String {
 
 /// The first step of the wizard.
 pub(crate) fn draft_address(draft_id: &str) -> String {
-    step_address(draft_id, "audience")
-}
-
-fn step_address(draft_id: &str, step: &str) -> String {
-    path(&["console", "drafts", draft_id, "broadcast", step])
+    routes::wizard_audience(draft_id)
 }

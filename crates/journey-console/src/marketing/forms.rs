@@ -20,6 +20,7 @@ use crate::shell::limits::CHECKLIST_TIME_MAX;
 use crate::shell::live::{Done, change, view};
 use crate::shell::page::{Page, Section};
 use crate::shell::visit::{Sent, Visit};
+use crate::widgets::table::Table;
 use crate::widgets::ui::{self, Icon, empty, heading, icon};
 
 const TAB: Tab = Tab {
@@ -54,21 +55,23 @@ async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
             button.first { (icon(Icon::Plus)) "New form" }
         }
     } };
+    let table = Table::of(&rows)
+        .key(
+            "Form",
+            |(id, title, _)| html! { a href=(editor_url(id)) { (title) } },
+        )
+        .plain("Status", |(.., status)| html! { span.tag { (status) } });
     let main = html! {
         (heading("Sign-up forms", "Collect subscribers with a link or on your website.", &create))
         @if rows.is_empty() {
             (empty("No forms yet", "Enter a name, such as Newsletter, to create one.", &html! {}))
-        } @else {
-            div.scroll tabindex="0" { table.stacked {
-                thead { tr { th { "Form" } th { "Status" } } }
-                tbody { @for (id, title, status) in &rows { tr {
-                    th scope="row" { a href=(with_query(routes::FORM_EDITOR, &[("id", id)])) { (title) } }
-                    td { span.tag { (status) } }
-                } } }
-            } }
-        }
+        } @else { (table) }
     };
     Ok(Page::new(Section::Forms, "Sign-up forms", main))
+}
+
+fn editor_url(id: &str) -> String {
+    with_query(routes::FORM_EDITOR, &[("id", id)])
 }
 
 /// Creates a draft with a form and its confirmation email.
@@ -83,7 +86,7 @@ async fn create(app: App, sent: Sent) -> Result<Done, Fault> {
     let title = serde_json::json!(name).to_string();
     let text = text.replace("$CONTENT", &content).replace("$TITLE", &title);
     drafts::create(&app, text).await?;
-    Ok(Done::quiet(with_query(routes::FORM_EDITOR, &[("id", &id)])))
+    Ok(Done::quiet(editor_url(&id)))
 }
 
 async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
@@ -105,7 +108,7 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     let actions = html! {
         a.button href=(confirmation) { "Confirmation email" }
         @if live.is_some() && visit.may_change() {
-            a.button href=(crate::marketing::archive::address_of(TAB.kind, id)) { "Archive · Delete" }
+            a.button href=(routes::archive_document(TAB.kind, id)) { "Archive · Delete" }
         }
     };
     let provider = provider_notice(&app, workspace.clone()).await;

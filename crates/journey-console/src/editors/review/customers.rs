@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use journey_client::{Client, Pages, wire};
 use journey_edit::Document;
-use maud::{Html, html};
+use maud::{Html, ToHtml as _, html};
 use tokio::time::Instant;
 
 use super::assessment::{Assessment, plan_request};
@@ -15,12 +15,14 @@ use crate::shell::fault::Fault;
 use crate::widgets::format::{count, counted};
 use crate::widgets::graph::{Diagram, Subjects};
 use crate::widgets::prose::prose;
+use crate::widgets::table::Table;
 use crate::widgets::ui::{field, select};
 
 /// Time after which the preview requests no further page of customers, so that the review opens
 /// promptly on a large cluster. The page then says that its numbers are partial.
 const PREVIEW_TIME_MAX: Duration = Duration::from_secs(4);
 
+const STAYING: &str = "Stay on their version";
 const TIMERS: [(&str, &str); 3] = [
     ("keep", "Keep their current end"),
     ("recompute", "Recalculate from when the wait began"),
@@ -208,32 +210,33 @@ impl Customers<'_> {
 
     fn table(self, journey: &Compared, live: &LiveJourney) -> Html {
         let (before, after) = self.diagrams(journey);
-        let (staying, moving) = ("New customers only, or canary", "If you move them");
-        html! { div.scroll tabindex="0" { table.stacked {
-            thead { tr {
-                th scope="col" { "Step" } th.n scope="col" { "Inside" }
-                th scope="col" { (staying) } th scope="col" { (moving) }
-            } }
-            tbody { @for (step, n) in &live.inside { tr {
-                th scope="row" {
+        Table::of(&live.inside)
+            .key("Step", |(step, _)| {
+                html! {
                     (before.name_of(step))
                     @if is_removed(journey, step) { " " span.tag.bad { "Deleted" } }
                 }
-                td.n data-label="Inside" { (count(*n)) }
-                td data-label={ (staying) ":" } { "Stay on their version" }
-                td data-label={ (moving) ":" } {
-                    @let target = if is_removed(journey, step) { self.choice.target(journey, step) } else { step.clone() };
-                    @let key = (journey.document.id.clone(), step.clone());
-                    @match self.preview.outcomes.get(&key) {
-                        Some(outcomes) => @for (change, n) in outcomes {
-                            div { (outcome(change, &after.name_of(&target))) ": " (count(*n)) }
-                        },
-                        None if self.preview.partial.is_some() => span.quiet { "Not in the sample" },
-                        None => "Stay on their version",
-                    }
-                }
-            } } }
-        } } }
+            })
+            .number("Inside", |(_, n_instances)| count(*n_instances))
+            .text("New customers only, or canary", |_| STAYING)
+            .text("If you move them", |(step, _)| {
+                self.outcomes(journey, step, &after)
+            })
+            .to_html()
+    }
+
+    /// The result of moving the customers at one step.
+    fn outcomes(self, journey: &Compared, step: &str, after: &Diagram) -> Html {
+        let moved_to = is_removed(journey, step).then(|| self.choice.target(journey, step));
+        let target = after.name_of(moved_to.as_deref().unwrap_or(step));
+        let key = (journey.document.id.clone(), step.to_owned());
+        html! { @match self.preview.outcomes.get(&key) {
+            Some(outcomes) => @for (change, n) in outcomes {
+                div { (outcome(change, &target)) ": " (count(*n)) }
+            },
+            None if self.preview.partial.is_some() => span.quiet { "Not in the sample" },
+            None => (STAYING),
+        } }
     }
 
     fn diagrams(self, journey: &Compared) -> (Diagram, Diagram) {
@@ -247,7 +250,7 @@ impl Customers<'_> {
 fn outcome(change: &str, target: &str) -> String {
     match change {
         "migrated" => format!("Continue at “{target}”"),
-        "kept" => "Stay on their version".to_owned(),
+        "kept" => STAYING.to_owned(),
         "exited" => "Leave the journey".to_owned(),
         "restarted" => "Start again".to_owned(),
         "not_revertible" => "Cannot be reverted".to_owned(),

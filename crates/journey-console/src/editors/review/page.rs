@@ -21,7 +21,7 @@ use crate::editors::yaml::verdicts;
 use crate::marketing::forecast;
 use crate::marketing::journeys::comparison::difference;
 use crate::routes;
-use crate::shell::address::{path, with_query};
+use crate::shell::address::with_query;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::limits::FINDINGS_SHOWN_MAX;
@@ -175,7 +175,7 @@ impl Review<'_> {
             ))
         });
         let Some((at, document)) = found else {
-            return html! { a href=(drafts::address(&self.draft.id, Editor::Yaml)) { "YAML" } };
+            return html! { a href=(routes::draft_yaml(&self.draft.id)) { "YAML" } };
         };
         let address = drafts::address(&self.draft.id, Editor::of(&at.kind, &at.id));
         match at.path.as_slice() {
@@ -271,7 +271,6 @@ impl Review<'_> {
             visit,
             ..
         } = self;
-        let action = |name| path(&["console", "drafts", &draft.id, name]);
         let Some(customers) = customers else {
             return html! { section.panel {
                 h2 { "Not ready to publish" }
@@ -288,7 +287,7 @@ impl Review<'_> {
             .map(|it| &it.document);
         let confirm = |name: &str, label: &str| html! { label { input type="checkbox" name=(name); (label) } };
         let n_tests = assessment.tests.as_ref().map_or(0, Vec::len);
-        html! { form #publish .panel.fields action=(action("review")) data-enhance aria-label="Publish options" {
+        html! { form #publish .panel.fields action=(routes::draft_review(&draft.id)) data-enhance aria-label="Publish options" {
             h2 { "Ready to publish" }
             (drafts::revision_field(draft))
             input type="hidden" name="live" value=(assessment.live_versions());
@@ -318,9 +317,9 @@ impl Review<'_> {
                     p.callout { "A second person must open this page, make the same choices and approve them before you can publish." }
                 }
                 div.actions {
-                    button.first formmethod="post" formaction=(action("publish")) { "Publish" }
+                    button.first formmethod="post" formaction=(routes::draft_publish(&draft.id)) { "Publish" }
                     @if customers.plan.requires_approval {
-                        button formmethod="post" formaction=(action("approve")) { "Approve" }
+                        button formmethod="post" formaction=(routes::draft_approve(&draft.id)) { "Approve" }
                     }
                 }
             }

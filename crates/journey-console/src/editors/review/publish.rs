@@ -8,7 +8,7 @@ use journey_client::wire;
 use super::assessment::{Assessment, plan_request};
 use super::choice::{Choice, Rollout};
 use super::compared::Compared;
-use crate::editors::drafts::{self, Editor, OpenDraft};
+use crate::editors::drafts::{self, OpenDraft};
 use crate::editors::yaml::draft::files_of;
 use crate::editors::yaml::state::WriteState;
 use crate::routes;
@@ -161,7 +161,7 @@ async fn reviewed(
 
 fn outdated(draft: &OpenDraft, reason: &str) -> Fault {
     let text = format!("{reason}. Your review is out of date, so nothing was published.");
-    Fault::conflict(text).with_link("Review again", drafts::address(&draft.id, Editor::Review))
+    Fault::conflict(text).with_link("Review again", routes::draft_review(&draft.id))
 }
 
 /// Whether the reviewed revision had changes, and all of them are live now.

@@ -1,6 +1,7 @@
 //! The audience step, and the count of the recipients.
 
 use std::collections::BTreeSet;
+use std::iter::once;
 use std::time::Duration;
 
 use axum::extract::State;
@@ -13,7 +14,6 @@ use journey_types::WorkspaceId;
 use maud::{Html, html};
 
 use super::create::{NAME_HINT, title_of};
-use super::step_address;
 use super::wizard::{self, Step, Wizard};
 use crate::editors::message_editor::preview::sentence;
 use crate::operations::bulk::Names;
@@ -25,6 +25,7 @@ use crate::shell::page::Page;
 use crate::shell::visit::{Sent, Visit};
 use crate::widgets::condition::{self, Scope};
 use crate::widgets::format;
+use crate::widgets::table::Table;
 use crate::widgets::ui::{field, select};
 
 /// The scan for a count that follows the user's input. A larger audience is extrapolated.
@@ -68,7 +69,7 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     };
     let body = html! {
         form #audience .split method="post" action=(wizard.address(Step::Audience)) data-autosave
-            data-preview=(step_address(&wizard.draft.id, "count")) data-target="recipients" {
+            data-preview=(routes::wizard_count(&wizard.draft.id)) data-target="recipients" {
             (wizard.fieldset(Step::Audience, &visit, &fields))
             section.panel aria-label="Recipients" {
                 div #recipients role="status" { (breakdown(broadcast, counted.as_ref())) }
@@ -140,19 +141,17 @@ pub(super) fn recipient_table(
     counts: &CountAudienceResponse,
     remark: &str,
 ) -> Html {
-    let reasons = exclusions(counts).into_iter();
-    let reasons = reasons.map(|reason| (reason.label, reason.count));
-    let rows = [("In the audience", counts.matching)]
-        .into_iter()
-        .chain(reasons);
+    let reasons = exclusions(counts);
+    let reasons = reasons.iter().map(|reason| (reason.label, reason.count));
+    let table = Table::of(once(("In the audience", counts.matching)).chain(reasons))
+        .key("Group", |(label, _)| label)
+        .number("Customers", |(_, n_customers)| format::count(n_customers));
     html! { div.recipients {
         p {
             b { @if counts.progress < 1.0 { "About " } (format::counted(counts.reachable, "recipient")) }
             span.quiet { (remark) }
         }
-        table { tbody { @for (label, n) in rows {
-            tr { th scope="row" { (label) } td.n { (format::count(n)) } }
-        } } }
+        (table)
         @if broadcast.purpose == SERVICE_PURPOSE {
             p.callout.warn {
                 "A service message also reaches customers who have unsubscribed, and has no "

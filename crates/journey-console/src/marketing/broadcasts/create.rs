@@ -9,7 +9,6 @@ use journey_model::Catalog;
 use journey_types::WorkspaceId;
 use maud::html;
 
-use super::draft_address;
 use super::wizard::{Step, Wizard};
 use crate::editors::drafts::{self, OpenDraft};
 use crate::editors::message_editor::variants::blank_content;
@@ -125,7 +124,7 @@ fn copy_of(mut broadcast: Broadcast) -> Broadcast {
 /// Opens a new draft at its first step.
 async fn start(app: &App, mut broadcast: Broadcast, message: &Value) -> Result<Done, Fault> {
     let draft = save(app, &mut broadcast, message).await?;
-    Ok(Done::quiet(draft_address(&draft.id)))
+    Ok(Done::quiet(routes::wizard_audience(&draft.id)))
 }
 
 /// Gives the broadcast an unused id, and creates its draft.

@@ -6,8 +6,8 @@ use journey_edit::broadcast::id_of;
 use journey_edit::document;
 use maud::{Html, html};
 
+use super::address_of;
 use super::wizard::{Step, Wizard, broadcast_in};
-use super::{address_of, step_address};
 use crate::editors::drafts::{self, OpenDraft, published};
 use crate::editors::message_editor::preview::sentence;
 use crate::routes;
@@ -102,7 +102,7 @@ pub(super) async fn unpublished(app: &App, id: &str) -> Result<Vec<OpenDraft>, F
 /// Announces an unpublished edit on the page of the broadcast.
 pub(super) fn notice(draft: &OpenDraft, state: State) -> Html {
     let review = match broadcast_in(&draft.text) {
-        Some(_) => step_address(&draft.id, "review"),
+        Some(_) => routes::wizard_review(&draft.id),
         None => routes::draft_review(&draft.id),
     };
     html! { p.callout.warn {

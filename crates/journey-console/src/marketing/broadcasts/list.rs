@@ -12,7 +12,7 @@ use maud::{Html, html};
 
 use super::facts::tag;
 use super::wizard::broadcast_in;
-use super::{address_of, draft_address, edit};
+use super::{address_of, edit};
 use crate::editors::drafts;
 use crate::editors::message_editor::preview::sentence;
 use crate::marketing::journeys::report::Rates;
@@ -23,64 +23,69 @@ use crate::shell::page::{Page, Section};
 use crate::shell::visit::Visit;
 use crate::widgets::format::{count, instant};
 use crate::widgets::links;
+use crate::widgets::table::Table;
 use crate::widgets::ui::{Icon, empty, heading, icon};
 
 /// The rows that show results. Each needs two reports from every partition.
 const ROWS_WITH_RESULTS_MAX: usize = 25;
 
+/// A draft or a published broadcast. A value that does not apply is empty.
+#[derive(Default)]
+struct Row {
+    name: Html,
+    status: Html,
+    time: Html,
+    sent: String,
+    opened: String,
+    clicked: String,
+    conversions: String,
+}
+
 pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
-    let all_drafts = drafts::all(&app).await?;
-    let drafts = all_drafts
-        .iter()
-        .filter(|it| it.bases.is_empty() && it.text.contains(PREFIX));
-    let drafts: Vec<_> = drafts
-        .filter_map(|it| Some((&it.id, broadcast_in(&it.text)?)))
-        .collect();
+    let drafts = drafts::all(&app).await?;
     // Before the counts, which are complete only after the launch has finished.
-    let operations = app
-        .client
-        .list_operations(Default::default())
-        .await?
-        .operations;
+    let listed = app.client.list_operations(Default::default()).await?;
     let journeys = broadcast::list(&app.client, PREFIX).await?;
     let documents = app.published.compiled(&app.client).await?.documents;
     let newest = journeys.iter().take(ROWS_WITH_RESULTS_MAX);
     let reports: Vec<_> = newest.map(|it| read(&app, &it.id)).collect();
     let results = join_all(reports).await;
-    let notes = journeys
-        .iter()
-        .map(|journey| notes(&app, journey, &all_drafts));
+    let notes = journeys.iter().map(|journey| notes(&app, journey, &drafts));
     let notes = join_all(Vec::from_iter(notes)).await;
     let missing = app.client.partitions_missing();
+    let mut rows = Vec::from_iter(drafts.iter().filter_map(draft_row));
+    for (idx, (journey, notes)) in journeys.iter().zip(&notes).enumerate() {
+        let results = results.get(idx).and_then(|it| it.as_ref().ok());
+        rows.push(row(
+            journey,
+            &documents,
+            &listed.operations,
+            results,
+            &missing,
+            notes,
+        ));
+    }
+    let table = Table::of(&rows)
+        .key("Broadcast", |row| &row.name)
+        .plain("Status", |row| &row.status)
+        .plain("Time", |row| &row.time)
+        .number("Sent", |row| &row.sent)
+        .number("Opened", |row| &row.opened)
+        .number("Clicked", |row| &row.clicked)
+        .number("Conversions", |row| &row.conversions);
     let create = html! { @if visit.may_change() {
         a.button.first href=(routes::NEW_BROADCAST) { (icon(Icon::Plus)) "New broadcast" }
     } };
     let subtitle = "Newsletters and announcements: one message to an audience, sent once.";
     let main = html! {
         (heading("Broadcasts", subtitle, &create))
-        @if drafts.is_empty() && journeys.is_empty() {
+        @if rows.is_empty() {
             (empty(
                 "No broadcasts yet",
                 "Choose an audience, write a message, and send it now or at a scheduled time.",
                 &html! {},
             ))
-        } @else { div.scroll tabindex="0" { table.stacked {
-            thead { tr {
-                th { "Broadcast" } th { "Status" } th { "Time" }
-                @for label in ["Sent", "Opened", "Clicked", "Conversions"] { th.n { (label) } }
-            } }
-            tbody {
-                @for (draft_id, settings) in &drafts { tr {
-                    th scope="row" { a href=(draft_address(draft_id)) { (settings.display_name()) } }
-                    td { span.tag { "Draft" } }
-                    td colspan="5" { @if let Some(schedule) = &settings.schedule { (schedule) } }
-                } }
-                @for (idx, journey) in journeys.iter().enumerate() {
-                    @let results = results.get(idx).and_then(|it| it.as_ref().ok());
-                    (row(journey, &documents, &operations, results, &missing, &notes[idx]))
-                }
-            }
-        } } }
+        } @else { (table) }
     };
     Ok(Page::new(Section::Broadcasts, "Broadcasts", main))
 }
@@ -108,6 +113,18 @@ async fn notes(app: &App, journey: &wire::Journey, drafts: &[wire::Draft]) -> Ht
     }
 }
 
+/// `None` unless the draft is a new broadcast.
+fn draft_row(draft: &wire::Draft) -> Option<Row> {
+    let is_new = draft.bases.is_empty() && draft.text.contains(PREFIX);
+    let settings = is_new.then(|| broadcast_in(&draft.text))??;
+    Some(Row {
+        name: html! { a href=(routes::wizard_audience(&draft.id)) { (settings.display_name()) } },
+        status: html! { span.tag { "Draft" } },
+        time: html! { @if let Some(schedule) = &settings.schedule { (schedule) } },
+        ..Row::default()
+    })
+}
+
 fn row(
     journey: &wire::Journey,
     documents: &[PublishedDocument],
@@ -115,7 +132,7 @@ fn row(
     results: Option<&(Results, Rates)>,
     missing: &[u32],
     notes: &Html,
-) -> Html {
+) -> Row {
     let mut journeys = documents
         .iter()
         .filter(|it| it.kind == DocumentKind::Journey);
@@ -125,31 +142,31 @@ fn row(
         Some(Broadcast::of(&it.value)).filter(|settings| settings.describes(&it.value))
     };
     let Some(settings) = found.and_then(read) else {
-        return html! { tr {
-            th scope="row" { (links::titled_journey(&journey.id, &journey.title)) }
-            td colspan="6" { span.tag { "Custom journey" } }
-        } };
+        return Row {
+            name: links::titled_journey(&journey.id, &journey.title),
+            status: html! { span.tag { "Custom journey" } },
+            ..Row::default()
+        };
     };
     let now = Timestamp::now();
     let open_until = settings.open_until(broadcast::published_at(journey));
     let state = State::of(journey, operations, open_until, now, missing);
-    html! { tr {
-        th scope="row" { a href=(address_of(&journey.id)) { (settings.display_name()) } }
-        td { (tag(state)) (notes) }
-        td { @match &settings.schedule {
-            Some(schedule) => { (schedule) }
-            None => { (instant(journey.published_at.as_ref())) }
-        } }
-        @match results.filter(|_| journey.entered > 0) {
-            Some((results, rates)) => {
-                td.n data-label="Sent" { (count(results.sent)) }
-                td.n data-label="Opened" { (rates.rate(Metric::Opened).text()) }
-                td.n data-label="Clicked" { (rates.rate(Metric::Clicked).text()) }
-                td.n data-label="Conversions" {
-                    @if settings.goal.is_some() { (count(results.totals.count(Metric::Goals))) }
-                }
-            }
-            None => { td colspan="4" {} }
+    let mut row = Row {
+        name: html! { a href=(address_of(&journey.id)) { (settings.display_name()) } },
+        status: html! { (tag(state)) (notes) },
+        time: match &settings.schedule {
+            Some(schedule) => html! { (schedule) },
+            None => instant(journey.published_at.as_ref()),
+        },
+        ..Row::default()
+    };
+    if let Some((results, rates)) = results.filter(|_| journey.entered > 0) {
+        row.sent = count(results.sent);
+        row.opened = rates.rate(Metric::Opened).text();
+        row.clicked = rates.rate(Metric::Clicked).text();
+        if settings.goal.is_some() {
+            row.conversions = count(results.totals.count(Metric::Goals));
         }
-    } }
+    }
+    row
 }

@@ -14,9 +14,9 @@ use journey_types::Timestamp;
 use maud::{Html, html};
 
 use super::audience::recipient_table;
-use super::step_address;
 use super::wizard::{self, Step, Wizard};
 use crate::editors::drafts;
+use crate::routes;
 use crate::shell::address::with_query;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
@@ -25,7 +25,6 @@ use crate::shell::page::Page;
 use crate::shell::visit::{Sent, Visit};
 use crate::widgets::email;
 use crate::widgets::format::count;
-use crate::widgets::links;
 use crate::widgets::prose::prose;
 
 /// The pages of a proofreading so far.
@@ -88,7 +87,7 @@ fn pending(app: &App, wizard: &Wizard, mut progress: Progress) -> Html {
     let hashes = hashes.filter(|_| !progress.is_approximate);
     let addresses = hashes.map(|hashes| app.reviewed_addresses.keep(hashes));
     let total = &progress.total;
-    html! { form method="post" action=(step_address(&wizard.draft.id, "proofread")) data-load {
+    html! { form method="post" action=(routes::wizard_proofread(&wizard.draft.id)) data-load {
         (drafts::revision_field(&wizard.draft))
         input type="hidden" name="total" value=(serde_json::to_string(total).unwrap_or_default());
         @if let Some(number) = addresses {
@@ -176,7 +175,7 @@ fn results(wizard: &Wizard, total: &ProofreadResponse) -> Html {
                     @if group.excluded { " " span.tag { "Excluded" } }
                     @if !group.example_customer_id.is_empty() { span.hint {
                         (prose(&group.example)) " "
-                        a href=(with_query(step_address(&wizard.draft.id, "copy"), &[("customer", &group.example_customer_id)]))
+                        a href=(with_query(routes::wizard_copy(&wizard.draft.id), &[("customer", &group.example_customer_id)]))
                             aria-label={ "Show example: " (problem.label()) } { "Show example" }
                     } }
                     @if problem == CopyProblem::RenderFailed && !group.excluded {
@@ -196,7 +195,7 @@ fn results(wizard: &Wizard, total: &ProofreadResponse) -> Html {
 fn switch(wizard: &Wizard, problem: CopyProblem) -> Html {
     let is_excluded = wizard.broadcast.excluded.contains(&problem);
     let label = if is_excluded { "Include" } else { "Exclude" };
-    html! { form method="post" action=(step_address(&wizard.draft.id, "exclude")) data-enhance {
+    html! { form method="post" action=(routes::wizard_exclude(&wizard.draft.id)) data-enhance {
         (drafts::revision_field(&wizard.draft))
         button name=(label.to_lowercase()) value=(problem.code()) aria-label={ (label) ": " (problem.label()) } { (label) }
     } }
@@ -235,7 +234,7 @@ pub(super) async fn copy(app: App, visit: Visit) -> Result<Page, Fault> {
         div.actions {
             a.button href=(wizard.address(Step::Review)) { "Back to review" }
             a.button href=(wizard.address(Step::Message)) { "Edit message" }
-            a.button href=(links::customer_address(&wizard.broadcast.workspace, customer)) { "View profile" }
+            a.button href=(routes::customer(&wizard.broadcast.workspace, customer)) { "View profile" }
         }
     } };
     Ok(wizard.page(Step::Review, &visit, &body))

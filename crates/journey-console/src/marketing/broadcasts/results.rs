@@ -5,7 +5,7 @@ use std::time::Duration;
 use journey_client::Client;
 use journey_client::broadcast::{self, ReasonKind, Results, State};
 use journey_client::wire::{self, ControlJourneyRequest};
-use journey_edit::broadcast::{Broadcast, id_of};
+use journey_edit::broadcast::{Broadcast, id_of, name_of};
 use journey_edit::document;
 use journey_types::report::{Metric, Term};
 use maud::{Html, html};
@@ -24,6 +24,7 @@ use crate::shell::visit::{Sent, Visit};
 use crate::widgets::format::{count, counted, instant};
 use crate::widgets::links;
 use crate::widgets::prose;
+use crate::widgets::table::Table;
 use crate::widgets::ui::{has_content, heading};
 
 /// Each refresh asks every partition five times.
@@ -56,7 +57,7 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     let unpublished = edit::unpublished(&app, id).await?;
     let actions = html! { @if visit.may_change() {
         @if results.sent > 0 && matches!(state, State::Sent | State::Stopped) {
-            form method="post" action={ (address_of(id)) "/resend" } data-enhance {
+            form method="post" action=(routes::broadcast_resend(name_of(id))) data-enhance {
                 button { "Resend to non-openers" }
             }
         }
@@ -180,7 +181,7 @@ fn explanation(state: State, journey: &wire::Journey, settings: &Broadcast) -> H
 }
 
 fn edit_buttons(id: &str, has_started: bool) -> Html {
-    html! { form.actions method="post" action={ (address_of(id)) "/edit" } {
+    html! { form.actions method="post" action=(routes::broadcast_edit(name_of(id))) {
         button.first name="step" value="message" { "Edit message" }
         @if !has_started {
             button name="step" value="schedule" { "Change time" }
@@ -204,7 +205,7 @@ fn controls(id: &str, state: State, has_waiting: bool) -> Html {
         State::Sent | State::Cancelled | State::Stopped => None,
     };
     html! {
-        form method="post" action={ (action) "/duplicate" } data-enhance { button { "Duplicate" } }
+        form method="post" action=(routes::broadcast_duplicate(name_of(id))) data-enhance { button { "Duplicate" } }
         @if state == State::Ready { (command("launch", "Send now")) }
         @if state == State::Sending { (command("pause", "Pause")) }
         @if state == State::Paused { (command("resume", "Resume")) }
@@ -240,19 +241,16 @@ fn reasons_panel(kind: ReasonKind, reasons: &[&wire::ObstacleCount]) -> Html {
         ReasonKind::Delay => "Delays",
         ReasonKind::Notice => "Notices",
     };
+    let table = Table::of(reasons)
+        .plain("Reason", |reason| sentence(&reason.text))
+        .text("Example", |reason| {
+            html! { @if !reason.customer_id.is_empty() {
+                (links::customer(&reason.workspace, &reason.customer_id))
+            } }
+        })
+        .number("Customers", |reason| count(reason.count));
     html! { section.panel aria-label=(title) {
         h2 { (title) }
-        @if reasons.is_empty() { p.quiet { "No message was skipped." } } @else {
-            table {
-                thead { tr { th { "Reason" } th { "Example" } th.n { "Customers" } } }
-                tbody { @for reason in reasons { tr {
-                    td { (sentence(&reason.text)) }
-                    td { @if !reason.customer_id.is_empty() {
-                        (links::customer(&reason.workspace, &reason.customer_id))
-                    } }
-                    td.n { (count(reason.count)) }
-                } } }
-            }
-        }
+        @if reasons.is_empty() { p.quiet { "No message was skipped." } } @else { (table) }
     } }
 }

@@ -13,11 +13,12 @@ use maud::{Html, html};
 use super::audience::{breakdown, recipients};
 use super::facts::facts;
 use super::wizard::{Step, Wizard};
-use super::{address_of, proofread, step_address};
+use super::{address_of, proofread};
 use crate::editors::drafts;
 use crate::editors::message_editor::preview::{Rendering, Subject, sentence};
 use crate::editors::message_editor::variants;
 use crate::marketing::forecast;
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::live::Done;
@@ -237,7 +238,7 @@ fn button(findings: &Findings, wizard: &Wizard) -> Html {
         None => (Icon::Send, "Send now"),
     };
     html! { @if findings.is_taken {
-        form method="post" action=(step_address(&wizard.draft.id, "duplicate")) data-enhance {
+        form method="post" action=(routes::wizard_duplicate(&wizard.draft.id)) data-enhance {
             p.callout.bad {
                 "A broadcast with this name is already published, and is never sent twice. To send "
                 "this draft as another broadcast, duplicate it."
@@ -254,7 +255,7 @@ fn button(findings: &Findings, wizard: &Wizard) -> Html {
             div.actions {
                 button.first disabled[!findings.errors.is_empty()] { (icon(symbol)) (label) }
                 @if findings.needs_approval {
-                    button formaction=(step_address(&wizard.draft.id, "approve")) { "Approve" }
+                    button formaction=(routes::wizard_approve(&wizard.draft.id)) { "Approve" }
                 }
             }
         }

@@ -4,8 +4,9 @@ use journey_edit::broadcast::{Broadcast, Schedule};
 use journey_edit::{Value, document, documents};
 use maud::{Html, html};
 
-use super::{is_broadcast, step_address};
+use super::is_broadcast;
 use crate::editors::drafts::{self, Editor, OpenDraft};
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::live::Done;
@@ -44,11 +45,11 @@ impl Step {
 
     pub(crate) fn address(self, draft_id: &str, broadcast_id: &str) -> String {
         match self {
-            Self::Audience => step_address(draft_id, "audience"),
+            Self::Audience => routes::wizard_audience(draft_id),
             Self::Message => drafts::address(draft_id, Editor::Message(broadcast_id)),
-            Self::Schedule => step_address(draft_id, "schedule"),
-            Self::Goal => step_address(draft_id, "goal"),
-            Self::Review => step_address(draft_id, "review"),
+            Self::Schedule => routes::wizard_schedule(draft_id),
+            Self::Goal => routes::wizard_goal(draft_id),
+            Self::Review => routes::wizard_review(draft_id),
         }
     }
 
@@ -194,7 +195,7 @@ pub(crate) fn header(
     };
     let actions = html! { @if may_change { details.confirmation {
         summary { "Discard" }
-        form.panel method="post" action=(step_address(&draft.id, "discard")) data-enhance {
+        form.panel method="post" action=(routes::wizard_discard(&draft.id)) data-enhance {
             (drafts::revision_field(draft))
             p { (discard_effect) }
             button.danger { "Discard draft" }
@@ -210,8 +211,6 @@ pub(crate) fn header(
 }
 
 fn not_editable(draft_id: &str) -> Fault {
-    Fault::bad_request("This draft has changes that the broadcast wizard cannot show.").with_link(
-        "Review it as a journey",
-        drafts::address(draft_id, Editor::Review),
-    )
+    Fault::bad_request("This draft has changes that the broadcast wizard cannot show.")
+        .with_link("Review it as a journey", routes::draft_review(draft_id))
 }
