@@ -20,6 +20,7 @@ use journey_edit::broadcast::{PREFIX, name_of};
 use crate::routes;
 use crate::shell::app::App;
 use crate::shell::live::{change, view};
+use crate::shell::visit::Visit;
 
 pub(crate) fn routes() -> Router<App> {
     let broadcast = view(results::page).merge(change(results::control));
@@ -51,6 +52,11 @@ pub(crate) fn routes() -> Router<App> {
 /// Whether a journey is a broadcast.
 pub(crate) fn is_broadcast(journey_id: &str) -> bool {
     journey_id.starts_with(PREFIX)
+}
+
+/// Whether the user may launch and stop a broadcast. An author can only schedule and pause one.
+fn may_operate(visit: &Visit) -> bool {
+    visit.may_post(routes::JOURNEY_OPERATION)
 }
 
 /// The page of a published broadcast.

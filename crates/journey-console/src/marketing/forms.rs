@@ -35,7 +35,7 @@ pub(crate) fn routes() -> Router<App> {
         .route(routes::FORM_EDITOR, view(show).merge(save))
 }
 
-async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
+async fn list(app: App, _: Visit) -> Result<Page, Fault> {
     let catalog = app.published.compiled(&app.client).await?.catalog;
     let published = catalog.forms.values().filter_map(|it| it.last());
     let published = published.map(|it| (it.id.to_string(), it.title.clone(), "Published"));
@@ -49,12 +49,12 @@ async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
         let new = form.filter(|it| !catalog.forms.contains_key(&*it.id));
         rows.extend(new.map(|it| (it.id, drafts::name_of(&draft), "Draft")));
     }
-    let create = html! { @if visit.may_change() {
+    let create = html! {
         form method="post" action=(routes::FORMS) data-enhance {
             input name="name" required aria-label="Name of the new form" placeholder="Name";
             button.first { (icon(Icon::Plus)) "New form" }
         }
-    } };
+    };
     let table = Table::of(&rows)
         .key(
             "Form",
@@ -107,7 +107,7 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     };
     let actions = html! {
         a.button href=(confirmation) { "Confirmation email" }
-        @if live.is_some() && visit.may_change() {
+        @if live.is_some() {
             a.button href=(routes::archive_document(TAB.kind, id)) { "Archive · Delete" }
         }
     };

@@ -63,7 +63,7 @@ impl Assessment {
         let sources: Result<Vec<_>, _> = this.changed().map(|it| it.source_with(None)).collect();
         match this.ask(client, state, &published::joined(sources?)).await {
             Err(error) if error.is_retryable() => return Err(error.into()),
-            Err(error) => this.blocker = Some(this.explain(client, &error).await),
+            Err(error) => this.blocker = Some(this.explain(client, error).await),
             Ok(()) => {}
         }
         Ok(this)
@@ -107,7 +107,7 @@ impl Assessment {
     }
 
     /// Explains a rejection. The API's message for a running canary names shell commands.
-    async fn explain(&self, client: &Client, error: &ClientError) -> Html {
+    async fn explain(&self, client: &Client, error: ClientError) -> Html {
         for document in &self.documents {
             if document.document.kind != "journey" || !document.is_changed() {
                 continue;
@@ -125,7 +125,7 @@ impl Assessment {
                 };
             }
         }
-        prose(&error.to_string())
+        prose(Fault::from(error).text())
     }
 
     pub(super) fn changed(&self) -> impl Iterator<Item = &Compared> {

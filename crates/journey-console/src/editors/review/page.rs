@@ -64,7 +64,7 @@ pub(super) async fn show(state: Arc<WriteState>, app: App, visit: Visit) -> Resu
     });
     let shown = visit.query("revision");
     let main = html! {
-        (drafts::toolbar(&draft, Editor::Review, visit.may_change()))
+        (drafts::toolbar(&draft, Editor::Review, visit.may_post(routes::DRAFT_UNDO)))
         @if assessment.is_live() {
             (empty(
                 "Nothing to publish",
@@ -257,7 +257,7 @@ impl Review<'_> {
         let mut changed = self.assessment.changed();
         let workspace = changed.find_map(|it| it.document.value.get("workspace")?.as_text());
         let text = self.assessment.text(rollout, choice).ok();
-        html! { @if let Some(text) = text.filter(|_| self.visit.may_change()) {
+        html! { @if let Some(text) = text {
             (forecast::publish_panel(workspace.unwrap_or_default(), files_of(&text)))
             @if rollout == Rollout::Canary { p.hint { "The forecast assumes that all new entrants get the new version." } }
         } }
@@ -306,7 +306,7 @@ impl Review<'_> {
             }
             (customers.choices())
             button.no-script { "Update preview" }
-            @if visit.may_change() {
+            @if visit.may_post(routes::DRAFT_PUBLISH) {
                 (field("Note (optional)", "Appears in the audit log.", &html! {
                     input name="reason" maxlength="250" value=(visit.query("reason")) autocomplete="off";
                 }))

@@ -5,7 +5,6 @@ use std::iter::once;
 use std::time::Duration;
 
 use axum::extract::State;
-use journey_client::ClientError;
 use journey_client::review::exclusions;
 use journey_client::wire::{CountAudienceRequest, CountAudienceResponse};
 use journey_edit::broadcast::{Audience, Broadcast};
@@ -15,7 +14,6 @@ use maud::{Html, html};
 
 use super::create::{NAME_HINT, title_of};
 use super::wizard::{self, Step, Wizard};
-use crate::editors::message_editor::preview::sentence;
 use crate::operations::bulk::Names;
 use crate::routes;
 use crate::shell::app::App;
@@ -25,6 +23,7 @@ use crate::shell::page::Page;
 use crate::shell::visit::{Sent, Visit};
 use crate::widgets::condition::{self, Scope};
 use crate::widgets::format;
+use crate::widgets::prose::prose;
 use crate::widgets::table::Table;
 use crate::widgets::ui::{field, select};
 
@@ -70,7 +69,7 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     let body = html! {
         form #audience .split method="post" action=(wizard.address(Step::Audience)) data-autosave
             data-preview=(routes::wizard_count(&wizard.draft.id)) data-target="recipients" {
-            (wizard.fieldset(Step::Audience, &visit, &fields))
+            (wizard.fieldset(Step::Audience, &fields))
             section.panel aria-label="Recipients" {
                 div #recipients role="status" { (breakdown(broadcast, counted.as_ref())) }
             }
@@ -112,7 +111,7 @@ pub(super) async fn recipients(
     app: &App,
     broadcast: &Broadcast,
     time_max: Duration,
-) -> Result<CountAudienceResponse, ClientError> {
+) -> Result<CountAudienceResponse, Fault> {
     let request = CountAudienceRequest {
         workspace: broadcast.workspace.clone(),
         condition: broadcast.audience.expression(),
@@ -121,17 +120,17 @@ pub(super) async fn recipients(
         deduplicate: true,
         ..Default::default()
     };
-    app.client.estimate_audience(request, time_max).await
+    Ok(app.client.estimate_audience(request, time_max).await?)
 }
 
 /// The count before a review, which knows nothing of the message.
 pub(super) fn breakdown(
     broadcast: &Broadcast,
-    counted: Result<&CountAudienceResponse, &ClientError>,
+    counted: Result<&CountAudienceResponse, &Fault>,
 ) -> Html {
     match counted {
         Ok(counts) => recipient_table(broadcast, counts, "before exclusions and frequency caps"),
-        Err(error) => html! { p.callout.bad { (sentence(&error.to_string())) } },
+        Err(fault) => html! { p.callout.bad { (prose(fault.text())) } },
     }
 }
 

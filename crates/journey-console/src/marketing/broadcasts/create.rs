@@ -22,10 +22,7 @@ use crate::widgets::ui::{field, heading};
 
 pub(super) const NAME_HINT: &str = "For your team. Customers do not see it.";
 
-pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
-    if !visit.may_change() {
-        return Err(Fault::not_allowed());
-    }
+pub(super) async fn page(app: App, _: Visit) -> Result<Page, Fault> {
     let caller = app.client.get_caller(GetCallerRequest {}).await?;
     let workspace = caller.workspaces.first().map_or("default", String::as_str);
     let name = html! { input name="name" required autofocus placeholder="Spring newsletter"; };

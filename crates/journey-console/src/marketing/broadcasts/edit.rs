@@ -2,19 +2,19 @@
 
 use journey_client::broadcast::{self, Results, State};
 use journey_client::wire;
-use journey_edit::broadcast::id_of;
+use journey_edit::broadcast::{Broadcast, id_of};
 use journey_edit::document;
 use maud::{Html, html};
 
-use super::address_of;
 use super::wizard::{Step, Wizard, broadcast_in};
+use super::{address_of, may_operate};
 use crate::editors::drafts::{self, OpenDraft, published};
 use crate::editors::message_editor::preview::sentence;
 use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::live::Done;
-use crate::shell::visit::Sent;
+use crate::shell::visit::{Sent, Visit};
 use crate::widgets::format::{counted, instant};
 
 pub(super) const STALE_DRAFT: &str = "The broadcast was changed elsewhere after this draft was \
@@ -152,7 +152,7 @@ pub(super) async fn is_stale(app: &App, draft: &OpenDraft) -> Result<bool, Fault
 }
 
 /// Publishes the edit. A broadcast that no longer has a schedule starts now.
-pub(super) async fn publish(app: &App, wizard: &Wizard, by: &str) -> Result<Done, Fault> {
+pub(super) async fn publish(app: &App, visit: &Visit, wizard: &Wizard) -> Result<Done, Fault> {
     let (client, draft, settings) = (&app.client, &wizard.draft, &wizard.broadcast);
     if is_stale(app, draft).await? {
         return Err(Fault::conflict(STALE_DRAFT));
@@ -161,21 +161,32 @@ pub(super) async fn publish(app: &App, wizard: &Wizard, by: &str) -> Result<Done
     if let Some(schedule) = wizard.new_schedule() {
         schedule.check(jiff::Timestamp::now())?;
     }
-    broadcast::publish_edit(client, &draft.text, by).await?;
+    broadcast::publish_edit(client, &draft.text, visit.user().unwrap_or_default()).await?;
     // A draft that stays is harmless: publishing it again changes nothing.
     drop(drafts::delete_published(app, draft).await);
-    let next = address_of(&settings.id);
-    if !wizard.removes_schedule() {
-        let text = "The changes are published, and apply to every message that has not left.";
-        return Ok(Done::success(next, text));
+    if wizard.removes_schedule() {
+        return Ok(launch(app, visit, settings).await);
     }
-    let audience = settings.audience.expression();
-    Ok(
-        match broadcast::launch(client, &settings.id, &audience, by).await {
-            Ok(_) => Done::success(next, "The broadcast has started."),
-            Err(error) => {
-                Done::failure(next, format!("The broadcast may not have started: {error}"))
-            }
-        },
-    )
+    let text = "The changes are published, and apply to every message that has not left.";
+    Ok(Done::success(address_of(&settings.id), text))
+}
+
+/// Launches a broadcast that has just been published, if the user's role allows it.
+pub(super) async fn launch(app: &App, visit: &Visit, settings: &Broadcast) -> Done {
+    let (next, audience) = (address_of(&settings.id), settings.audience.expression());
+    if !may_operate(visit) {
+        let text = "The broadcast is published, but not sent. Ask an operator to select Send now.";
+        return Done::success(next, text);
+    }
+    let by = visit.user().unwrap_or_default();
+    match broadcast::launch(&app.client, &settings.id, &audience, by)
+        .await
+        .map_err(Fault::from)
+    {
+        Ok(_) => Done::success(next, "The broadcast has started."),
+        Err(fault) => Done::failure(
+            next,
+            format!("The broadcast may not have started. {}", fault.text()),
+        ),
+    }
 }

@@ -41,7 +41,7 @@ struct Row {
     conversions: String,
 }
 
-pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
+pub(super) async fn page(app: App, _: Visit) -> Result<Page, Fault> {
     let drafts = drafts::all(&app).await?;
     // Before the counts, which are complete only after the launch has finished.
     let listed = app.client.list_operations(Default::default()).await?;
@@ -73,9 +73,9 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
         .number("Opened", |row| &row.opened)
         .number("Clicked", |row| &row.clicked)
         .number("Conversions", |row| &row.conversions);
-    let create = html! { @if visit.may_change() {
+    let create = html! {
         a.button.first href=(routes::NEW_BROADCAST) { (icon(Icon::Plus)) "New broadcast" }
-    } };
+    };
     let subtitle = "Newsletters and announcements: one message to an audience, sent once.";
     let main = html! {
         (heading("Broadcasts", subtitle, &create))

@@ -4,10 +4,10 @@
 //! far, and the response is the next such form.
 
 use axum::extract::State;
+use journey_client::add_proofreading;
 use journey_client::broadcast::{problem_groups, proofread_request};
 use journey_client::review::{Timing, assumption};
 use journey_client::wire::{ProofreadRequest, ProofreadResponse};
-use journey_client::{ClientError, add_proofreading};
 use journey_content::{CopyProblem, Rendered};
 use journey_edit::broadcast::Broadcast;
 use journey_types::Timestamp;
@@ -49,11 +49,7 @@ pub(super) async fn panel(app: &App, visit: &Visit, wizard: &Wizard) -> Html {
     } }
 }
 
-async fn advance(
-    app: &App,
-    wizard: &Wizard,
-    mut progress: Progress,
-) -> Result<Progress, ClientError> {
+async fn advance(app: &App, wizard: &Wizard, mut progress: Progress) -> Result<Progress, Fault> {
     let mut request = request(wizard);
     request
         .page_token
@@ -67,7 +63,7 @@ async fn advance(
     Ok(progress)
 }
 
-fn view(app: &App, wizard: &Wizard, progress: Result<Progress, ClientError>) -> Html {
+fn view(app: &App, wizard: &Wizard, progress: Result<Progress, Fault>) -> Html {
     match progress {
         Ok(progress) if progress.total.next_page_token.is_empty() => html! {
             (recipients(wizard, &progress))
@@ -75,8 +71,8 @@ fn view(app: &App, wizard: &Wizard, progress: Result<Progress, ClientError>) -> 
             (results(wizard, &progress.total))
         },
         Ok(progress) => pending(app, wizard, progress),
-        Err(error) => html! {
-            p.callout.warn { "The copies were not proofread: " (prose(&error.to_string())) }
+        Err(fault) => html! {
+            p.callout.warn { "The copies were not proofread. " (prose(fault.text())) }
         },
     }
 }

@@ -12,7 +12,7 @@ use maud::{Html, html};
 
 use super::audience::recipients;
 use super::facts::{facts, tag};
-use super::{address_of, edit};
+use super::{address_of, edit, may_operate};
 use crate::editors::message_editor::preview::sentence;
 use crate::marketing::journeys::report::{Rates, definitions, outcome_cards};
 use crate::routes;
@@ -55,14 +55,14 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     let names = crate::operations::bulk::Names::load(&app).await;
     let rates = Rates::read(&app, id, Default::default()).await?;
     let unpublished = edit::unpublished(&app, id).await?;
-    let actions = html! { @if visit.may_change() {
+    let actions = html! {
         @if results.sent > 0 && matches!(state, State::Sent | State::Stopped) {
             form method="post" action=(routes::broadcast_resend(name_of(id))) data-enhance {
                 button { "Resend to non-openers" }
             }
         }
-        (controls(id, state, journey.active > 0))
-    } };
+        (controls(&visit, id, state, journey.active > 0))
+    };
     let main = html! {
         p { a href=(routes::BROADCASTS) { "All broadcasts" } }
         (heading(settings.display_name(), "", &actions))
@@ -73,7 +73,7 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
             section.panel aria-label="Details" {
                 h2 { "Details" }
                 (facts(&settings, &names))
-                @if visit.may_change() && state.is_editable() { (edit_buttons(id, journey.entered > 0)) }
+                @if state.is_editable() { (edit_buttons(id, journey.entered > 0)) }
                 div.actions {
                     a.button href=(crate::marketing::messages::versions::address_of(id, if has_results { "sent" } else { "" })) { "View message" }
                     a.button href=(routes::journey_report(id)) { "Report" }
@@ -190,7 +190,8 @@ fn edit_buttons(id: &str, has_started: bool) -> Html {
     } }
 }
 
-fn controls(id: &str, state: State, has_waiting: bool) -> Html {
+fn controls(visit: &Visit, id: &str, state: State, has_waiting: bool) -> Html {
+    let may_operate = may_operate(visit);
     let action = address_of(id);
     let command = |value: &str, label: &str| {
         html! { form id=(value) method="post" action=(action) data-enhance {
@@ -206,10 +207,10 @@ fn controls(id: &str, state: State, has_waiting: bool) -> Html {
     };
     html! {
         form method="post" action=(routes::broadcast_duplicate(name_of(id))) data-enhance { button { "Duplicate" } }
-        @if state == State::Ready { (command("launch", "Send now")) }
+        @if state == State::Ready && may_operate { (command("launch", "Send now")) }
         @if state == State::Sending { (command("pause", "Pause")) }
         @if state == State::Paused { (command("resume", "Resume")) }
-        @if let Some((summary, label)) = cancel { details.confirmation {
+        @if let Some((summary, label)) = cancel.filter(|_| may_operate) { details.confirmation {
             summary { (summary) }
             form.panel method="post" action=(action) data-enhance {
                 p { "Customers who have not got the message yet will never get it." }

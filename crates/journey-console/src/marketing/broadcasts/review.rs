@@ -13,7 +13,7 @@ use maud::{Html, html};
 use super::audience::{breakdown, recipients};
 use super::facts::facts;
 use super::wizard::{Step, Wizard};
-use super::{address_of, proofread};
+use super::{address_of, edit, may_operate, proofread};
 use crate::editors::drafts;
 use crate::editors::message_editor::preview::{Rendering, Subject, sentence};
 use crate::editors::message_editor::variants;
@@ -46,9 +46,10 @@ struct Findings {
 pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     let wizard = Wizard::open(&app, &visit).await?;
     let broadcast = &wizard.broadcast;
-    let mut findings = findings(&app, &wizard, visit.may_change()).await;
-    if wizard.is_edit() && super::edit::is_stale(&app, &wizard.draft).await? {
-        let text = super::edit::STALE_DRAFT.to_owned();
+    let may_publish = visit.may_post(routes::WIZARD_REVIEW);
+    let mut findings = findings(&app, &wizard, may_publish).await;
+    if wizard.is_edit() && edit::is_stale(&app, &wizard.draft).await? {
+        let text = edit::STALE_DRAFT.to_owned();
         findings.errors.push((text, None));
     }
     // A sample finds the blockers. The proofreading then has the exact count.
@@ -67,8 +68,8 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     let warnings = condition::warnings(&app, &wizard.draft.text, &suggestions).await;
     let names = crate::operations::bulk::Names::load(&app).await;
     let tracking = condition::tracking::note(&app, &wizard.draft.text).await?;
-    let notes = super::edit::review_notes(&app, &wizard).await?;
-    let is_sendable = visit.may_change() && findings.errors.is_empty() && !findings.is_taken;
+    let notes = edit::review_notes(&app, &wizard).await?;
+    let is_sendable = may_publish && findings.errors.is_empty() && !findings.is_taken;
     let has_forecast = counted.as_ref().is_ok_and(|it| {
         it.scanned <= EXACT_CUSTOMERS_MAX.into() || it.matching >= it.scanned / FORECAST_RARITY_MAX
     });
@@ -85,7 +86,7 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
                 (list(&findings, &wizard))
                 @for it in &warnings { (it.callout()) }
                 (tracking) (notes)
-                @if visit.may_change() { (button(&findings, &wizard)) }
+                (button(&visit, &findings, &wizard))
             }
             @if is_sendable && has_forecast { (forecast_of(&wizard)) }
         }
@@ -122,9 +123,8 @@ pub(super) async fn send(app: App, sent: Sent) -> Result<Done, Fault> {
     };
     let wizard = Wizard::of(draft)?;
     let (settings, text) = (&wizard.broadcast, &wizard.draft.text);
-    let by = sent.visit.user().unwrap_or_default();
     if wizard.is_edit() {
-        return super::edit::publish(&app, &wizard, by).await;
+        return edit::publish(&app, &sent.visit, &wizard).await;
     }
     if broadcast::plan(&app.client, text).await?.is_some() {
         check_message(&wizard.message)?;
@@ -133,23 +133,18 @@ pub(super) async fn send(app: App, sent: Sent) -> Result<Done, Fault> {
         if let Some(schedule) = &settings.schedule {
             schedule.check(Timestamp::now())?;
         }
-        broadcast::publish(&app.client, text, by).await?;
+        broadcast::publish(&app.client, text, sent.visit.user().unwrap_or_default()).await?;
     }
-    let audience = settings.audience.expression();
-    let launched = match settings.schedule {
-        Some(_) => Ok(None),
-        None => broadcast::launch(&app.client, &settings.id, &audience, by).await,
+    let done = match &settings.schedule {
+        Some(schedule) => Done::success(
+            address_of(&settings.id),
+            format!("Scheduled for {schedule}."),
+        ),
+        None => edit::launch(&app, &sent.visit, settings).await,
     };
     // A draft that stays is harmless: sending it again changes nothing.
     drop(drafts::delete_published(&app, &wizard.draft).await);
-    let next = address_of(&settings.id);
-    Ok(match (launched, &settings.schedule) {
-        (Err(error), _) => {
-            Done::failure(next, format!("The broadcast may not have started: {error}"))
-        }
-        (Ok(_), Some(schedule)) => Done::success(next, format!("Scheduled for {schedule}.")),
-        (Ok(_), None) => Done::success(next, "The broadcast has started."),
-    })
+    Ok(done)
 }
 
 /// Lets another person send the broadcast, as long as it stays unchanged.
@@ -169,7 +164,7 @@ impl From<PublishError> for Fault {
     }
 }
 
-async fn findings(app: &App, wizard: &Wizard, may_change: bool) -> Findings {
+async fn findings(app: &App, wizard: &Wizard, may_publish: bool) -> Findings {
     let (mut findings, now) = (Findings::default(), Timestamp::now());
     if let Err(error) = check_message(&wizard.message) {
         findings
@@ -184,7 +179,7 @@ async fn findings(app: &App, wizard: &Wizard, may_change: bool) -> Findings {
                 .push((error.to_string(), Some(Step::Schedule))),
         }
     }
-    if !findings.errors.is_empty() || !may_change {
+    if !findings.errors.is_empty() || !may_publish {
         return findings;
     }
     let files = broadcast::files(&wizard.draft.text);
@@ -204,7 +199,9 @@ async fn findings(app: &App, wizard: &Wizard, may_change: bool) -> Findings {
                 }
             }
         }
-        Err(error) => findings.errors.push((error.to_string(), None)),
+        Err(error) => findings
+            .errors
+            .push((Fault::from(error).text().to_owned(), None)),
     }
     if findings.errors.is_empty() {
         let request = PlanEditRequest {
@@ -231,10 +228,11 @@ fn list(findings: &Findings, wizard: &Wizard) -> Html {
     }
 }
 
-fn button(findings: &Findings, wizard: &Wizard) -> Html {
+fn button(visit: &Visit, findings: &Findings, wizard: &Wizard) -> Html {
     let (symbol, label) = match wizard.broadcast.schedule {
         _ if wizard.is_edit() && !wizard.removes_schedule() => (Icon::Edit, "Publish changes"),
         Some(_) => (Icon::Clock, "Schedule broadcast"),
+        None if !may_operate(visit) => (Icon::Send, "Publish for an operator to send"),
         None => (Icon::Send, "Send now"),
     };
     html! { @if findings.is_taken {

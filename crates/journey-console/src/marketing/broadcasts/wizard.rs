@@ -139,19 +139,18 @@ impl Wizard {
     }
 
     pub(super) fn page(&self, step: Step, visit: &Visit, body: &Html) -> Page {
-        let header = header(&self.draft, &self.broadcast, step, visit.may_change());
+        let may_discard = visit.may_post(routes::WIZARD_DISCARD);
+        let header = header(&self.draft, &self.broadcast, step, may_discard);
         let title = format!("{} · {}", step.label(), self.broadcast.display_name());
         Page::new(Section::Broadcasts, title, html! { (header) (body) }).wide()
     }
 
     /// The fields of a step with its buttons.
-    pub(super) fn fieldset(&self, step: Step, visit: &Visit, fields: &Html) -> Html {
-        html! { fieldset.panel.fields disabled[!visit.may_change()] aria-label=(step.label()) {
+    pub(super) fn fieldset(&self, step: Step, fields: &Html) -> Html {
+        html! { fieldset.panel.fields aria-label=(step.label()) {
             (drafts::revision_field(&self.draft))
             (fields)
-            @if visit.may_change() { div.actions {
-                button.first name="command" value="continue" { "Continue" }
-            } }
+            div.actions { button.first name="command" value="continue" { "Continue" } }
         } }
     }
 }
@@ -181,7 +180,7 @@ pub(crate) fn header(
     draft: &OpenDraft,
     broadcast: &Broadcast,
     current: Step,
-    may_change: bool,
+    may_discard: bool,
 ) -> Html {
     let (subtitle, discard_effect) = match published_in(draft, &broadcast.id) {
         Some(_) => (
@@ -193,7 +192,7 @@ pub(crate) fn header(
             "This deletes the draft and its message.",
         ),
     };
-    let actions = html! { @if may_change { details.confirmation {
+    let actions = html! { @if may_discard { details.confirmation {
         summary { "Discard" }
         form.panel method="post" action=(routes::wizard_discard(&draft.id)) data-enhance {
             (drafts::revision_field(draft))
