@@ -38,7 +38,7 @@ pub(crate) enum Subject {
     Step(String),
 }
 
-/// What the panel needs to render its controls.
+/// The data that the panel needs to render its controls.
 pub(crate) struct PanelContext<'a> {
     pub(crate) draft: &'a OpenDraft,
     pub(crate) journey: &'a str,

@@ -1,5 +1,5 @@
-//! The review before a draft is published: its problems, its changes in words, its tests, and what
-//! happens to the customers who are inside.
+//! The review before a draft is published: its problems, its changes in words, its tests, and its
+//! effect on the customers who are inside.
 //!
 //! ```text
 //!   draft ─► Compared (draft, base, live) ─► Assessment (check, tests, plan) ─► page

@@ -61,8 +61,8 @@ impl<'f> Field<'f> {
     }
 }
 
-/// The methods `input`, `select` and `checkbox` show a control and return the user's change. The
-/// other methods also read and write the field.
+/// The methods `input`, `multiline`, `select` and `checkbox` show a control and return the user's
+/// change. The other methods also read and write the field.
 impl<'a> Form<'a> {
     pub(super) fn input(&mut self, field: Field<'_>, shown: &str) -> Option<&'a str> {
         // Browsers remove line breaks from an input's value.
@@ -73,6 +73,12 @@ impl<'a> Form<'a> {
         };
         self.show(&ui::field(field.label, field.hint, &control));
         self.changed(field.key, &shown)
+    }
+
+    pub(super) fn multiline(&mut self, field: Field<'_>, shown: &str) -> Option<&'a str> {
+        let control = html! { textarea name=(self.name(field.key)) rows="3" { (shown) } };
+        self.show(&ui::field(field.label, field.hint, &control));
+        self.changed(field.key, shown)
     }
 
     pub(super) fn select(
@@ -116,9 +122,7 @@ impl<'a> Form<'a> {
         let Some(written) = self.scalar(field.key) else {
             return;
         };
-        let control = html! { textarea name=(self.name(field.key)) rows="3" { (written.trim()) } };
-        self.show(&ui::field(field.label, field.hint, &control));
-        if let Some(text) = self.changed(field.key, written.trim()).map(str::trim) {
+        if let Some(text) = self.multiline(field, written.trim()).map(str::trim) {
             self.write(field.key, (!text.is_empty()).then(|| text.into()));
         }
     }
@@ -241,6 +245,19 @@ impl<'a> Form<'a> {
     pub(super) fn variant(&self, keys: &[(&'static str, &str)]) -> &'static str {
         let found = keys.iter().find(|(key, _)| self.value.get(key).is_some());
         found.unwrap_or(&keys[0]).0
+    }
+
+    /// A drop-down list of the map's variants. Returns the current one and the user's change.
+    pub(super) fn select_variant(
+        &mut self,
+        label: &str,
+        keys: &[(&'static str, &str)],
+    ) -> (&'static str, Option<&'a str>) {
+        let shown = self.variant(keys);
+        (
+            shown,
+            self.select(field("type", label).switch(), keys, shown),
+        )
     }
 
     /// Switches a map to another variant: removes the `dropped` keys and adds those of `new` first.

@@ -18,7 +18,7 @@ const ROOT: &str = "f";
 /// The name of the buttons that add, move and remove rows.
 pub(super) const ACTION: &str = "f.action";
 
-/// What all controls of a panel share.
+/// The context that all controls of a panel share.
 pub(super) struct Surroundings<'a> {
     /// The edited document. In Settings, it is a brand or a policy.
     pub(super) journey: Document,

@@ -119,12 +119,7 @@ fn caps(form: &mut Form<'_>, published: &Catalog) {
         ("per", "7d".into()),
         ("purposes", list(&[DEFAULT_PURPOSE])),
     ]);
-    let rows = Rows {
-        key: "caps",
-        noun: "Cap",
-        is_required: false,
-        new: Value::map([(NAME, "limit".into()), (VALUE, cap)]),
-    };
+    let rows = Rows::named("caps", "Cap", "limit", cap);
     form.entries(&rows, |row| {
         let id = |name: &str| Some(id_from_title(name, |_| false).into());
         row.parsed(field(NAME, "Cap name").required(), id);

@@ -1,12 +1,10 @@
 //! The controls of the HTTP request of a `call` step. Nested JSON stays read-only.
 
 use journey_edit::Value;
-use maud::html;
 
 use super::controls::{field, number};
 use super::form::Form;
 use super::rows::{NAME, Rows, VALUE};
-use crate::widgets::ui;
 
 const METHODS: [(&str, &str); 6] = [
     ("", "Automatic"),
@@ -35,8 +33,7 @@ pub(super) fn controls(form: &mut Form<'_>) {
     form.text(field("path", "Path").hint(hint));
     parameters(form, "query", "Query parameter");
     parameters(form, "headers", "Header");
-    let shown = form.variant(&BODIES);
-    let chosen = form.select(field("type", "Body type").switch(), &BODIES, shown);
+    let (shown, chosen) = form.select_variant("Body type", &BODIES);
     match shown {
         "json" | "form" => parameters(form, shown, "Field"),
         "body" => template(form, shown, "Body"),
@@ -62,12 +59,7 @@ pub(super) fn controls(form: &mut Form<'_>) {
 }
 
 fn parameters(form: &mut Form<'_>, key: &str, noun: &str) {
-    let rows = Rows {
-        key,
-        noun,
-        is_required: false,
-        new: Value::map([(NAME, "name".into()), (VALUE, "".into())]),
-    };
+    let rows = Rows::named(key, noun, "name", "".into());
     form.entries(&rows, |row| {
         row.text(field(NAME, "Name").required());
         template(row, VALUE, "Value");
@@ -80,11 +72,8 @@ fn template(form: &mut Form<'_>, key: &str, label: &str) {
         return;
     };
     let changed = if key == "body" || shown.contains('\n') {
-        // Browsers drop a line break at the start, and submit the others as CR LF.
-        let shown = shown.trim_start_matches('\n');
-        let control = html! { textarea name=(form.name(key)) rows="4" { (shown) } };
-        form.show(&ui::field(label, "", &control));
-        form.changed(key, &shown.replace('\n', "\r\n"))
+        // Browsers drop a line break at the start.
+        form.multiline(field(key, label), shown.trim_start_matches('\n'))
     } else {
         form.input(field(key, label), &shown)
     };
@@ -94,6 +83,6 @@ fn template(form: &mut Form<'_>, key: &str, label: &str) {
     let was_text = matches!(form.value.get(key), Some(Value::Text(_)));
     let typed = number(text).or_else(|| text.parse().ok().map(Value::Bool));
     let value = typed.filter(|_| !was_text);
-    let value = value.unwrap_or_else(|| text.replace("\r\n", "\n").into());
+    let value = value.unwrap_or_else(|| text.into());
     form.write(key, Some(value));
 }

@@ -14,12 +14,38 @@ pub(super) const VALUE: &str = "value";
 /// A field that contains rows.
 pub(super) struct Rows<'r> {
     pub(super) key: &'r str,
-    /// What one row is called, such as `Branch`.
-    pub(super) noun: &'r str,
+    /// The name of one row, such as `Branch`.
+    noun: &'r str,
     /// Whether the last row cannot be removed.
-    pub(super) is_required: bool,
+    is_required: bool,
     /// The row that the add button appends.
-    pub(super) new: Value,
+    new: Value,
+}
+
+impl<'r> Rows<'r> {
+    /// The rows of a list. A new row has these fields.
+    pub(super) fn new<const N: usize>(
+        key: &'r str,
+        noun: &'r str,
+        fields: [(&str, Value); N],
+    ) -> Self {
+        Self {
+            key,
+            noun,
+            is_required: false,
+            new: Value::map(fields),
+        }
+    }
+
+    /// The entries of a map. A new entry has this name and value.
+    pub(super) fn named(key: &'r str, noun: &'r str, name: &str, value: Value) -> Self {
+        Self::new(key, noun, [(NAME, name.into()), (VALUE, value)])
+    }
+
+    pub(super) const fn required(mut self) -> Self {
+        self.is_required = true;
+        self
+    }
 }
 
 impl<'a> Form<'a> {

@@ -60,12 +60,7 @@ fn goals(form: &mut Form<'_>) {
     let known = form.value.get("goals").map_or(&[][..], Value::items);
     let is_taken = |id: &str| known.iter().any(|it| it.get("id") == Some(&id.into()));
     let id = id_from_title("converted", is_taken);
-    let rows = Rows {
-        key: "goals",
-        noun: "Goal",
-        is_required: false,
-        new: Value::map([("id", id.into()), ("event", "".into())]),
-    };
+    let rows = Rows::new("goals", "Goal", [("id", id.into()), ("event", "".into())]);
     form.list(&rows, |goal| {
         let id = |name: &str| Some(id_from_title(name, |id| id == "completed").into());
         goal.parsed(field("id", "Goal name").required(), id);
@@ -85,15 +80,9 @@ fn goals(form: &mut Form<'_>) {
 
 fn exits(form: &mut Form<'_>) {
     const TYPES: [(&str, &str); 2] = [("event", "An event"), ("when", "A condition")];
-    let rows = Rows {
-        key: "exit",
-        noun: "Exit rule",
-        is_required: false,
-        new: Value::map([("event", "".into())]),
-    };
+    let rows = Rows::new("exit", "Exit rule", [("event", "".into())]);
     form.list(&rows, |rule| {
-        let shown = rule.variant(&TYPES);
-        let chosen = rule.select(field("type", "Exit on").switch(), &TYPES, shown);
+        let (shown, chosen) = rule.select_variant("Exit on", &TYPES);
         match shown {
             "event" => event_match(rule),
             _ => rule.condition(field("when", "Condition").required(), Scope::Customer),

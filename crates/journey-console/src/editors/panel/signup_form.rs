@@ -23,7 +23,8 @@ pub(super) fn controls(form: &mut Form<'_>) {
     let hint = "Every form asks for the email address. Other fields set traits that the customer \
                 does not have yet.";
     form.section("Fields", hint, |form| {
-        form.list(&rows("fields", "Field", "trait"), |row| {
+        let rows = Rows::new("fields", "Field", [("trait", "".into())]);
+        form.list(&rows, |row| {
             row.row(|row| {
                 row.text(field("label", "Label").required());
                 row.text(field("trait", "Trait").required());
@@ -34,7 +35,8 @@ pub(super) fn controls(form: &mut Form<'_>) {
     let hint = "With more than one topic, subscribers choose with checkboxes. A new topic is added \
                 to Rules when you publish.";
     form.section("Topics", hint, |form| {
-        form.list(&rows("topics", "Topic", "purpose"), |row| {
+        let rows = Rows::new("topics", "Topic", [("purpose", "".into())]);
+        form.list(&rows.required(), |row| {
             row.row(|row| {
                 row.text(field("purpose", "Topic name").list(TOPIC_LIST).required());
                 row.text(field("label", "Label").hint("Optional. Replaces the name on this form."));
@@ -48,13 +50,4 @@ pub(super) fn controls(form: &mut Form<'_>) {
         let hint = "Slows down bots with a short calculation in the browser. Needs JavaScript.";
         form.on_by_default(field("proof_of_work", "Proof of work").hint(hint));
     });
-}
-
-fn rows<'r>(key: &'r str, noun: &'r str, name: &str) -> Rows<'r> {
-    Rows {
-        key,
-        noun,
-        is_required: key == "topics",
-        new: Value::map([(name, "".into())]),
-    }
 }

@@ -8,7 +8,7 @@ use journey_edit::{Value, id_from_title};
 use super::controls::field;
 use super::form::{ACTION, Form};
 use super::rows::{NAME, Rows, VALUE, add_button};
-use super::trigger::{event_match, other_journey, outcomes};
+use super::trigger::{EVENT, event_match, other_journey, outcomes};
 use super::values::named_values;
 use super::{messages, request, times, values};
 use crate::shell::fault::Fault;
@@ -87,23 +87,12 @@ fn fallbacks(step: &mut Form<'_>, kind: &str) {
     );
 }
 
-const fn branches(key: &str, new: Value) -> Rows<'_> {
-    Rows {
-        key,
-        noun: "Branch",
-        is_required: true,
-        new,
-    }
-}
-
 fn split(step: &mut Form<'_>) {
-    step.list(
-        &branches("split", Value::map([("when", "".into())])),
-        |branch| {
-            branch.cover(&["next"]);
-            branch.condition(field("when", "Condition").required(), Scope::Journey);
-        },
-    );
+    let rows = Rows::new("split", "Branch", [("when", "".into())]);
+    step.list(&rows.required(), |branch| {
+        branch.cover(&["next"]);
+        branch.condition(field("when", "Condition").required(), Scope::Journey);
+    });
 }
 
 fn wait_until(step: &mut Form<'_>) {
@@ -128,43 +117,35 @@ fn wait_until(step: &mut Form<'_>) {
         "window",
         "at",
     ];
-    step.list(
-        &branches("wait_until", Value::map([("event", "".into())])),
-        |branch| {
-            branch.cover(&["next"]);
-            let shown = branch.variant(&TYPES);
-            let chosen = branch.select(field("type", "Wait for").switch(), &TYPES, shown);
-            match shown {
-                "event" => {
-                    event_match(branch);
-                    branch.choice(field("since", "Count events"), &SINCE);
-                }
-                "when" => {
-                    branch.condition(field("when", "Condition").required(), Scope::Journey);
-                    branch.toggle(field("rising", "Only when it changes to true"), true.into());
-                }
-                "after" => {
-                    branch.duration(field("after", "Time limit").required());
-                    branch.window();
-                }
-                _ => branch.text(times::date_field("at")),
+    let rows = Rows::new("wait_until", "Branch", [("event", "".into())]);
+    step.list(&rows.required(), |branch| {
+        branch.cover(&["next"]);
+        let (shown, chosen) = branch.select_variant("Wait for", &TYPES);
+        match shown {
+            "event" => {
+                event_match(branch);
+                branch.choice(field("since", "Count events"), &SINCE);
             }
-            if let Some(key) = chosen {
-                let value = if key == "after" { "3d" } else { "" };
-                branch.switch_to(&Value::map([(key, value.into())]), &KEYS);
+            "when" => {
+                branch.condition(field("when", "Condition").required(), Scope::Journey);
+                branch.toggle(field("rising", "Only when it changes to true"), true.into());
             }
-        },
-    );
+            "after" => {
+                branch.duration(field("after", "Time limit").required());
+                branch.window();
+            }
+            _ => branch.text(times::date_field("at")),
+        }
+        if let Some(key) = chosen {
+            let value = if key == "after" { "3d" } else { "" };
+            branch.switch_to(&Value::map([(key, value.into())]), &KEYS);
+        }
+    });
 }
 
 fn experiment(form: &mut Form<'_>) {
     let weighted = |weight: i64| Value::map([("weight", weight.into())]);
-    let rows = Rows {
-        key: "arms",
-        noun: "Variant",
-        is_required: true,
-        new: Value::map([(NAME, "variant".into()), (VALUE, weighted(50))]),
-    };
+    let rows = Rows::named("arms", "Variant", "variant", weighted(50)).required();
     let weight = |arm: &mut Form<'_>, label: &str| {
         arm.cover(&["next"]);
         arm.number(field("weight", label).required());
@@ -248,8 +229,7 @@ fn call(form: &mut Form<'_>) {
         ("webhook", "Webhook"),
         ("http", "HTTP request"),
     ];
-    let shown = form.variant(&TYPES);
-    let chosen = form.select(field("type", "Call type").switch(), &TYPES, shown);
+    let (shown, chosen) = form.select_variant("Call type", &TYPES);
     let label = if shown == "worker" {
         "Worker queue"
     } else {
@@ -290,7 +270,7 @@ fn coordination(form: &mut Form<'_>, kind: &str) {
         "start_journey" => named_values(form, "input", "Input"),
         "await_journey" => outcomes(form),
         _ => {
-            form.text(field("event", "Event name").list("events").required());
+            form.text(EVENT);
             named_values(form, "properties", "Property");
         }
     }

@@ -191,8 +191,7 @@ pub(super) fn delay(step: &mut Form<'_>) {
         Value::map([("for", written)])
     };
     let new = step.part("delay", old.clone(), |form| {
-        let shown = form.variant(&TYPES);
-        let chosen = form.select(field("type", "Wait type").switch(), &TYPES, shown);
+        let (shown, chosen) = form.select_variant("Wait type", &TYPES);
         match shown {
             "for" => {
                 form.duration(field("for", "Wait for").required());

@@ -24,15 +24,12 @@ pub(crate) fn id_of(name: &str, is_taken: impl Fn(&str) -> bool) -> String {
 
 /// The rows of the policy's topics, and the default topic. `published` is the workspace's catalog.
 pub(super) fn controls(form: &mut Form<'_>, published: &Catalog) {
-    let rows = Rows {
-        key: "purposes",
-        noun: "Topic",
-        is_required: false,
-        new: Value::map([
-            (NAME, UNNAMED.into()),
-            (VALUE, Value::map([("default", "denied".into())])),
-        ]),
-    };
+    let rows = Rows::named(
+        "purposes",
+        "Topic",
+        UNNAMED,
+        Value::map([("default", "denied".into())]),
+    );
     // Tracking has its own switch, so its purpose has no row.
     let all = form.value.get(rows.key).cloned().unwrap_or_default();
     let tracking = form
@@ -109,12 +106,7 @@ fn row(form: &mut Form<'_>, published: &Catalog, rows: &Value) {
 fn label(topic: &mut Form<'_>, fallback: &str, hint: &str) {
     let is_translated = matches!(topic.value.get("label"), Some(Value::Map(_)));
     if is_translated {
-        let rows = Rows {
-            key: "label",
-            noun: "Language",
-            is_required: true,
-            new: Value::map([(NAME, "de".into()), (VALUE, "".into())]),
-        };
+        let rows = Rows::named("label", "Language", "de", "".into()).required();
         topic.entries(&rows, |form| {
             form.row(|form| {
                 form.text(field(NAME, "Language code").required());

@@ -2,7 +2,7 @@
 
 use journey_edit::Value;
 
-use super::controls::field;
+use super::controls::{Field, field};
 use super::form::Form;
 use super::rows::Rows;
 use super::schedule::{WEEKLY, schedule};
@@ -27,6 +27,7 @@ const SEGMENT_FILTERS: [&str; 2] = [
     r#"event.properties.?segment.orValue("") == ""#,
     r#"event.properties.segment == ""#,
 ];
+pub(super) const EVENT: Field<'_> = field("event", "Event name").list("events").required();
 /// The fields of a journey that this panel edits.
 pub(super) const KEYS: [&str; 3] = ["entry", "reentry", "key"];
 
@@ -34,12 +35,7 @@ pub(super) fn controls(form: &mut Form<'_>) {
     let journey = &form.surroundings.journey.value;
     let keys = journey.entries().iter().map(|(key, _)| key.as_str());
     form.cover(&keys.filter(|key| !KEYS.contains(key)).collect::<Vec<_>>());
-    let rows = Rows {
-        key: "entry",
-        noun: "Trigger",
-        is_required: true,
-        new: new_trigger("event"),
-    };
+    let rows = Rows::new("entry", "Trigger", [("event", "".into())]).required();
     form.list(&rows, trigger);
     form.section(
         "Re-entry",
@@ -86,7 +82,7 @@ fn trigger(form: &mut Form<'_>) {
             );
         }
         _ => {
-            form.text(field("event", "Event name").list("events").required());
+            form.text(EVENT);
             form.more("Filter", &["where", "max_age"], |form| {
                 form.condition(field("where", "Enter only if"), Scope::Event);
                 form.duration(field("max_age", "Ignore events older than"));
@@ -168,7 +164,7 @@ fn reentry(form: &mut Form<'_>) {
 
 /// The event of a goal, an exit rule or a wait.
 pub(super) fn event_match(form: &mut Form<'_>) {
-    form.text(field("event", "Event name").list("events").required());
+    form.text(EVENT);
     let is_keyed = form.surroundings.journey.value.get("key").is_some();
     let is_matched = match form.value.get("match_key") {
         Some(Value::Bool(is_matched)) => Some(*is_matched),

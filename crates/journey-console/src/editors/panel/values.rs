@@ -24,10 +24,7 @@ const PLACES: [(&str, &str); 4] = [
 
 /// The controls of an `update` step.
 pub(super) fn update(step: &mut Form<'_>) {
-    let rows = Rows {
-        is_required: true,
-        ..rows("update", "Change", "traits.unnamed")
-    };
+    let rows = rows("update", "Change", "traits.unnamed").required();
     step.entries(&rows, |row| {
         row.cover(&[NAME]);
         let key = row.text_of(NAME);
@@ -60,12 +57,7 @@ pub(super) fn named_values(form: &mut Form<'_>, key: &str, noun: &str) {
 }
 
 fn rows<'r>(key: &'r str, noun: &'r str, name: &str) -> Rows<'r> {
-    Rows {
-        key,
-        noun,
-        is_required: false,
-        new: Value::map([(NAME, name.into()), (VALUE, text_literal("").into())]),
-    }
+    Rows::named(key, noun, name, text_literal("").into())
 }
 
 /// A type and a value. In these fields a YAML string is an expression, so text is quoted in it.

@@ -61,7 +61,10 @@ impl Assessment {
             return Ok(this);
         }
         let sources: Result<Vec<_>, _> = this.changed().map(|it| it.source_with(None)).collect();
-        match this.ask(client, state, &published::joined(sources?)).await {
+        match this
+            .check(client, state, &published::joined(sources?))
+            .await
+        {
             Err(error) if error.is_retryable() => return Err(error.into()),
             Err(error) => this.blocker = Some(this.explain(client, error).await),
             Ok(()) => {}
@@ -70,7 +73,7 @@ impl Assessment {
     }
 
     /// Checks, tests and plans the draft. `changed` is the text for new customers only.
-    async fn ask(
+    async fn check(
         &mut self,
         client: &Client,
         state: &WriteState,
@@ -137,7 +140,7 @@ impl Assessment {
         all.filter(|it| it.severity() == Severity::Error).count()
     }
 
-    /// Whether everything that the draft says is live.
+    /// Whether every change of the draft is live.
     pub(super) fn is_live(&self) -> bool {
         self.plan.is_none() && self.blocker.is_none() && self.n_errors() == 0
     }
@@ -169,7 +172,7 @@ impl Assessment {
     }
 
     /// The text that is published: the changed documents, each journey with the `migrate` section
-    /// that the choice asks for and no other.
+    /// of the choice and no other.
     pub(super) fn text(&self, rollout: Rollout, choice: Choice<'_>) -> Result<String, EditError> {
         let mut sources = Vec::new();
         for (idx, document) in self.documents.iter().enumerate() {
@@ -195,11 +198,11 @@ async fn inside(client: &Client, journey: &str) -> Result<Vec<(String, u64)>, Cl
         id: journey.to_owned(),
         ..Default::default()
     };
-    let answer = client.get_journey_counts(request).await?;
-    let steps = answer.counts.unwrap_or_default().steps.into_iter();
+    let response = client.get_journey_counts(request).await?;
+    let steps = response.counts.unwrap_or_default().steps.into_iter();
     let occupied = steps.filter(|(_, counts)| counts.now > 0);
     let mut inside: Vec<_> = occupied.map(|(id, counts)| (id, counts.now)).collect();
-    let position = |id: &String| answer.steps.iter().position(|it| it == id);
+    let position = |id: &String| response.steps.iter().position(|it| it == id);
     inside.sort_by_key(|(id, _)| position(id).unwrap_or(usize::MAX));
     Ok(inside)
 }

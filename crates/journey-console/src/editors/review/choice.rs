@@ -3,8 +3,9 @@
 use journey_edit::Value;
 
 use super::compared::{Compared, MIGRATE};
+use crate::shell::visit::Sent;
 
-/// Who gets a new version of a journey.
+/// The customers who get a new version of a journey.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Rollout {
     NewCustomers,
@@ -24,7 +25,7 @@ impl Rollout {
 
 /// The fields of the review form, from a query or from a POST.
 #[derive(Clone, Copy)]
-pub(super) struct Choice<'f>(pub(super) &'f (dyn Fn(&str) -> String + Sync));
+pub(super) struct Choice<'f>(pub(super) &'f Sent);
 
 /// A changed journey that is live.
 #[derive(Debug)]
@@ -41,7 +42,10 @@ pub(super) struct LiveJourney {
 
 impl Choice<'_> {
     pub(super) fn rollout(self) -> Rollout {
-        let (word, all) = (self.0("rollout"), [Rollout::Everyone, Rollout::Canary]);
+        let (word, all) = (
+            self.0.field("rollout"),
+            [Rollout::Everyone, Rollout::Canary],
+        );
         let found = all.into_iter().find(|it| it.word() == word);
         found.unwrap_or(Rollout::NewCustomers)
     }
@@ -58,7 +62,7 @@ impl Choice<'_> {
         self.field_or(&name, own.and_then(|it| it.get("timers")), "keep")
     }
 
-    /// What happens at a step that the new version lacks.
+    /// The rule for a step that the new version lacks.
     pub(super) fn target(self, journey: &Compared, step: &str) -> String {
         let own = journey.document.value.get(MIGRATE);
         let mapped = own.and_then(|it| it.get("map")?.get(step));
@@ -67,7 +71,7 @@ impl Choice<'_> {
     }
 
     fn field_or(self, name: &str, written: Option<&Value>, default: &str) -> String {
-        let given = Some(self.0(name)).filter(|it| !it.is_empty());
+        let given = Some(self.0.field(name).to_owned()).filter(|it| !it.is_empty());
         let given = given.or_else(|| written.map(Value::scalar_text));
         given.unwrap_or_else(|| default.to_owned())
     }

@@ -1,4 +1,4 @@
-//! The part of the review that asks who gets the change, and shows what happens at each step.
+//! The rollout choices of the review, and their effect on the customers at each step.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -19,7 +19,7 @@ use crate::widgets::table::Table;
 use crate::widgets::ui::{field, select};
 
 /// Time after which the preview requests no further page of customers, so that the review opens
-/// promptly on a large cluster. The page then says that its numbers are partial.
+/// promptly on a large cluster. The page then states that its numbers are partial.
 const PREVIEW_TIME_MAX: Duration = Duration::from_secs(4);
 
 const STAYING: &str = "Stay on their version";
@@ -85,7 +85,7 @@ fn n_inside(assessment: &Assessment) -> u64 {
     steps.map(|(_, n)| n).sum()
 }
 
-/// Everything that the section shows.
+/// The data of the section.
 #[derive(Clone, Copy)]
 pub(super) struct Customers<'r> {
     pub(super) assessment: &'r Assessment,
@@ -168,26 +168,21 @@ impl Customers<'_> {
         let is_keyword = |id: &str| TARGETS.iter().any(|(word, _)| *word == id);
         let steps = after.steps.iter().filter(|it| !is_keyword(&it.id));
         let steps = steps.map(|it| (it.id.as_str(), format!("Continue at “{}”", it.name)));
-        let targets = TARGETS.map(|(word, label)| (word, label.to_owned()));
-        let targets: Vec<_> = targets.into_iter().chain(steps).collect();
+        let steps = Vec::from_iter(steps);
+        let steps = steps.iter().map(|(id, label)| (*id, label.as_str()));
+        let targets = Vec::from_iter(TARGETS.into_iter().chain(steps));
         let hint = "A recalculated wait that is already over ends immediately.";
         html! {
             @if self.assessment.journeys.len() > 1 { h3 { (journey.name) } }
             (field("Running waits", hint, &select(&timers_field(journey), &TIMERS, &self.choice.timers(journey))))
             @for (step, _) in live.inside.iter().filter(|it| is_removed(journey, &it.0)) {
-                @let chosen = self.choice.target(journey, step);
-                (field(&format!("Customers at the deleted step “{}”", before.name_of(step)), "", &html! {
-                    select name=(target_field(journey, step)) {
-                        @for (value, label) in &targets {
-                            option value=(value) selected[*value == chosen] { (label) }
-                        }
-                    }
-                }))
+                @let control = select(&target_field(journey, step), &targets, &self.choice.target(journey, step));
+                (field(&format!("Customers at the deleted step “{}”", before.name_of(step)), "", &control))
             }
         }
     }
 
-    /// Who is inside, and what each choice does to them.
+    /// The customers at each step, and the effect of each choice on them.
     pub(super) fn tables(self) -> Html {
         html! {
             @for live in affected(self.assessment) {

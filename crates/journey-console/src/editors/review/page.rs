@@ -36,8 +36,8 @@ use crate::widgets::ui::{empty, field};
 pub(super) async fn show(state: Arc<WriteState>, app: App, visit: Visit) -> Result<Page, Fault> {
     let draft = drafts::open(&app, &visit).await?;
     let assessment = Assessment::of(&app.client, &state, &draft).await?;
-    let asked = |name: &str| visit.query(name).to_owned();
-    let choice = Choice(&asked);
+    let query = visit.query_as_form();
+    let choice = Choice(&query);
     let preview = Preview::of(&app.client, &assessment, choice).await?;
     let subjects = subjects(&app.client, &assessment).await;
     let suggestions = condition::suggestions(&app).await;
@@ -177,14 +177,14 @@ impl Review<'_> {
         let Some((at, document)) = found else {
             return html! { a href=(routes::draft_yaml(&self.draft.id)) { "YAML" } };
         };
-        let address = drafts::address(&self.draft.id, Editor::of(&at.kind, &at.id));
+        let url = drafts::address(&self.draft.id, Editor::of(&at.kind, &at.id));
         match at.path.as_slice() {
             [key, step, ..] if key == "steps" => {
                 let name = Diagram::of(&document.document.value, self.subjects).name_of(step);
-                let address = with_query(address, &[("journey", &at.id), ("step", step)]);
-                html! { a href=(address) { "Step “" (name) "”" } }
+                let url = with_query(url, &[("journey", &at.id), ("step", step)]);
+                html! { a href=(url) { "Step “" (name) "”" } }
             }
-            _ => html! { a href=(address) { (kind_name(&at.kind)) " “" (document.name) "”" } },
+            _ => html! { a href=(url) { (kind_name(&at.kind)) " “" (document.name) "”" } },
         }
     }
 

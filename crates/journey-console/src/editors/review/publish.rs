@@ -1,4 +1,4 @@
-//! Publishes or approves exactly what the review showed.
+//! Publishes or approves exactly the changes that the review showed.
 
 use std::sync::Arc;
 
@@ -46,10 +46,10 @@ pub(super) async fn publish(state: Arc<WriteState>, app: App, sent: Sent) -> Res
             format!("{text} The draft is still there: {}", fault.text()),
         ),
     };
-    let address = routes::operation(&operation.to_string());
+    let url = routes::operation(&operation.to_string());
     Ok(match operation {
         0 => done,
-        _ => done.with_link("View the operation", address),
+        _ => done.with_link("View the operation", url),
     })
 }
 
@@ -79,8 +79,7 @@ async fn attempt(
             "Nothing was published, because the draft removes or loosens safeguards. Keep them, or select “Publish despite weaker safeguards”.",
         ));
     }
-    let field = |name: &str| sent.field(name).to_owned();
-    let choice = Choice(&field);
+    let choice = Choice(sent);
     let rollout = choice.rollout();
     let text = assessment.text(rollout, choice)?;
     let plan = app.client.plan_edit(plan_request(&text)).await?;
@@ -101,7 +100,7 @@ async fn attempt(
             Rollout::NewCustomers | Rollout::Everyone => String::new(),
         },
         by: sent.visit.user().unwrap_or("console").to_owned(),
-        reason: field("reason"),
+        reason: sent.field("reason").to_owned(),
         ..Default::default()
     };
     let operation = app.client.publish_edit(request).await?.operation;
@@ -118,8 +117,7 @@ async fn attempt(
 pub(super) async fn approve(state: Arc<WriteState>, app: App, sent: Sent) -> Result<Done, Fault> {
     let draft = drafts::open(&app, &sent.visit).await?;
     let assessment = reviewed(&state, &app, &sent, &draft).await?;
-    let field = |name: &str| sent.field(name).to_owned();
-    let choice = Choice(&field);
+    let choice = Choice(&sent);
     let (canary, text) = if choice.rollout() == Rollout::Canary {
         let text = "Approved. Another person can now start one canary release of the draft, with at most this share.";
         (format!("{}%", choice.share()), text)

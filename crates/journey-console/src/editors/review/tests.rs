@@ -6,6 +6,7 @@ use journey_edit::Value;
 use super::changes::{between, list};
 use super::choice::{Choice, LiveJourney, Rollout};
 use super::compared::{Compared, Version};
+use crate::shell::visit::Sent;
 use crate::widgets::graph::Subjects;
 
 const JOURNEY: &str = "\
@@ -132,11 +133,12 @@ fn the_choice_alone_decides_the_migration() {
         is_cosmetic: false,
         has_same_hash: false,
     };
-    let fields = |name: &str| match name {
-        "timers.hello" => "recompute".to_owned(),
-        "at.hello.deleted" => "greet".to_owned(),
-        _ => String::new(),
-    };
+    let fields = [("timers.hello", "recompute"), ("at.hello.deleted", "greet")];
+    let fields = Sent::of(
+        fields
+            .map(|(name, value)| (name.into(), value.into()))
+            .into(),
+    );
     let published = |rollout| {
         let section = Choice(&fields).migration(rollout, &journey, &live);
         let source = journey.source_with(section).unwrap();

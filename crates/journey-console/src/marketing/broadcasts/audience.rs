@@ -67,7 +67,7 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
         ))
     };
     let body = html! {
-        form #audience .split method="post" action=(wizard.address(Step::Audience)) data-autosave
+        form #audience .split method="post" action=(wizard.url(Step::Audience)) data-autosave
             data-preview=(routes::wizard_count(&wizard.draft.id)) data-target="recipients" {
             (wizard.fieldset(Step::Audience, &fields))
             section.panel aria-label="Recipients" {
@@ -123,7 +123,7 @@ pub(super) async fn recipients(
     Ok(app.client.estimate_audience(request, time_max).await?)
 }
 
-/// The count before a review, which knows nothing of the message.
+/// The count before a review, which does not depend on the message.
 pub(super) fn breakdown(
     broadcast: &Broadcast,
     counted: Result<&CountAudienceResponse, &Fault>,

@@ -2,7 +2,7 @@
 
 use jiff::Timestamp;
 use journey_client::broadcast::{Results, get};
-use journey_client::wire::{GetCallerRequest, GetDocumentRequest};
+use journey_client::wire::GetCallerRequest;
 use journey_edit::broadcast::{Broadcast, DEFAULT_PURPOSE, id_of, unused_id};
 use journey_edit::{Value, document};
 use journey_model::Catalog;
@@ -10,7 +10,7 @@ use journey_types::WorkspaceId;
 use maud::html;
 
 use super::wizard::{Step, Wizard};
-use crate::editors::drafts::{self, OpenDraft};
+use crate::editors::drafts::{self, OpenDraft, published};
 use crate::editors::message_editor::variants::blank_content;
 use crate::routes;
 use crate::shell::app::App;
@@ -90,13 +90,8 @@ async fn read(app: &App, sent: &Sent) -> Result<(Broadcast, Value), Fault> {
     let id = id_of(sent.visit.param("name"))?;
     let source = get(&app.client, &id).await?.source;
     let broadcast = Broadcast::of(&document(&source, "journey", &id)?.value);
-    let request = GetDocumentRequest {
-        kind: "content".to_owned(),
-        id: id.clone(),
-        version: 0,
-    };
-    let content = app.client.get_document(request).await?.document;
-    let message = document(&content.unwrap_or_default().source, "content", &id)?.value;
+    let content = published::read(&app.client, "content", &id, 0).await?;
+    let message = document(&content.source, "content", &id)?.value;
     Ok((broadcast, message))
 }
 

@@ -17,6 +17,7 @@ use crate::shell::live::Done;
 use crate::shell::visit::{Sent, Visit};
 use crate::widgets::format::{counted, instant};
 
+pub(super) const CUSTOM_JOURNEY: &str = "This journey has settings that a broadcast does not have.";
 pub(super) const STALE_DRAFT: &str = "The broadcast was changed elsewhere after this draft was \
                                       started. Discard the draft, and edit the broadcast again.";
 
@@ -28,9 +29,7 @@ pub(super) async fn open(app: App, sent: Sent) -> Result<Done, Fault> {
         _ => Step::Message,
     };
     let done = open_step(&app, &id_of(sent.visit.param("name"))?, step).await?;
-    done.ok_or_else(|| {
-        Fault::bad_request("This journey has settings that a broadcast does not have.")
-    })
+    done.ok_or_else(|| Fault::bad_request(CUSTOM_JOURNEY))
 }
 
 /// Continues the unpublished edit, or starts one. `None` unless the wizard can show the journey.
@@ -116,7 +115,7 @@ pub(super) fn notice(draft: &OpenDraft, state: State) -> Html {
     } }
 }
 
-/// What the review adds for an edit after the start, and for a resend.
+/// The notes in the review of an edit after the start, or of a resend.
 pub(super) async fn review_notes(app: &App, wizard: &Wizard) -> Result<Html, Fault> {
     let (client, settings) = (&app.client, &wizard.broadcast);
     let journey = if wizard.is_edit() {

@@ -111,15 +111,11 @@ pub(super) async fn next_page(State(app): State<App>, sent: Sent) -> Result<Html
         is_approximate = hashes.is_none();
         audience.address_hashes = hashes.unwrap_or_default();
     }
-    let progress = advance(
-        &app,
-        &wizard,
-        Progress {
-            total,
-            is_approximate,
-        },
-    )
-    .await;
+    let progress = Progress {
+        total,
+        is_approximate,
+    };
+    let progress = advance(&app, &wizard, progress).await;
     let body = html! { div #loaded { (view(&app, &wizard, progress)) } };
     let page = wizard.page(Step::Review, &sent.visit, &body);
     Ok(page.for_user(sent.visit.user()).into_html(None, true))
@@ -163,7 +159,7 @@ fn results(wizard: &Wizard, total: &ProofreadResponse) -> Html {
                     b { "Broken links and images: " (total.broken_links.len()) }
                     @for link in &total.broken_links { span.hint { code { (link.url) } } }
                 }
-                a.button href=(wizard.address(Step::Message)) { "Fix links" }
+                a.button href=(wizard.url(Step::Message)) { "Fix links" }
             } }
             @for (problem, group) in problem_groups(total) { li {
                 div {
@@ -178,9 +174,9 @@ fn results(wizard: &Wizard, total: &ProofreadResponse) -> Html {
                         span.hint { "Unless you exclude them, these copies count as failed. They are not sent later." }
                     }
                 }
-                (switch(wizard, problem))
+                (exclusion_button(wizard, problem))
             } }
-            @for problem in idle { li { div { b { (problem.label()) ": 0" } } (switch(wizard, *problem)) } }
+            @for problem in idle { li { div { b { (problem.label()) ": 0" } } (exclusion_button(wizard, *problem)) } }
         }
         @if total.groups.iter().any(|it| it.example_customer_id.is_empty()) {
             p.hint { "Examples are personal data, and need the role " code { "care" } "." }
@@ -188,7 +184,7 @@ fn results(wizard: &Wizard, total: &ProofreadResponse) -> Html {
     }
 }
 
-fn switch(wizard: &Wizard, problem: CopyProblem) -> Html {
+fn exclusion_button(wizard: &Wizard, problem: CopyProblem) -> Html {
     let is_excluded = wizard.broadcast.excluded.contains(&problem);
     let label = if is_excluded { "Include" } else { "Exclude" };
     html! { form method="post" action=(routes::wizard_exclude(&wizard.draft.id)) data-enhance {
@@ -228,8 +224,8 @@ pub(super) async fn copy(app: App, visit: Visit) -> Result<Page, Fault> {
         }
         @if !fields.is_empty() { (email::composed(&fields, &app.frames, "copy")) }
         div.actions {
-            a.button href=(wizard.address(Step::Review)) { "Back to review" }
-            a.button href=(wizard.address(Step::Message)) { "Edit message" }
+            a.button href=(wizard.url(Step::Review)) { "Back to review" }
+            a.button href=(wizard.url(Step::Message)) { "Edit message" }
             a.button href=(routes::customer(&wizard.broadcast.workspace, customer)) { "View profile" }
         }
     } };

@@ -27,7 +27,7 @@ use crate::widgets::prose;
 use crate::widgets::table::Table;
 use crate::widgets::ui::{has_content, heading};
 
-/// Each refresh asks every partition five times.
+/// Each refresh queries every partition five times.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(2);
 
 /// The metrics whose names do not explain them.
@@ -146,7 +146,7 @@ async fn read(
     let journey = document(&found.source, "journey", &id)?.value;
     let settings = Broadcast::of(&journey);
     if !settings.describes(&journey) {
-        let fault = Fault::bad_request("This journey has settings that a broadcast does not have.");
+        let fault = Fault::bad_request(edit::CUSTOM_JOURNEY);
         return Err(fault.with_link("Open the journey", routes::journey(&id)));
     }
     Ok((found.journey.unwrap_or_default(), settings, found.warnings))

@@ -1,5 +1,6 @@
 //! The last step of the wizard: the message, the recipient count and the send button.
 
+use std::fmt::Display;
 use std::time::Duration;
 
 use jiff::Timestamp;
@@ -31,7 +32,7 @@ use crate::widgets::ui::{Icon, icon};
 /// customers, it is left out, because its error would contradict the exact count.
 const FORECAST_RARITY_MAX: u64 = 10;
 
-/// What the review has to say before the broadcast is sent.
+/// The results of the checks before the broadcast is sent.
 #[derive(Debug, Default)]
 struct Findings {
     /// Each prevents sending, and has the step at which it is fixed.
@@ -43,14 +44,19 @@ struct Findings {
     needs_approval: bool,
 }
 
+impl Findings {
+    fn error(&mut self, text: impl Display, step: Option<Step>) {
+        self.errors.push((text.to_string(), step));
+    }
+}
+
 pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     let wizard = Wizard::open(&app, &visit).await?;
     let broadcast = &wizard.broadcast;
     let may_publish = visit.may_post(routes::WIZARD_REVIEW);
     let mut findings = findings(&app, &wizard, may_publish).await;
     if wizard.is_edit() && edit::is_stale(&app, &wizard.draft).await? {
-        let text = edit::STALE_DRAFT.to_owned();
-        findings.errors.push((text, None));
+        findings.error(edit::STALE_DRAFT, None);
     }
     // A sample finds the blockers. The proofreading then has the exact count.
     let counted = recipients(&app, broadcast, Duration::ZERO).await;
@@ -152,7 +158,7 @@ pub(super) async fn approve(app: App, sent: Sent) -> Result<Done, Fault> {
     let wizard = Wizard::of(drafts::open_unchanged(&app, &sent).await?)?;
     broadcast::approve(&app.client, &wizard.draft.text).await?;
     let text = "Approved. Another person can now send the broadcast.";
-    Ok(Done::success(wizard.address(Step::Review), text))
+    Ok(Done::success(wizard.url(Step::Review), text))
 }
 
 impl From<PublishError> for Fault {
@@ -167,41 +173,32 @@ impl From<PublishError> for Fault {
 async fn findings(app: &App, wizard: &Wizard, may_publish: bool) -> Findings {
     let (mut findings, now) = (Findings::default(), Timestamp::now());
     if let Err(error) = check_message(&wizard.message) {
-        findings
-            .errors
-            .push((error.to_string(), Some(Step::Message)));
+        findings.error(error, Some(Step::Message));
     }
     if let Some(schedule) = wizard.new_schedule() {
         match schedule.check(now) {
             Ok(()) => findings.warnings.extend(schedule.passed_zones(now)),
-            Err(error) => findings
-                .errors
-                .push((error.to_string(), Some(Step::Schedule))),
+            Err(error) => findings.error(error, Some(Step::Schedule)),
         }
     }
     if !findings.errors.is_empty() || !may_publish {
         return findings;
     }
     let files = broadcast::files(&wizard.draft.text);
-    match app
-        .client
-        .check_journeys(CheckJourneysRequest { files })
-        .await
-    {
+    let request = CheckJourneysRequest { files };
+    match app.client.check_journeys(request).await {
         Ok(mut checked) => {
             crate::editors::advice::reword(&wizard.draft.text, &mut checked.diagnostics);
             for diagnostic in checked.diagnostics {
                 if diagnostic.severity() == Severity::Error {
-                    findings.errors.push((diagnostic.message, None))
+                    findings.error(diagnostic.message, None)
                 } else {
                     let text = format!("{}; {}", diagnostic.message, diagnostic.suggestion);
                     findings.warnings.push(text.trim_end_matches("; ").into())
                 }
             }
         }
-        Err(error) => findings
-            .errors
-            .push((Fault::from(error).text().to_owned(), None)),
+        Err(error) => findings.error(Fault::from(error).text(), None),
     }
     if findings.errors.is_empty() {
         let request = PlanEditRequest {
@@ -221,7 +218,7 @@ fn list(findings: &Findings, wizard: &Wizard) -> Html {
         @for (text, step) in &findings.errors { p.callout.bad {
             (sentence(text))
             @if let Some(step) = step {
-                " " a href=(wizard.address(*step)) { "Edit " (step.label().to_lowercase()) }
+                " " a href=(wizard.url(*step)) { "Edit " (step.label().to_lowercase()) }
             }
         } }
         @for text in &findings.warnings { p.callout.warn { (sentence(text)) } }
@@ -244,7 +241,7 @@ fn button(visit: &Visit, findings: &Findings, wizard: &Wizard) -> Html {
             button { "Duplicate" }
         }
     } @else {
-        form method="post" action=(wizard.address(Step::Review)) data-enhance {
+        form method="post" action=(wizard.url(Step::Review)) data-enhance {
             (drafts::revision_field(&wizard.draft))
             input type="hidden" name="broadcast" value=(wizard.broadcast.id);
             @if findings.needs_approval {
@@ -283,7 +280,7 @@ async fn previews(app: &App, wizard: &Wizard) -> Result<Html, Fault> {
         p.hint {
             "Shown for a customer without traits. "
             @if !others.is_empty() { "Other variants: " (others.join(", ")) ". " }
-            a href=(wizard.address(Step::Message)) { "Preview as a customer or send a test" } "."
+            a href=(wizard.url(Step::Message)) { "Preview as a customer or send a test" } "."
         }
     })
 }

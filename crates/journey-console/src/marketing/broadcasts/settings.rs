@@ -157,7 +157,7 @@ pub(super) async fn save_goal(app: App, sent: Sent) -> Result<Done, Fault> {
 
 fn page(wizard: &Wizard, step: Step, visit: &Visit, fields: &Html) -> Page {
     let body = html! {
-        form.broadcast-form id=(step.label()) method="post" action=(wizard.address(step))
+        form.broadcast-form id=(step.label()) method="post" action=(wizard.url(step))
             data-autosave { (wizard.fieldset(step, fields)) }
     };
     wizard.page(step, visit, &body)

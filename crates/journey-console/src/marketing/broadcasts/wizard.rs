@@ -1,4 +1,4 @@
-//! What the steps of the wizard share: the broadcast in a draft, the header and the form.
+//! The shared parts of the wizard's steps: the broadcast in a draft, the header and the form.
 
 use journey_edit::broadcast::{Broadcast, Schedule};
 use journey_edit::{Value, document, documents};
@@ -97,6 +97,8 @@ pub(super) struct Wizard {
     pub(super) broadcast: Broadcast,
     /// The content document.
     pub(super) message: Value,
+    /// The published broadcast that the draft started from.
+    published: Option<Broadcast>,
 }
 
 impl Wizard {
@@ -108,6 +110,7 @@ impl Wizard {
         let broadcast = broadcast_in(&draft.text).ok_or_else(|| not_editable(&draft.id))?;
         let message = document(&draft.text, "content", &broadcast.id)?.value;
         Ok(Self {
+            published: published_in(&draft, &broadcast.id),
             draft,
             broadcast,
             message,
@@ -116,25 +119,25 @@ impl Wizard {
 
     /// Whether the draft changes a published broadcast.
     pub(super) fn is_edit(&self) -> bool {
-        published_in(&self.draft, &self.broadcast.id).is_some()
+        self.published.is_some()
     }
 
     /// The schedule, unless it is the published one, whose time can have passed.
     pub(super) fn new_schedule(&self) -> Option<&Schedule> {
-        let published = published_in(&self.draft, &self.broadcast.id);
-        let published = published.and_then(|published| published.schedule);
         let schedule = self.broadcast.schedule.as_ref();
-        schedule.filter(|schedule| Some(*schedule) != published.as_ref())
+        schedule.filter(|schedule| Some(*schedule) != self.published_schedule())
     }
 
     /// Whether the draft turns a scheduled broadcast into one that is sent now.
     pub(super) fn removes_schedule(&self) -> bool {
-        let published = published_in(&self.draft, &self.broadcast.id);
-        self.broadcast.schedule.is_none()
-            && published.is_some_and(|published| published.schedule.is_some())
+        self.broadcast.schedule.is_none() && self.published_schedule().is_some()
     }
 
-    pub(super) fn address(&self, step: Step) -> String {
+    fn published_schedule(&self) -> Option<&Schedule> {
+        self.published.as_ref()?.schedule.as_ref()
+    }
+
+    pub(super) fn url(&self, step: Step) -> String {
         step.address(&self.draft.id, &self.broadcast.id)
     }
 
@@ -155,7 +158,7 @@ impl Wizard {
     }
 }
 
-/// Changes the settings in the draft, and goes to the next step if the form asks for it.
+/// Changes the settings in the draft, and goes to the next step after Continue.
 pub(super) async fn save(
     app: &App,
     sent: &Sent,
@@ -169,7 +172,7 @@ pub(super) async fn save(
         Ok(broadcast.write(text)?)
     };
     let wizard = Wizard::of(drafts::change(app, sent, edit).await?)?;
-    Ok(Done::quiet(wizard.address(match sent.field("command") {
+    Ok(Done::quiet(wizard.url(match sent.field("command") {
         "continue" => step.next(),
         _ => step,
     })))
