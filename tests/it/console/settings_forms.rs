@@ -1,5 +1,7 @@
 //! The forms for the sender and the rules, and the setup checklist that leads to them.
 
+mod roles;
+
 use anyhow::Context as _;
 use journey_client::wire;
 use serde_json::json;

@@ -48,6 +48,11 @@ async fn a_confirmed_sign_up_starts_a_welcome_journey() -> anyhow::Result<()> {
 
     let editor = ["Customers", "Sign-up forms", "Tea <news>", "Add topic"];
     click(&tab, &editor, "Topic 2").await?;
+    tab.click("Review and publish").await?;
+    tab.wait_for(
+        "document.querySelector('input:user-invalid:focus')?.name === 'f.topics.1.purpose'",
+    )
+    .await?;
     tab.within("Topic 2").fill("Topic name", "Recipes").await?;
     tab.fill("Consent text", "Send me <b>tea</b> news.").await?;
     click(&tab, &["Review and publish", "Publish"], "Embed code").await?;
@@ -62,7 +67,12 @@ async fn a_confirmed_sign_up_starts_a_welcome_journey() -> anyhow::Result<()> {
     tab.fill("Email", "Bo@mail.example").await?;
     tab.fill("First name", "Bo").await?;
     click(&tab, &["Subscribe"], "Please check your entries").await?;
-    tab.wait_for_text("Recipes").await?;
+    let marked = tab.text("fieldset:has([aria-invalid])").await?;
+    assert!(
+        marked.contains("at least one topic") && marked.contains("Recipes"),
+        "{marked}"
+    );
+    check(&tab).await?;
     tab.wait_for("document.forms[0].elements.timezone.value != ''")
         .await?;
     click(&tab, &["News and offers", "Subscribe"], "open the link").await?;
@@ -76,5 +86,12 @@ async fn a_confirmed_sign_up_starts_a_welcome_journey() -> anyhow::Result<()> {
     let mail = wait_until("the welcome", async || server.received().get(1).cloned()).await?;
     let expected = ("bo@mail.example", "Hi Bo");
     assert_eq!((&*mail.recipient, mail.header("Subject")), expected);
-    Ok(())
+
+    tab.visit(&format!("{url}/console/forms/edit?id=tea_news"))
+        .await?;
+    click(&tab, &["Double opt-in"], "Double opt-in is off").await?;
+    click(&tab, &["Review and publish", "Publish"], "Published.").await?;
+    tab.visit(&link).await?;
+    tab.fill("Email", "cy@mail.example").await?;
+    click(&tab, &["Recipes", "Subscribe"], "Thank you for subscribing").await
 }

@@ -10,7 +10,7 @@ use journey_types::WorkspaceId;
 use maud::{Html, html};
 
 use crate::editors::drafts::{self, Editor};
-use crate::editors::panel::signup_form::TOPIC_LIST;
+use crate::editors::panel::signup_form::{TOPIC_LIST, success_message};
 use crate::marketing::settings::documents::{self, Edited, Tab};
 use crate::routes;
 use crate::shell::address::with_query;
@@ -82,6 +82,7 @@ async fn create(app: App, sent: Sent) -> Result<Done, Fault> {
     let taken = drafts::taken_ids(&app, "content").await?;
     let content = id_from_title(&format!("confirm {id}"), |it| taken.contains(it));
     let text = include_str!("forms/new.yaml").replace("$ID", &id);
+    let text = text.replace("$SUCCESS", success_message(true));
     // A JSON string is also a YAML string.
     let title = serde_json::json!(name).to_string();
     let text = text.replace("$CONTENT", &content).replace("$TITLE", &title);
@@ -155,7 +156,12 @@ async fn provider_notice(app: &App, workspace: WorkspaceId) -> Html {
 fn share(form: &SignupForm, public_url: &str) -> Html {
     let link = format!("{public_url}{}{}", SignupForm::PATH, form.id);
     // A frame cannot grow with its page, so this estimates the height on a phone, in pixels.
-    let rows = form.fields.len() * 84 + (form.topics.len() - 1) * 88;
+    let topics = if form.topics.len() > 1 {
+        80 + form.topics.len() * 48
+    } else {
+        0
+    };
+    let rows = form.fields.len() * 84 + topics;
     let height = 420 + rows + form.consent_text.len() * 3 / 4;
     let style = format!("width:100%;max-width:480px;height:{height}px;border:0");
     let frame = html! { iframe src=(link) title=(form.title) style=(style) {} };

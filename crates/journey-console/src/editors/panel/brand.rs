@@ -9,7 +9,7 @@ use crate::widgets::ui;
 
 const PUBLIC_URL: &str = "Public URL";
 
-pub(super) fn controls(form: &mut Form<'_>, configured_url: Option<&str>) {
+pub(super) fn controls(form: &mut Form<'_>, configured_url: Option<&str>, is_editable: bool) {
     let hint = "The default for every email that names no sender.";
     form.section("Sender", hint, |form| {
         let hint = "For example: Corner shop <hello@shop.example>. \
@@ -21,9 +21,12 @@ pub(super) fn controls(form: &mut Form<'_>, configured_url: Option<&str>) {
     let hint = "Appears in emails and on the unsubscribe page.";
     form.section("Brand", hint, |form| {
         form.text(field("name", "Brand name"));
-        let hint = "The address of a PNG image, 80 pixels high. You can also upload one.";
+        let hint = "The URL of a PNG image, 80 pixels high. You can also upload one.";
         form.text(field("logo", "Logo URL").hint(hint));
-        form.show(&ui::image_upload("Upload logo", Some(&form.name("logo"))));
+        // The script accepts a dropped file even if the control is disabled.
+        if is_editable {
+            form.show(&ui::image_upload("Upload logo", Some(&form.name("logo"))));
+        }
         color(form);
         let hint = "Many countries require it in marketing email.";
         form.textarea(field("address", "Postal address").hint(hint));
@@ -40,7 +43,7 @@ pub(super) fn controls(form: &mut Form<'_>, configured_url: Option<&str>) {
         form.text(field("twitter", "X profile"));
     });
     if form.value.get("workspace").is_none() {
-        let hint = "Unsubscribe links and tracked links start with this address.";
+        let hint = "Unsubscribe links and tracked links start with this URL.";
         form.section("Links", hint, |form| public_url(form, configured_url));
     }
 }
@@ -62,13 +65,12 @@ fn color(form: &mut Form<'_>) {
 
 fn public_url(form: &mut Form<'_>, configured_url: Option<&str>) {
     if let Some(url) = configured_url {
-        let hint = "The node's configuration sets this address, so you cannot change it here.";
+        let hint = "The node's configuration sets this URL, so you cannot change it here.";
         let control = html! { input value=(url) readonly; };
         form.show(&ui::field(PUBLIC_URL, hint, &control));
     } else {
-        let hint = "For example: https://links.shop.example. It must forward the path /m/ to this \
-                    console's port, and keep working for emails that you have sent. To try links on \
-                    this computer, enter the console's address without /console.";
+        let hint = "An https:// URL, such as https://links.shop.example. It must forward the path \
+                    /m/ to this console's port, and keep working for emails that you have sent.";
         form.text(field("public_url", PUBLIC_URL).hint(hint));
     }
 }

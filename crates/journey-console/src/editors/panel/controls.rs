@@ -69,16 +69,24 @@ impl<'a> Form<'a> {
         let shown = shown.replace(['\r', '\n'], " ");
         let control = html! {
             input type=[field.input_type] name=(self.name(field.key)) value=(shown) list=[field.list]
-                autocomplete="off";
+                required[self.must_be_filled(field)] autocomplete="off";
         };
         self.show(&ui::field(field.label, field.hint, &control));
         self.changed(field.key, &shown)
     }
 
     pub(super) fn multiline(&mut self, field: Field<'_>, shown: &str) -> Option<&'a str> {
-        let control = html! { textarea name=(self.name(field.key)) rows="3" { (shown) } };
+        let control = html! {
+            textarea name=(self.name(field.key)) rows="3" required[self.must_be_filled(field)] { (shown) }
+        };
         self.show(&ui::field(field.label, field.hint, &control));
         self.changed(field.key, shown)
+    }
+
+    /// Whether the browser rejects the empty control. A journey is saved with incomplete steps, which
+    /// the canvas marks.
+    fn must_be_filled(&self, field: Field<'_>) -> bool {
+        field.is_required && self.surroundings.journey.kind != "journey"
     }
 
     pub(super) fn select(

@@ -24,12 +24,12 @@ pub(crate) struct DocumentForm<'d> {
 
 impl DocumentForm<'_> {
     /// The controls, without the form around them.
-    pub(crate) fn fields(&self, may_change: bool) -> Result<Html, Fault> {
+    pub(crate) fn fields(&self, is_editable: bool) -> Result<Html, Fault> {
         let suggestions = Suggestions::default();
         let surroundings = self.surroundings(&suggestions, None)?;
-        let form = self.describe(&surroundings);
+        let form = self.describe(&surroundings, is_editable);
         Ok(html! {
-            fieldset.fields.settings disabled[!may_change] { (form.markup()) (others(&form)) }
+            fieldset.fields.settings disabled[!is_editable] { (form.markup()) (others(&form)) }
         })
     }
 
@@ -37,7 +37,7 @@ impl DocumentForm<'_> {
     pub(crate) fn apply(&self, sent: &Sent) -> Result<String, Fault> {
         let suggestions = Suggestions::default();
         let surroundings = self.surroundings(&suggestions, Some(sent))?;
-        let Form { fault, value, .. } = self.describe(&surroundings);
+        let Form { fault, value, .. } = self.describe(&surroundings, true);
         match fault {
             Some(fault) => Err(fault),
             None => Ok(journey_edit::replace(
@@ -60,12 +60,12 @@ impl DocumentForm<'_> {
         })
     }
 
-    fn describe<'a>(&self, surroundings: &'a Surroundings<'a>) -> Form<'a> {
+    fn describe<'a>(&self, surroundings: &'a Surroundings<'a>, is_editable: bool) -> Form<'a> {
         let Document { value, .. } = &surroundings.journey;
         Form::describe(surroundings, value.clone(), |form| {
             form.cover(&[self.kind, "workspace"]);
             match self.kind {
-                "brand" => brand::controls(form, self.configured_url),
+                "brand" => brand::controls(form, self.configured_url, is_editable),
                 "form" => signup_form::controls(form),
                 _ => policy::controls(form, self.published, self.has_safe_defaults),
             }

@@ -149,9 +149,9 @@ impl<'a> Form<'a> {
 }
 
 pub(super) fn add_button(action: &str, label: &str) -> Html {
-    html! { div.actions { button name=(ACTION) value=(action) { (icon(Icon::Plus)) (label) } } }
+    html! { div.actions { button name=(ACTION) value=(action) formnovalidate { (icon(Icon::Plus)) (label) } } }
 }
 
 fn tool(action: &str, label: &str, symbol: &Html) -> Html {
-    html! { button name=(ACTION) value=(action) aria-label=(label) title=(label) { (symbol) } }
+    html! { button name=(ACTION) value=(action) formnovalidate aria-label=(label) title=(label) { (symbol) } }
 }

@@ -1,7 +1,7 @@
 form: "$ID"
 title: $TITLE
 button: Subscribe
-success: Thank you. Please open the link in our email to confirm your subscription.
+success: $SUCCESS
 consent_text: I agree to receive emails with news and offers. I can unsubscribe at any time.
 fields:
   - { trait: first_name, label: First name }
