@@ -48,7 +48,7 @@ pub(crate) struct PanelContext<'a> {
 /// The controls, without the form around them.
 pub(crate) fn fields(context: &PanelContext<'_>, subject: &Subject) -> Result<Html, Fault> {
     let text = &context.draft.text;
-    let mut surroundings = Surroundings::of(text, context.journey, context.suggestions)?;
+    let mut surroundings = Surroundings::of(text, "journey", context.journey, context.suggestions)?;
     surroundings.draft = Some(context.draft);
     render(text, &surroundings, subject)
 }
@@ -61,16 +61,13 @@ pub(crate) fn apply(
     sent: &Sent,
 ) -> Result<String, Fault> {
     let suggestions = Suggestions::default();
-    let mut surroundings = Surroundings::of(text, journey, &suggestions)?;
+    let mut surroundings = Surroundings::of(text, "journey", journey, &suggestions)?;
     surroundings.sent = Some(sent);
-    let form = describe(&surroundings, subject)?;
-    if let Some(fault) = form.fault {
-        return Err(fault);
-    }
-    let mut value = surroundings.journey.value.clone();
+    let edited = describe(&surroundings, subject)?.into_value()?;
+    let mut value = surroundings.journey.value;
     match (subject, value.get_mut("steps")) {
-        (Subject::Step(id), Some(steps)) => steps.set(id, form.value),
-        _ => value = form.value,
+        (Subject::Step(id), Some(steps)) => steps.set(id, edited),
+        _ => value = edited,
     }
     let text = journey_edit::replace(text, "journey", journey, &value)?;
     match subject {

@@ -24,21 +24,14 @@ use crate::shell::app::App;
 use crate::shell::live::{change, view};
 
 pub(crate) fn routes() -> Router<App> {
-    let state = Arc::new(WriteState::default());
-    let [viewing, publishing] = [(); 2].map(|()| Arc::clone(&state));
+    let [viewing, publishing, approving] = std::array::repeat(Arc::new(WriteState::default()));
+    let show = view(move |app, visit| page::show(Arc::clone(&viewing), app, visit));
+    let publish = change(move |app, sent| publish::publish(Arc::clone(&publishing), app, sent));
+    let approve = change(move |app, sent| publish::approve(Arc::clone(&approving), app, sent));
     Router::new()
-        .route(
-            routes::DRAFT_REVIEW,
-            view(move |app, visit| page::show(Arc::clone(&viewing), app, visit)),
-        )
-        .route(
-            routes::DRAFT_PUBLISH,
-            change(move |app, sent| publish::publish(Arc::clone(&publishing), app, sent)),
-        )
-        .route(
-            routes::DRAFT_APPROVE,
-            change(move |app, sent| publish::approve(Arc::clone(&state), app, sent)),
-        )
+        .route(routes::DRAFT_REVIEW, show)
+        .route(routes::DRAFT_PUBLISH, publish)
+        .route(routes::DRAFT_APPROVE, approve)
 }
 
 #[cfg(test)]

@@ -15,7 +15,7 @@ pub(crate) mod wizard;
 
 use axum::Router;
 use axum::routing::post;
-use journey_edit::broadcast::{PREFIX, name_of};
+use journey_edit::broadcast::{Broadcast, PREFIX, name_of};
 
 use crate::routes;
 use crate::shell::app::App;
@@ -57,6 +57,12 @@ pub(crate) fn is_broadcast(journey_id: &str) -> bool {
 /// Whether the user may launch and stop a broadcast. An author can only schedule and pause one.
 fn may_operate(visit: &Visit) -> bool {
     visit.may_post(routes::JOURNEY_OPERATION)
+}
+
+/// The settings in a journey's source. `None` if it has settings that a broadcast does not have.
+fn settings_in(source: &str, id: &str) -> Option<Broadcast> {
+    let journey = journey_edit::document(source, "journey", id).ok()?.value;
+    Some(Broadcast::of(&journey)).filter(|settings| settings.describes(&journey))
 }
 
 /// The page of a published broadcast.

@@ -3,7 +3,7 @@
 use journey_edit::Value;
 use maud::html;
 
-use super::form::Form;
+use super::form::{Form, text_list};
 use crate::widgets::condition::{self, Scope};
 use crate::widgets::ui;
 
@@ -187,14 +187,12 @@ impl<'a> Form<'a> {
 
     /// A list of words, separated by commas.
     pub(super) fn words(&mut self, field: Field<'_>) {
-        self.cover(&[field.key]);
-        let items = self.value.get(field.key).map_or(&[][..], Value::items);
-        let shown: Vec<String> = items.iter().map(Value::scalar_text).collect();
-        if let Some(text) = self.input(field, &shown.join(", ")) {
+        let shown = self.texts(field.key).join(", ");
+        if let Some(text) = self.input(field, &shown) {
             let words = text.split(',').map(str::trim).filter(|it| !it.is_empty());
-            let words: Vec<Value> = words.map(Value::from).collect();
+            let words = Vec::from_iter(words);
             let is_kept = field.is_required || !words.is_empty();
-            self.write(field.key, is_kept.then_some(Value::List(words)));
+            self.write(field.key, is_kept.then(|| text_list(&words)));
         }
     }
 
@@ -228,6 +226,24 @@ impl<'a> Form<'a> {
             .is_some_and(|it| *it != Value::Bool(false));
         if let Some(is_checked) = self.checkbox(field, is_checked) {
             self.write(field.key, is_checked.then_some(checked));
+        }
+    }
+
+    /// A checkbox that adds the map `key` with its `initial` fields or removes it, and the map's controls.
+    pub(super) fn optional(
+        &mut self,
+        switch: Field<'_>,
+        key: &str,
+        initial: Value,
+        controls: impl FnOnce(&mut Self),
+    ) {
+        let is_present = self.value.get(key).is_some();
+        let change = self.checkbox(switch.switch(), is_present);
+        if is_present {
+            self.nested(key, controls);
+        }
+        if let Some(is_present) = change {
+            self.write(key, is_present.then_some(initial));
         }
     }
 

@@ -26,7 +26,7 @@ impl DocumentForm<'_> {
     /// The controls, without the form around them.
     pub(crate) fn fields(&self, is_editable: bool) -> Result<Html, Fault> {
         let suggestions = Suggestions::default();
-        let surroundings = self.surroundings(&suggestions, None)?;
+        let surroundings = Surroundings::of(self.text, self.kind, self.id, &suggestions)?;
         let form = self.describe(&surroundings, is_editable);
         Ok(html! {
             fieldset.fields.settings disabled[!is_editable] { (form.markup()) (others(&form)) }
@@ -36,28 +36,12 @@ impl DocumentForm<'_> {
     /// The text after a submitted form. Controls that the user did not change have no effect.
     pub(crate) fn apply(&self, sent: &Sent) -> Result<String, Fault> {
         let suggestions = Suggestions::default();
-        let surroundings = self.surroundings(&suggestions, Some(sent))?;
-        let Form { fault, value, .. } = self.describe(&surroundings, true);
-        match fault {
-            Some(fault) => Err(fault),
-            None => Ok(journey_edit::replace(
-                self.text, self.kind, self.id, &value,
-            )?),
-        }
-    }
-
-    fn surroundings<'a>(
-        &self,
-        suggestions: &'a Suggestions,
-        sent: Option<&'a Sent>,
-    ) -> Result<Surroundings<'a>, Fault> {
-        Ok(Surroundings {
-            journey: journey_edit::document(self.text, self.kind, self.id)?,
-            documents: Vec::new(),
-            suggestions,
-            draft: None,
-            sent,
-        })
+        let mut surroundings = Surroundings::of(self.text, self.kind, self.id, &suggestions)?;
+        surroundings.sent = Some(sent);
+        let value = self.describe(&surroundings, true).into_value()?;
+        Ok(journey_edit::replace(
+            self.text, self.kind, self.id, &value,
+        )?)
     }
 
     fn describe<'a>(&self, surroundings: &'a Surroundings<'a>, is_editable: bool) -> Form<'a> {

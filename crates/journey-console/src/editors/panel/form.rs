@@ -34,11 +34,12 @@ pub(super) struct Surroundings<'a> {
 impl<'a> Surroundings<'a> {
     pub(super) fn of(
         text: &str,
-        journey: &str,
+        kind: &str,
+        id: &str,
         suggestions: &'a Suggestions,
     ) -> Result<Self, Fault> {
         Ok(Self {
-            journey: journey_edit::document(text, "journey", journey)?,
+            journey: journey_edit::document(text, kind, id)?,
             documents: journey_edit::documents(text)?,
             suggestions,
             draft: None,
@@ -71,7 +72,7 @@ pub(super) struct Form<'a> {
     /// The path and value of each field without a control.
     pub(super) others: Vec<(String, String)>,
     /// The first invalid input.
-    pub(super) fault: Option<Fault>,
+    fault: Option<Fault>,
 }
 
 impl<'a> Form<'a> {
@@ -108,6 +109,11 @@ impl<'a> Form<'a> {
         form
     }
 
+    /// The map with the user's changes, or the first invalid input.
+    pub(super) fn into_value(self) -> Result<Value, Fault> {
+        self.fault.map_or(Ok(self.value), Err)
+    }
+
     /// The name of the control for a key.
     pub(super) fn name(&self, key: &str) -> String {
         format!("{}.{key}", self.path)
@@ -130,6 +136,13 @@ impl<'a> Form<'a> {
             .get(key)
             .map(Value::scalar_text)
             .unwrap_or_default()
+    }
+
+    /// Claims a list for a control and returns its items as text.
+    pub(super) fn texts(&mut self, key: &str) -> Vec<String> {
+        self.cover(&[key]);
+        let items = self.value.get(key).map_or(&[][..], Value::items);
+        items.iter().map(Value::scalar_text).collect()
     }
 
     /// Claims a field for a control and returns its text. A collection stays read-only.
@@ -227,4 +240,8 @@ impl<'a> Form<'a> {
         let inner = self.capture(controls);
         self.show(&html! { details open[is_open] { summary { (title) } div.fields { (inner) } } });
     }
+}
+
+pub(super) fn text_list(items: &[impl AsRef<str>]) -> Value {
+    Value::List(items.iter().map(|item| item.as_ref().into()).collect())
 }

@@ -5,7 +5,7 @@ use journey_edit::{Value, id_from_title};
 use journey_model::{Catalog, SERVICE_PURPOSE, TRACKING_PURPOSE};
 
 use super::controls::{Field, field};
-use super::form::Form;
+use super::form::{Form, text_list};
 use super::rows::{NAME, Rows, VALUE};
 use super::times::CUSTOMER_ZONE;
 use super::topics;
@@ -34,10 +34,6 @@ pub(super) fn controls(form: &mut Form<'_>, published: &Catalog, has_safe_defaul
     form.section("Safety brake", hint, |it| {
         safety_brake(it, has_safe_defaults)
     });
-}
-
-fn list(words: &[&str]) -> Value {
-    Value::List(words.iter().copied().map(Value::from).collect())
 }
 
 /// One control turns tracking on, and sets the default of the purpose that it needs consent for.
@@ -117,7 +113,7 @@ fn caps(form: &mut Form<'_>, published: &Catalog) {
     let cap = Value::map([
         ("max", Value::Int(3)),
         ("per", "7d".into()),
-        ("purposes", list(&[DEFAULT_PURPOSE])),
+        ("purposes", text_list(&[DEFAULT_PURPOSE])),
     ]);
     let rows = Rows::named("caps", "Cap", "limit", cap);
     form.entries(&rows, |row| {
@@ -146,27 +142,21 @@ fn action(form: &mut Form<'_>, label: Field<'_>) {
 }
 
 fn quiet_hours(form: &mut Form<'_>, published: &Catalog) {
-    let is_on = form.value.get("quiet_hours").is_some();
-    let change = form.checkbox(field("is_quiet", "Use quiet hours").switch(), is_on);
-    if is_on {
-        form.nested("quiet_hours", |hours| {
-            hours.row(|hours| {
-                hours.time(field("from", "From").required());
-                hours.time(field("to", "To").required());
-                action(hours, field("then", "During quiet hours"));
-            });
-            hours.zone(field("zone", "Time zone"), &[CUSTOMER_ZONE]);
-            topics::checkboxes(hours, published, "except", "Exempt topics");
+    let night = Value::map([
+        ("from", "21:00".into()),
+        ("to", "08:00".into()),
+        ("except", text_list(&[SERVICE_PURPOSE])),
+    ]);
+    let switch = field("is_quiet", "Use quiet hours");
+    form.optional(switch, "quiet_hours", night, |hours| {
+        hours.row(|hours| {
+            hours.time(field("from", "From").required());
+            hours.time(field("to", "To").required());
+            action(hours, field("then", "During quiet hours"));
         });
-    }
-    if let Some(is_on) = change {
-        let night = Value::map([
-            ("from", "21:00".into()),
-            ("to", "08:00".into()),
-            ("except", list(&[SERVICE_PURPOSE])),
-        ]);
-        form.write("quiet_hours", is_on.then_some(night));
-    }
+        hours.zone(field("zone", "Time zone"), &[CUSTOMER_ZONE]);
+        topics::checkboxes(hours, published, "except", "Exempt topics");
+    });
 }
 
 fn suppression(email: &mut Form<'_>, has_safe_defaults: bool) {
@@ -183,22 +173,19 @@ fn suppression(email: &mut Form<'_>, has_safe_defaults: bool) {
         ("complained", "A spam complaint"),
         (NEVER, "Never"),
     ];
-    email.cover(&["suppress_on"]);
-    let written = email.value.get("suppress_on").map(Value::items);
-    let mut causes: Vec<_> = written
-        .into_iter()
-        .flatten()
-        .map(Value::scalar_text)
-        .collect();
+    let mut causes = email.texts("suppress_on");
     causes.sort();
-    let shown = match written {
+    let shown = match email.value.get("suppress_on").map(Value::items) {
         Some([]) => NEVER.to_owned(),
         _ => causes.join(" "),
     };
     let label = field("suppress_on", "Suppress an address after");
     if let Some(chosen) = email.select(label, &options, &shown) {
         let causes: Vec<_> = chosen.split(' ').filter(|it| *it != NEVER).collect();
-        email.write("suppress_on", (!chosen.is_empty()).then(|| list(&causes)));
+        email.write(
+            "suppress_on",
+            (!chosen.is_empty()).then(|| text_list(&causes)),
+        );
     }
     let hint = format!("Consecutive soft bounces, or 0 for no limit. {limit}");
     email.row(|email| {

@@ -157,16 +157,11 @@ fn experiment(form: &mut Form<'_>) {
             row.nested(VALUE, |arm| weight(arm, "Weight"));
         });
     });
-    let has_control = form.value.get("control").is_some();
-    let label =
-        field("has_control", "Control group").hint("The variants are compared with this group.");
-    let change = form.checkbox(label.switch(), has_control);
-    if has_control {
-        form.nested("control", |arm| weight(arm, "Control weight"));
-    }
-    if let Some(has_control) = change {
-        form.write("control", has_control.then(|| weighted(10)));
-    }
+    let hint = "The variants are compared with this group.";
+    let switch = field("has_control", "Control group").hint(hint);
+    form.optional(switch, "control", weighted(10), |arm| {
+        weight(arm, "Control weight")
+    });
 }
 
 fn decide(form: &mut Form<'_>) {

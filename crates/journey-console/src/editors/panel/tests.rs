@@ -8,7 +8,7 @@ const HEAD: &str = "journey: j\n";
 
 fn html(text: &str, journey: &str, subject: &Subject) -> String {
     let suggestions = Suggestions::default();
-    let surroundings = Surroundings::of(text, journey, &suggestions).unwrap();
+    let surroundings = Surroundings::of(text, "journey", journey, &suggestions).unwrap();
     render(text, &surroundings, subject).unwrap().into_string()
 }
 

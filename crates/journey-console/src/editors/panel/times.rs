@@ -5,7 +5,7 @@ use journey_expression::WeekdaySet;
 use maud::html;
 
 use super::controls::{Field, field};
-use super::form::Form;
+use super::form::{Form, text_list};
 use crate::widgets::duration::{duration_input, duration_of};
 
 const WEEKDAYS: [&str; 7] = ["Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun"];
@@ -91,11 +91,8 @@ impl Form<'_> {
         };
         self.cover(&["days"]);
         if let Some(days) = self.weekday_boxes("Days", shown) {
-            let days: Vec<Value> = days.into_iter().map(Value::from).collect();
-            self.write(
-                "days",
-                (days.len() < WEEKDAYS.len()).then_some(Value::List(days)),
-            );
+            let is_limited = days.len() < WEEKDAYS.len();
+            self.write("days", is_limited.then(|| text_list(&days)));
         }
     }
 
@@ -115,21 +112,14 @@ impl Form<'_> {
 
     /// The days and hours in which a wait may end.
     pub(super) fn window(&mut self) {
-        let has_window = self.value.get("window").is_some();
-        let label = field("has_window", "Continue only at certain times");
-        let change = self.checkbox(label.switch(), has_window);
-        if has_window {
-            self.nested("window", |window| {
-                window.weekdays();
-                window.hours();
-                window.zone(field("zone", "Time zone"), &[CUSTOMER_ZONE]);
-            });
-        }
-        if let Some(has_window) = change {
-            let days = Value::List(vec!["mon-fri".into()]);
-            let window = Value::map([("days", days), ("hours", "09:00-18:00".into())]);
-            self.write("window", has_window.then_some(window));
-        }
+        let switch = field("has_window", "Continue only at certain times");
+        let days = text_list(&["mon-fri"]);
+        let office_hours = Value::map([("days", days), ("hours", "09:00-18:00".into())]);
+        self.optional(switch, "window", office_hours, |window| {
+            window.weekdays();
+            window.hours();
+            window.zone(field("zone", "Time zone"), &[CUSTOMER_ZONE]);
+        });
     }
 
     fn hours(&mut self) {

@@ -7,7 +7,7 @@ use journey_model::{Catalog, SERVICE_PURPOSE, TRACKING_PURPOSE};
 use maud::html;
 
 use super::controls::field;
-use super::form::Form;
+use super::form::{Form, text_list};
 use super::rows::{NAME, Rows, VALUE};
 
 /// Starts the id of a row that has no name yet.
@@ -162,9 +162,7 @@ fn available(form: &Form<'_>, published: &Catalog) -> BTreeMap<String, String> {
 
 /// A checkbox for each topic and for `service`, which together edit the list of ids in `key`.
 pub(super) fn checkboxes(form: &mut Form<'_>, published: &Catalog, key: &str, legend: &str) {
-    form.cover(&[key]);
-    let listed = form.value.get(key).map_or(&[][..], Value::items);
-    let listed: Vec<String> = listed.iter().map(Value::scalar_text).collect();
+    let listed = form.texts(key);
     let mut topics = available(form, published);
     topics.insert(SERVICE_PURPOSE.to_owned(), "Service messages".to_owned());
     for id in &listed {
@@ -184,7 +182,6 @@ pub(super) fn checkboxes(form: &mut Form<'_>, published: &Catalog, key: &str, le
     });
     form.show(&html! { fieldset { legend { (legend) } (boxes) } });
     if chosen != listed {
-        let ids: Vec<Value> = chosen.into_iter().map(Value::from).collect();
-        form.write(key, (!ids.is_empty()).then_some(Value::List(ids)));
+        form.write(key, (!chosen.is_empty()).then(|| text_list(&chosen)));
     }
 }

@@ -55,6 +55,12 @@ impl Choice<'_> {
         self.field_or("share", None, "5")
     }
 
+    /// The share as the API takes it, which is empty without a canary.
+    pub(super) fn canary(self) -> String {
+        let share = (self.rollout() == Rollout::Canary).then(|| format!("{}%", self.share()));
+        share.unwrap_or_default()
+    }
+
     /// The rule for running waits.
     pub(super) fn timers(self, journey: &Compared) -> String {
         let own = journey.document.value.get(MIGRATE);

@@ -95,10 +95,7 @@ async fn attempt(
     let request = wire::PublishEditRequest {
         files: files_of(&text),
         plan_id: plan.plan_id,
-        canary: match rollout {
-            Rollout::Canary => format!("{}%", choice.share()),
-            Rollout::NewCustomers | Rollout::Everyone => String::new(),
-        },
+        canary: choice.canary(),
         by: sent.visit.user().unwrap_or("console").to_owned(),
         reason: sent.field("reason").to_owned(),
         ..Default::default()
@@ -118,17 +115,15 @@ pub(super) async fn approve(state: Arc<WriteState>, app: App, sent: Sent) -> Res
     let draft = drafts::open(&app, &sent.visit).await?;
     let assessment = reviewed(&state, &app, &sent, &draft).await?;
     let choice = Choice(&sent);
-    let (canary, text) = if choice.rollout() == Rollout::Canary {
-        let text = "Approved. Another person can now start one canary release of the draft, with at most this share.";
-        (format!("{}%", choice.share()), text)
+    let text = if choice.rollout() == Rollout::Canary {
+        "Approved. Another person can now start one canary release of the draft, with at most this share."
     } else {
-        let text = "Approved. Another person can now publish the draft with the same choices.";
-        (String::new(), text)
+        "Approved. Another person can now publish the draft with the same choices."
     };
     let request = wire::ApproveJourneysRequest {
         files: files_of(&assessment.text(choice.rollout(), choice)?),
         prune_directories: Vec::new(),
-        canary,
+        canary: choice.canary(),
     };
     app.client.approve_journeys(request).await?;
     Ok(Done::success(routes::DRAFTS, text))

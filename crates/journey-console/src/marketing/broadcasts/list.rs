@@ -4,15 +4,14 @@ use futures::future::join_all;
 use jiff::Timestamp;
 use journey_client::broadcast::{self, Results, State};
 use journey_client::wire;
-use journey_edit::broadcast::{Broadcast, PREFIX};
-use journey_edit::document;
+use journey_edit::broadcast::PREFIX;
 use journey_model::{DocumentKind, PublishedDocument};
 use journey_types::report::Metric;
 use maud::{Html, html};
 
 use super::facts::tag;
 use super::wizard::broadcast_in;
-use super::{address_of, edit};
+use super::{address_of, edit, settings_in};
 use crate::editors::drafts;
 use crate::editors::message_editor::preview::sentence;
 use crate::marketing::journeys::report::Rates;
@@ -133,15 +132,9 @@ fn row(
     missing: &[u32],
     notes: &Html,
 ) -> Row {
-    let mut journeys = documents
-        .iter()
-        .filter(|it| it.kind == DocumentKind::Journey);
-    let found = journeys.find(|it| it.id == journey.id);
-    let found = found.and_then(|it| document(&it.source, "journey", &it.id).ok());
-    let read = |it: journey_edit::Document| {
-        Some(Broadcast::of(&it.value)).filter(|settings| settings.describes(&it.value))
-    };
-    let Some(settings) = found.and_then(read) else {
+    let mut documents = documents.iter();
+    let found = documents.find(|it| it.kind == DocumentKind::Journey && it.id == journey.id);
+    let Some(settings) = found.and_then(|it| settings_in(&it.source, &it.id)) else {
         return Row {
             name: links::titled_journey(&journey.id, &journey.title),
             status: html! { span.tag { "Custom journey" } },

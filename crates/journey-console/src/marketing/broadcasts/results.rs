@@ -6,13 +6,12 @@ use journey_client::Client;
 use journey_client::broadcast::{self, ReasonKind, Results, State};
 use journey_client::wire::{self, ControlJourneyRequest};
 use journey_edit::broadcast::{Broadcast, id_of, name_of};
-use journey_edit::document;
 use journey_types::report::{Metric, Term};
 use maud::{Html, html};
 
 use super::audience::recipients;
 use super::facts::{facts, tag};
-use super::{address_of, edit, may_operate};
+use super::{address_of, edit, may_operate, settings_in};
 use crate::editors::message_editor::preview::sentence;
 use crate::marketing::journeys::report::{Rates, definitions, outcome_cards};
 use crate::routes;
@@ -143,12 +142,9 @@ async fn read(
 ) -> Result<(wire::Journey, Broadcast, Vec<String>), Fault> {
     let id = id_of(visit.param("name"))?;
     let found = broadcast::get(client, &id).await?;
-    let journey = document(&found.source, "journey", &id)?.value;
-    let settings = Broadcast::of(&journey);
-    if !settings.describes(&journey) {
-        let fault = Fault::bad_request(edit::CUSTOM_JOURNEY);
-        return Err(fault.with_link("Open the journey", routes::journey(&id)));
-    }
+    let settings = settings_in(&found.source, &id).ok_or_else(|| {
+        Fault::bad_request(edit::CUSTOM_JOURNEY).with_link("Open the journey", routes::journey(&id))
+    })?;
     Ok((found.journey.unwrap_or_default(), settings, found.warnings))
 }
 
