@@ -50,6 +50,7 @@ async fn build(tab: &Tab<'_>) -> anyhow::Result<()> {
     add(tab, branch, "Message").await?;
     tab.click("Edit message").await?;
     tab.fill("Subject", SUBJECT).await?;
+    tab.click("Markdown").await?;
     tab.fill("Body", "Your **gold** plan is ready.").await?;
     tab.click("Canvas").await?;
     tab.wait_for_text("No errors").await

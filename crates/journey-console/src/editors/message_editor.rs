@@ -7,6 +7,7 @@ mod conversion;
 mod format;
 mod page;
 pub(crate) mod preview;
+mod samples;
 mod save;
 mod templates;
 mod tools;
@@ -38,8 +39,8 @@ struct Selection<'s> {
     content: &'s str,
     /// The index in the content's `variants`.
     variant: usize,
-    /// Whether MJML is shown as text instead of in the visual editor.
-    shows_source: bool,
+    /// The label of a text format that the user has chosen instead of the visual editor, or empty.
+    view: &'s str,
 }
 
 impl<'s> Selection<'s> {
@@ -48,7 +49,7 @@ impl<'s> Selection<'s> {
             draft: visit.param("draft"),
             content: visit.query("id"),
             variant: visit.query("variant").parse().unwrap_or(0),
-            shows_source: visit.query("view") == "source",
+            view: visit.query("view"),
         }
     }
 
@@ -63,10 +64,13 @@ impl<'s> Selection<'s> {
     fn with_query(self, path: String) -> String {
         let variant = (self.variant > 0).then(|| self.variant.to_string());
         let variant = variant.unwrap_or_default();
-        let view = if self.shows_source { "source" } else { "" };
         with_query(
             path,
-            &[("id", self.content), ("variant", &variant), ("view", view)],
+            &[
+                ("id", self.content),
+                ("variant", &variant),
+                ("view", self.view),
+            ],
         )
     }
 }

@@ -100,19 +100,23 @@ pub(super) fn advanced(variant: &Value, kind: ChannelKind) -> Vec<Control> {
 
 /// Applies the fields that the form has. An unchanged field keeps its value and its type.
 pub(super) fn apply<'f>(variant: &mut Value, submitted: impl Fn(&str) -> Option<&'f str>) {
-    let body = body_key(variant);
+    let (body, old) = (body_key(variant), variant.clone());
     for (idx, key) in EDITABLE.into_iter().enumerate() {
         let Some(text) = submitted(key).map(with_line_feeds) else {
             continue;
         };
-        if text == with_line_feeds(&text_of(variant, key)) {
+        if text == with_line_feeds(&text_of(&old, key)) {
             continue;
         }
         // The key of the body determines the format, so it stays.
         if text.trim().is_empty() && key != body && key != "subject" {
             variant.remove(key);
-        } else {
-            variant.set_before(key, text.into(), &EDITABLE[idx + 1..]);
+            continue;
+        }
+        variant.set_before(key, text.into(), &EDITABLE[idx + 1..]);
+        // The design of a sample, or restored input, replaces a body in another format.
+        if key != "body" && BODIES.contains(&key) && old.get(key).is_none() && body != "body" {
+            variant.remove(body);
         }
     }
 }

@@ -1,17 +1,25 @@
 //! Converts the body of an email to another format. Template tags stay as they were written.
 
 use journey_content::Brand;
+use journey_edit::Value;
 use journey_model::document_format;
 use pulldown_cmark::html::push_html;
 use pulldown_cmark::{Event, Options, Parser};
 
-/// An MJML document without sections, with the default styles of the visual editor.
-pub(super) const EMPTY_DOCUMENT: &str = include_str!("../../shell/assets/scripts/email/empty.mjml");
+use super::controls::body_key;
+use super::variants::text_of;
+use super::visual::{Branding, EMPTY_DOCUMENT};
+
 /// Encloses the number of a template tag. Markdown leaves letters and digits unchanged.
 const SLOT: &str = "zqtag";
+/// The attributes of the visual editor's footer block.
+const FOOTER_ATTRIBUTES: &str =
+    r##"css-class="footer" align="center" color="#63636b" font-size="13px""##;
 
-/// Converts between two fields of a variant. `None` if the result would be another email.
-pub(super) fn convert(body: &str, from: &str, to: &str, brand: &Brand) -> Option<String> {
+/// Converts the body for the field `to`. `None` if the result would be another email.
+pub(super) fn convert(variant: &Value, to: &str, mut branding: Branding<'_>) -> Option<String> {
+    let from = body_key(variant);
+    let body = &text_of(variant, from);
     let pasted = document_format(body);
     if body.trim().is_empty() || pasted == Some(to) {
         return Some(body.to_owned());
@@ -20,12 +28,18 @@ pub(super) fn convert(body: &str, from: &str, to: &str, brand: &Brand) -> Option
         ("mjml", _) => None,
         ("html", _) if pasted.is_some() => None,
         (_, "markdown") => Some(body.to_owned()),
-        ("html", _) => Some(document(&[format!("<mj-text>{}</mj-text>", body.trim())])),
+        ("html", _) => Some(document(
+            &[format!("<mj-text>{}</mj-text>", body.trim())],
+            None,
+        )),
         (_, "html") => Some(html_blocks(body)?.join("\n") + "\n"),
         _ => {
             let blocks = html_blocks(body)?;
-            let elements: Vec<String> = blocks.iter().map(|it| element(it, brand)).collect();
-            Some(document(&elements))
+            let elements = Vec::from_iter(blocks.iter().map(|it| element(it, branding.brand)));
+            // The recipient of a confirmation email has no subscription to end.
+            branding.has_public_url &= !body.contains("confirm_url");
+            let has_frame = from == "markdown" && text_of(variant, "layout") != "none";
+            Some(document(&elements, has_frame.then_some(branding)))
         }
     }
 }
@@ -87,7 +101,7 @@ fn element(html: &str, brand: &Brand) -> String {
         return format!("<mj-button {href} {colors} align=\"left\">{label}</mj-button>");
     }
     if let Some(attributes) = between("<p><img ", " /></p>").filter(|it| !it.contains('<')) {
-        return format!("<mj-image {attributes} />");
+        return format!("<mj-image {attributes} fluid-on-mobile=\"true\" />");
     }
     match between("<p>", "</p>").unwrap_or(html) {
         "<hr />" => "<mj-divider />".to_owned(),
@@ -95,11 +109,24 @@ fn element(html: &str, brand: &Brand) -> String {
     }
 }
 
-fn document(elements: &[String]) -> String {
-    let section = format!(
-        "  <mj-section background-color=\"#ffffff\">\n      <mj-column>\n        {}\n      \
-         </mj-column>\n    </mj-section>\n  </mj-body>",
-        elements.join("\n        ")
-    );
-    EMPTY_DOCUMENT.replace("</mj-body>", &section)
+/// A design with these blocks. `frame` adds the brand's header and footer, as the built-in layout does.
+fn document(blocks: &[String], frame: Option<Branding<'_>>) -> String {
+    let section = |attributes: &str, blocks: &str| {
+        format!(
+            "  <mj-section{attributes}>\n      <mj-column>\n        {blocks}\n      \
+             </mj-column>\n    </mj-section>\n  "
+        )
+    };
+    let header = frame.and_then(Branding::header);
+    let footer = frame.map(Branding::footer).filter(|it| !it.is_empty());
+    let sections = [
+        header.map(|it| section(r#" padding="14px 0px""#, &it)),
+        Some(section(
+            r##" background-color="#ffffff""##,
+            &blocks.join("\n        "),
+        )),
+        footer.map(|it| section("", &format!("<mj-text {FOOTER_ATTRIBUTES}>{it}</mj-text>"))),
+    ];
+    let sections: String = sections.into_iter().flatten().collect();
+    EMPTY_DOCUMENT.replace("</mj-body>", &(sections + "</mj-body>"))
 }

@@ -1,13 +1,12 @@
 //! The format of an email's body, and the buttons that change it.
 
-use journey_content::Brand;
 use journey_edit::Value;
 use journey_model::document_format;
 use maud::{Html, html};
 
 use super::controls::{EDITABLE, body_key};
 use super::conversion::convert;
-use super::variants::text_of;
+use super::visual::Branding;
 
 /// How the body of an email is written.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -23,13 +22,9 @@ const fn format(label: &'static str, key: &'static str) -> Format {
 }
 
 pub(super) const VISUAL: Format = format("Visual", "mjml");
+pub(super) const MARKDOWN: Format = format("Markdown", "markdown");
 pub(super) const MJML: Format = format("MJML", "mjml");
-const ALL: [Format; 4] = [
-    VISUAL,
-    format("Markdown", "markdown"),
-    MJML,
-    format("HTML", "html"),
-];
+const ALL: [Format; 4] = [VISUAL, MARKDOWN, MJML, format("HTML", "html")];
 
 impl Format {
     pub(super) fn named(label: &str) -> Option<Self> {
@@ -46,12 +41,17 @@ impl Format {
 
     /// Converts the body to this format. Returns false, and changes nothing, if the body has no
     /// equivalent and `may_clear` is false.
-    pub(super) fn apply(self, variant: &mut Value, brand: &Brand, may_clear: bool) -> bool {
+    pub(super) fn apply(
+        self,
+        variant: &mut Value,
+        branding: Branding<'_>,
+        may_clear: bool,
+    ) -> bool {
         let old_key = body_key(variant);
         if old_key == self.key {
             return true;
         }
-        let converted = convert(&text_of(variant, old_key), old_key, self.key, brand);
+        let converted = convert(variant, self.key, branding);
         let Some(body) = converted.or_else(|| may_clear.then(String::new)) else {
             return false;
         };

@@ -9,8 +9,9 @@ use super::controls::{self, Control};
 use super::format::{self, Format};
 use super::preview::{Rendering, Subject};
 use super::variants::{self, channel_name, text_of};
-use super::{Selection, templates, tools, visual};
-use crate::editors::drafts::{self, Editor};
+use super::visual::{self, Branding};
+use super::{Selection, samples, templates, tools};
+use crate::editors::drafts::{self, Editor, OpenDraft};
 use crate::editors::published::kind_of;
 use crate::marketing::broadcasts::wizard::{self, Step};
 use crate::marketing::messages::headline::headline;
@@ -54,10 +55,14 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
             None => { (drafts::toolbar(&draft, Editor::Message(selection.content), is_editable)) }
         }
         div { (variant_tabs(&content, selection, &visit)) }
+        div #undo data-on-save {
+            @if visit.query("undo") == draft.revision.to_string() { (undo_form(&draft, selection)) }
+        }
         form.message-editor.halves.is-visual[form.is_visual()] id={ "message-" (selection.content) "-" (selection.variant) }
-            method="post" action=(selection.url()) data-autosave
+            method="post" action=(selection.url()) data-autosave="typing"
             data-preview=(selection.preview_url()) data-target="preview" {
             (drafts::revision_field(&draft))
+            input type="hidden" name=(samples::CHECKSUM_FIELD) value=[form.sample_checksum.as_ref()];
             // Enter in a field presses the first button, which must not be a format.
             button hidden name="command" value="save" {}
             fieldset.panel.fields aria-label="Message" {
@@ -68,8 +73,9 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
                         @if broadcast.is_some() {
                             button.first name="command" value="continue" { "Continue" }
                         }
+                        span.hint.needs-script { "Changes are saved as you type." }
                     }
-                    @if form.subject.variant.get("mjml").is_some() { (templates::command()) }
+                    @if form.variant.get("mjml").is_some() { (templates::command()) }
                     (form.variant_commands(&suggestions))
                     (form.import_command())
                 }
@@ -88,6 +94,17 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     Ok(Page::new(section, "Edit message", main)
         .help("docs/journeys/console.md#message-editor")
         .wide())
+}
+
+/// Follows a command that has deleted text. A broadcast has no other button for the draft's undo.
+fn undo_form(draft: &OpenDraft, selection: Selection<'_>) -> Html {
+    html! { form.callout.actions method="post" action=(routes::draft_undo(&draft.id)) data-enhance {
+        (drafts::revision_field(draft))
+        input type="hidden" name="editor" value="message";
+        input type="hidden" name="document" value=(selection.content);
+        span { "The previous text was removed." }
+        button { "Restore it" }
+    } }
 }
 
 fn variant_tabs(content: &Value, selection: Selection<'_>, visit: &Visit) -> Html {
@@ -110,12 +127,15 @@ fn variant_tabs(content: &Value, selection: Selection<'_>, visit: &Visit) -> Htm
 /// The left half of the page.
 struct Form<'f> {
     subject: Subject<'f>,
+    /// The variant, or the design of a sample.
+    variant: Value,
+    sample_checksum: Option<String>,
     rendering: Rendering,
     kind: ChannelKind,
     format: Option<Format>,
     /// The format that the user chose, if the body cannot be converted to it.
     unconfirmed_format: Option<Format>,
-    has_public_url: bool,
+    branding: Branding<'f>,
     is_editable: bool,
 }
 
@@ -124,14 +144,22 @@ impl<'f> Form<'f> {
         let catalog = &subject.compiled.catalog;
         let workspace = text_of(subject.content, "workspace");
         let is_editable = visit.may_post(routes::MESSAGE_EDITOR);
-        let shows_source = Selection::of(visit).shows_source || !is_editable;
+        let view = Format::named(Selection::of(visit).view);
+        let branding = Branding::of(app, catalog, subject.content);
+        let mut variant = subject.variant.clone();
+        let is_sample = is_editable
+            && view != Some(format::MARKDOWN)
+            && samples::is_sample(&variant)
+            && format::VISUAL.apply(&mut variant, branding, false);
         Self {
             subject,
             rendering,
             kind: kind_of(catalog, &workspace, &text_of(subject.variant, "channel")),
-            format: Format::of(subject.variant, shows_source),
+            format: Format::of(&variant, view == Some(format::MJML) || !is_editable),
             unconfirmed_format: Format::named(visit.query("switch")),
-            has_public_url: app.public_url.is_some() || catalog.brand.public_url.is_some(),
+            sample_checksum: is_sample.then(|| samples::checksum(&text_of(&variant, "mjml"))),
+            variant,
+            branding,
             is_editable,
         }
     }
@@ -141,7 +169,7 @@ impl<'f> Form<'f> {
     }
 
     fn fields(&self, suggestions: &Suggestions) -> Html {
-        let (variant, kind) = (self.subject.variant, self.kind);
+        let (variant, kind) = (&self.variant, self.kind);
         let (body, advanced) = (
             controls::body_key(variant),
             controls::advanced(variant, kind),
@@ -169,8 +197,7 @@ impl<'f> Form<'f> {
                     (format::choice(self.format, self.unconfirmed_format))
                 }
                 @if has_tools && self.is_visual() {
-                    @let brand = visual::brand_of(&self.subject.compiled.catalog, self.subject.content);
-                    (visual::editor(&self.control(control), brand, &traits, self.has_public_url))
+                    (visual::editor(&self.control(control), self.branding, &traits, &suggestions.segments))
                 } @else {
                     div.with-tools {
                         @if has_tools { (tools::formatting(body)) }
@@ -192,7 +219,7 @@ impl<'f> Form<'f> {
     }
 
     fn control(&self, Control { key, label, hint }: Control) -> Html {
-        let text = text_of(self.subject.variant, key);
+        let text = text_of(&self.variant, key);
         let problems = format!("problems-{key}");
         let rows = match key {
             "markdown" | "mjml" | "html" => Some(12),
@@ -220,7 +247,7 @@ impl<'f> Form<'f> {
     }
 
     fn layout(&self) -> Html {
-        let variant = self.subject.variant;
+        let variant = &self.variant;
         let mut options = match controls::body_key(variant) {
             "markdown" => vec![("", "Built-in"), ("none", "None")],
             "html" => vec![("", "None"), ("default", "Built-in")],
@@ -238,7 +265,7 @@ impl<'f> Form<'f> {
         let channels = CHANNELS.into_iter();
         let channels = channels.chain(known.filter(|it| !CHANNELS.contains(it)));
         let options: Vec<(&str, &str)> = channels.map(|it| (it, channel_name(it))).collect();
-        let channel = text_of(self.subject.variant, "channel");
+        let channel = text_of(&self.variant, "channel");
         let language =
             html! { input name="new_locale" autocomplete="off" data-enter="copy-variant"; };
         let hint = "A code such as de or pt-BR. Empty means all languages.";

@@ -1,7 +1,7 @@
 //! Checks and renders one variant, whether or not the rest of its draft is valid.
 
 use journey_client::Client;
-use journey_client::wire::FindCustomersRequest;
+use journey_client::wire::{FindCustomersRequest, GetCustomerRequest};
 use journey_content::Content;
 use journey_dry_run::{Compiled, Preview, PreviewReader};
 use journey_edit::Value;
@@ -71,7 +71,10 @@ impl Rendering {
         let (mut reader, customer_error) = example.reader(&app.client).await;
         reader.public_url.clone_from(&app.public_url);
         let compiled = subject.compiled.clone();
-        let (content, variant) = (subject.content.clone(), subject.variant.clone());
+        let (content, mut variant) = (subject.content.clone(), subject.variant.clone());
+        if !customer.is_empty() {
+            fill_in_segments(&app.client, &reader, &mut variant).await;
+        }
         let memory = app.memory.admit_call(PREVIEW_MEMORY_BYTES, false).await?;
         let rendering = spawn_blocking(move || {
             let _memory = memory;
@@ -182,6 +185,25 @@ async fn customer_id(client: &Client, workspace: &str, query: &str) -> String {
     let found = client.find_customers(request).await.unwrap_or_default();
     let first = found.customers.into_iter().next();
     first.map_or_else(|| query.to_owned(), |customer| customer.customer_id)
+}
+
+/// A [`PreviewReader`] has no segments, so the conditions of a design get them as a literal.
+async fn fill_in_segments(client: &Client, reader: &PreviewReader, variant: &mut Value) {
+    const TEST: &str = " in customer.segments %}";
+    let mjml = text_of(variant, "mjml");
+    if !mjml.contains(TEST) {
+        return;
+    }
+    let request = GetCustomerRequest {
+        workspace: reader.workspace.to_string(),
+        customer_id: reader.id.to_string(),
+        ..Default::default()
+    };
+    // The preview already shows why a customer cannot be read.
+    let found = client.get_customer(request).await.unwrap_or_default();
+    let segments = serde_json::json!(found.customer.unwrap_or_default().segments);
+    let filled = mjml.replace(TEST, &format!(" in {segments} %}}"));
+    variant.set("mjml", filled.into());
 }
 
 /// A field, and a line of its template. The line is 0 where it is unknown.

@@ -1,6 +1,7 @@
 //! The requests of the editor: save, change the variants, send a test, and the live preview.
 
 use axum::extract::State;
+use axum::http::StatusCode;
 use journey_client::wire::GetDocumentRequest;
 use journey_edit::{Value, append, document, id_from_title, replace};
 use journey_model::Catalog;
@@ -9,7 +10,8 @@ use maud::{Html, html};
 use super::controls::{self, EDITABLE};
 use super::format::{self, Format};
 use super::preview::{Rendering, Subject};
-use super::{Selection, templates, variants, visual};
+use super::visual::Branding;
+use super::{Selection, samples, templates, variants};
 use crate::editors::drafts::{self, Editor, OpenDraft};
 use crate::editors::yaml::example::Example;
 use crate::editors::yaml::test_send::{TestSend, name_of};
@@ -49,23 +51,18 @@ pub(super) async fn save(app: App, sent: Sent) -> Result<Done, Fault> {
     let edit = |text: &str| {
         let mut content = typed(text, &sent)?;
         if let Some(format) = format {
-            let brand = visual::brand_of(&catalog, &content);
+            let branding = Branding::of(&app, &catalog, &content);
             let variant = variants::get_mut(&mut content, selection.variant)?;
-            if format.apply(variant, brand, clear_for.is_some()) {
-                selection.shows_source = format == format::MJML;
+            if format.apply(variant, branding, clear_for.is_some()) {
+                let is_text = [format::MARKDOWN, format::MJML].contains(&format);
+                selection.view = if is_text { format.label } else { "" };
             } else {
                 unconfirmed = format.label;
             }
         }
         selection.variant = change_variants(&mut content, &sent, &catalog)?;
-        if source.is_some() {
-            // The list names tones of the variants that are replaced.
-            content.remove("learn_tones");
-        }
-        for key in ["variants", "traits", "learn_tones"] {
-            if let Some(value) = source.as_ref().and_then(|source| source.get(key)) {
-                content.set(key, value.clone());
-            }
+        if let Some(source) = &source {
+            copy_variants(source, &mut content);
         }
         let edited = replace(text, "content", selection.content, &content)?;
         // The journey of a broadcast lists the channels of its message.
@@ -74,7 +71,12 @@ pub(super) async fn save(app: App, sent: Sent) -> Result<Done, Fault> {
             None => Ok(edited),
         }
     };
-    let draft = drafts::change(&app, &sent, edit).await?;
+    let draft = drafts::change(&app, &sent, edit).await;
+    let draft = draft.map_err(|fault| with_link_to_editor(fault, &sent))?;
+    if command == "add" {
+        selection.view = "";
+    }
+    let revision = draft.revision.to_string();
     let example = Example::read(|name| sent.field(name));
     let next = with_query(selection.url(), &example.pairs());
     let next = with_query(next, &[("to", sent.field("to")), ("switch", unconfirmed)]);
@@ -94,12 +96,35 @@ pub(super) async fn save(app: App, sent: Sent) -> Result<Done, Fault> {
             templates::save(&app, name, &content, variant).await?
         }
         "save" => Ok("Message saved.".to_owned()),
+        // The next page can show a later revision, which the script must not take for its own.
+        "autosave" => return Ok(Done::quiet(with_query(next, &[("saved", &revision)]))),
+        _ if clear_for.is_some() || ["import", "remove"].contains(&command) => {
+            return Ok(Done::quiet(with_query(next, &[("undo", &revision)])));
+        }
         _ => return Ok(Done::quiet(next)),
     };
     Ok(match outcome {
         Ok(confirmation) => Done::success(next, confirmation),
         Err(reason) => Done::failure(next, reason),
     })
+}
+
+/// After a conflict, the editor offers to restore the rejected input.
+fn with_link_to_editor(fault: Fault, sent: &Sent) -> Fault {
+    if fault.status() != StatusCode::CONFLICT {
+        return fault;
+    }
+    fault.with_link("Load the latest version", Selection::of(&sent.visit).url())
+}
+
+fn copy_variants(source: &Value, content: &mut Value) {
+    // The list names tones of the variants that are replaced.
+    content.remove("learn_tones");
+    for key in ["variants", "traits", "learn_tones"] {
+        if let Some(value) = source.get(key) {
+            content.set(key, value.clone());
+        }
+    }
 }
 
 /// Adds, copies or removes a variant if the form requests it. Returns the variant to show.
@@ -174,7 +199,13 @@ fn typed(text: &str, sent: &Sent) -> Result<Value, Fault> {
     let selection = Selection::of(&sent.visit);
     let mut content = document(text, "content", selection.content)?.value;
     let variant = variants::get_mut(&mut content, selection.variant)?;
-    controls::apply(variant, |key| sent.all(key).next());
+    let keeps_sample = variant.get("mjml").is_none()
+        && sent.field(samples::CHECKSUM_FIELD) == samples::checksum(sent.field("mjml"))
+        && sent.field("command") != "template";
+    let submitted = |key: &str| sent.all(key).next();
+    controls::apply(variant, |key| {
+        submitted(key).filter(|_| key != "mjml" || !keeps_sample)
+    });
     Ok(content)
 }
 

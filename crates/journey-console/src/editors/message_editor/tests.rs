@@ -8,7 +8,8 @@ use journey_types::{ChannelKind, Timestamp};
 use super::format::Format;
 use super::preview::{Rendering, Subject};
 use super::variants::{self, text_of};
-use super::{controls, tools};
+use super::visual::Branding;
+use super::{controls, samples, tools};
 
 const CONTENT: &str = "\
 content: hello
@@ -119,7 +120,16 @@ fn the_picker_can_insert_any_trait() {
 fn switched(key: &str, body: &str, format: &str) -> Option<Value> {
     let mut variant = Value::map([("channel", "email".into()), (key, body.into())]);
     let (before, format) = (variant.clone(), Format::named(format).unwrap());
-    let is_switched = format.apply(&mut variant, &Brand::default(), false);
+    let brand = Brand {
+        name: Some("Tea & {{ co }}".to_owned()),
+        address: Some("1 High Street\n London\n".to_owned()),
+        ..Brand::default()
+    };
+    let branding = Branding {
+        brand: &brand,
+        has_public_url: true,
+    };
+    let is_switched = format.apply(&mut variant, branding, false);
     assert!(is_switched || variant == before);
     is_switched.then_some(variant)
 }
@@ -135,6 +145,7 @@ fn markdown_becomes_blocks_with_its_template_tags_intact() {
         &format!("<mj-text><h1>Hi {name}</h1></mj-text>"),
         "<mj-text><strong>New</strong></mj-text>",
         "<mj-divider />",
+        ">Tea &amp; &#123;&#123; co }}<br>1 High Street, London<br><a href=\"{{ unsubscribe_url }}\"",
         &format!("<mj-button href=\"{url}\""),
     ] {
         assert!(mjml.contains(expected), "{mjml}");
@@ -155,4 +166,34 @@ fn a_switch_of_the_format_never_loses_the_body() {
     ] {
         assert_eq!(switched(key, body, format), None, "{body}");
     }
+}
+
+#[test]
+fn every_email_of_a_template_is_a_sample_with_a_design() {
+    let source = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
+    let gallery = source.join("editors/gallery/templates").read_dir().unwrap();
+    let paths = gallery.map(|it| it.unwrap().path());
+    for path in paths.chain([source.join("marketing/forms/new.yaml")]) {
+        let documents = journey_edit::documents(&std::fs::read_to_string(&path).unwrap()).unwrap();
+        let all = documents.iter().flat_map(|it| variants::all(&it.value));
+        for variant in all.filter(|it| it.get("markdown").is_some()) {
+            assert!(samples::is_sample(variant), "{variant:?}");
+            let markdown = text_of(variant, "markdown");
+            let design = text_of(&switched("markdown", &markdown, "Visual").unwrap(), "mjml");
+            assert_ne!(
+                design.contains("confirm_url"),
+                design.contains("unsubscribe_url")
+            );
+        }
+    }
+    assert!(!samples::is_sample(&variants::all(&content())[0]));
+}
+
+#[test]
+fn a_body_in_another_format_replaces_the_body() {
+    let text = submit(&[("markdown", "One\n\nTwo\n"), ("mjml", "<mjml></mjml>")]);
+    assert!(
+        text.contains("<mjml>") && !text.contains("markdown"),
+        "{text}"
+    );
 }

@@ -22,7 +22,9 @@ const HTML: [Format; 3] = [
     ("Italic", "<em>", "</em>"),
     ("Link", "<a href=\"https://\">", "</a>"),
 ];
-const LINKS: [(&str, &str); 2] = [
+/// The variables that are signed links, with their labels.
+pub(super) const LINKS: [(&str, &str); 3] = [
+    ("confirm_url", "Confirmation link"),
     ("unsubscribe_url", "Unsubscribe page"),
     ("preferences_url", "Preference center"),
 ];

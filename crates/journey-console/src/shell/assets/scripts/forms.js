@@ -3,6 +3,7 @@
 //
 //   [data-enhance]                     fetches the form or link and patches the page
 //   form[data-autosave]                the same, and saves unsaved input before the user goes elsewhere
+//   form[data-autosave=typing]         also saves while the user types, and then updates [data-on-save]
 //   [data-submit]                      submits its form when it or a control in it changes
 //   form[data-preview][data-target]    posts the form while the user types, and shows the response in the target
 //   form[data-load]                    posts the form once it appears, and shows the response's #loaded in it
@@ -10,10 +11,14 @@
 
 const notice = document.getElementById("notice");
 const PREVIEW_DELAY_MS = 350;
+/** The pause in typing that starts a save. Each save is one step of the draft's undo history. */
+const SAVE_DELAY_MS = 1000;
+const SAVE_RETRY_MS = 5000;
 /** A click this soon after an error is part of a double click, and not an answer to the error. */
 const READING_TIME_MS = 1000;
 /** Controls whose input has not been sent. */
 const edited = new Set();
+const editedIn = (form) => [...edited].filter((control) => control.form === form);
 let [queue, pending, shownUrl] = [Promise.resolve(), 0, location.pathname + location.search];
 
 /** Counts running work. `data-busy` shows a progress cursor. */
@@ -51,18 +56,21 @@ let isTemporaryFailure = false;
 
 const scripts = (root) => [...root.querySelectorAll("script")].map((it) => it.getAttribute("src")).join();
 
+function showRejection({ status, statusText }, page) {
+  const reason = page.querySelector("main [role=alert]");
+  const signIn = create("a", { href: "/console/sign-in", target: "_blank", textContent: "Sign in" });
+  if (status === 401) fail(["Your session has ended. ", signIn, " in a new tab, then try again."]);
+  else fail(reason ? [...reason.childNodes] : (page.querySelector("main") ?? page.body).textContent || statusText);
+}
+
 /** Requests a page and shows it. Returns false if the request was rejected, which leaves the page as it is. */
 async function load(url, options) {
   const response = await fetch(url, options);
-  const body = await response.text();
-  const page = new DOMParser().parseFromString(body, "text/html");
+  const page = new DOMParser().parseFromString(await response.text(), "text/html");
   const next = page.querySelector("main");
   if (!response.ok || !next) {
     isTemporaryFailure = [401, 403].includes(response.status) || response.status >= 500;
-    const reason = next?.querySelector("[role=alert]");
-    const signIn = Object.assign(document.createElement("a"), { href: "/console/sign-in", target: "_blank", textContent: "Sign in" });
-    if (response.status === 401) fail(["Your session has ended. ", signIn, " in a new tab, then try again."]);
-    else fail(reason ? [...reason.childNodes] : next?.textContent || body || response.statusText);
+    showRejection(response, page);
     return false;
   }
   const nextUrl = new URL(response.url);
@@ -88,6 +96,8 @@ async function load(url, options) {
   // The parser drops a line break at the start of a text area, and this page is parsed a second time.
   for (const area of next.querySelectorAll("textarea")) area.prepend("\n");
   show(main, next.innerHTML, reset);
+  // Patched controls get their values in a microtask.
+  if (hasMoved) queueMicrotask(showKeptInput);
   const target = main.querySelector("[autofocus]");
   if (hasMoved && target) target.focus();
   else if (!focused.isConnected) (target ?? main).focus({ preventScroll: true });
@@ -115,7 +125,7 @@ function requestOf(form, button) {
 
 /** Sends a form. Its input counts as unsaved again if the node rejects it. */
 async function send(form, request) {
-  const sent = [...edited].filter((control) => control.form === form);
+  const sent = editedIn(form);
   sent.forEach((control) => edited.delete(control));
   let isSaved = false;
   try {
@@ -140,6 +150,7 @@ async function saveOthers(except) {
   const form = unsaved(except);
   if (!form) return true;
   if (form === rejected?.form && performance.now() - rejected.at > READING_TIME_MS) {
+    if (savesWhileTyping(form)) keepInput(form, { isAbandoned: true });
     form.reset();
     edited.clear();
     return true;
@@ -206,30 +217,111 @@ function insert(button) {
 }
 
 const KEPT_INPUT = "kept-input";
+const KEPT_BY_FORM = "unsaved-input";
 const labelOf = (it) => it.ariaLabel ?? it.labels[0]?.firstChild.textContent ?? it.name;
 const create = (tag, properties) => Object.assign(document.createElement(tag), properties);
 
-/** Gives up the unsaved input, but keeps its text for `showKeptInput`. */
-function abandonInput() {
-  const form = unsaved();
-  const texts = [...edited].filter((it) => it.form === form && it.value && it.matches("textarea, input:not([type]), [type=text], [type=number]"));
-  if (texts.length) sessionStorage.setItem(KEPT_INPUT, JSON.stringify(texts.map((it) => [labelOf(it), it.value])));
-  edited.clear();
+const savesWhileTyping = (form) => form?.getAttribute("data-autosave") === "typing";
+const revisionOf = (form) => form.elements.revision?.value;
+/** Identifies what a form edits, such as one variant of a message in one draft. */
+const targetOf = (form) => `${new URL(form.getAttribute("action") ?? "", location.href).pathname}#${form.getAttribute("id")}`;
+
+/** The input that was not saved, by form. It lasts as long as the browser tab. */
+const readKept = () => JSON.parse(sessionStorage.getItem(KEPT_BY_FORM) ?? "{}");
+/** Without `input`, forgets the form's input. */
+const writeKept = (target, input) => sessionStorage.setItem(KEPT_BY_FORM, JSON.stringify({ ...readKept(), [target]: input }));
+
+/** Keeps the unsaved text of a form for `showKeptInput`. */
+function keepInput(form, { isAbandoned = false } = {}) {
+  const isText = (it) => (savesWhileTyping(form) ? it.matches("[data-template]") : it.value && it.matches("textarea, input:not([type]), [type=text], [type=number]"));
+  const fields = editedIn(form).filter(isText).map((it) => ({ name: it.name, label: labelOf(it), value: it.value }));
+  if (!fields.length) return;
+  const target = targetOf(form);
+  const earlier = readKept()[target]?.fields.filter((old) => fields.every((it) => it.name !== old.name)) ?? [];
+  // Without a revision, the input is restored only on request.
+  const revision = earlier.length || isAbandoned ? undefined : revisionOf(form);
+  writeKept(target, { fields: [...earlier, ...fields], revision, url: savesWhileTyping(form) ? form.getAttribute("action") : undefined });
 }
 
-/** Shows the text of abandoned input above each page until the user dismisses it, so that it can be copied. */
+/** Puts kept input back into its form. A field that the form no longer has is saved all the same. */
+function restoreInput(form, { fields }) {
+  writeKept(targetOf(form));
+  const isComplete = fields.every(({ name }) => form.elements[name]);
+  for (const { name, value } of fields) {
+    const control = form.elements[name] ?? form.appendChild(create("textarea", { name, hidden: true }));
+    control.value = value;
+    control.dispatchEvent(new Event("input", { bubbles: true }));
+  }
+  if (!isComplete) form.requestSubmit();
+}
+
+function keptInputNotice(target, input, form) {
+  const action = (textContent, run) => create("button", { textContent, onclick() { run(); showKeptInput(); } });
+  const texts = input.fields.map(({ name, label, value }) => {
+    const text = create("pre", { textContent: value });
+    if (name !== "mjml") return [create("b", { textContent: label }), text];
+    const folded = create("details");
+    folded.append(create("summary", { textContent: "Source of your design" }), text);
+    return [folded];
+  });
+  const actions = create("div", { className: "actions" });
+  if (form) actions.append(action("Restore my version", () => restoreInput(form, input)));
+  else if (input.url) actions.append(create("a", { className: "button", href: input.url, textContent: "Open the editor" }));
+  actions.append(action("Dismiss", () => writeKept(target)));
+  const advice = input.url ? "The editor can restore it, which replaces the saved text of these fields." : "Copy it to use it again.";
+  return [create("p", { textContent: `This input was not saved. ${advice}` }), ...texts.flat(), actions];
+}
+
+/** Restores kept input if the draft has not changed since. Otherwise, shows it above each page until the user decides. */
 function showKeptInput() {
-  const texts = JSON.parse(sessionStorage.getItem(KEPT_INPUT) ?? "[]");
-  if (!texts.length) return;
-  const section = create("section", { id: KEPT_INPUT, className: "notice warn", ariaLabel: "Unsaved input" });
-  const dismiss = create("button", { textContent: "Dismiss" });
-  dismiss.addEventListener("click", () => { sessionStorage.removeItem(KEPT_INPUT); section.remove(); });
-  const fields = texts.flatMap(([label, text]) => [create("b", { textContent: label }), create("pre", { textContent: text })]);
-  section.append(create("p", { textContent: "This input was not saved. Copy it to use it again." }), ...fields, dismiss);
-  notice.after(section);
+  const current = main.querySelector("form[data-autosave=typing]");
+  const parts = Object.entries(readKept()).flatMap(([target, input]) => {
+    const form = current && targetOf(current) === target ? current : undefined;
+    if (form && input.fields.every(({ name, value }) => form.elements[name]?.defaultValue === value)) writeKept(target);
+    else if (form && input.revision && input.revision === revisionOf(form)) restoreInput(form, input);
+    else return keptInputNotice(target, input, form);
+    return [];
+  });
+  document.getElementById(KEPT_INPUT)?.remove();
+  if (!parts.length) return;
+  notice.after(create("section", { id: KEPT_INPUT, className: "notice warn", ariaLabel: "Unsaved input" }));
+  notice.nextElementSibling.append(...parts);
 }
 
-showKeptInput();
+let [saveTimer, saveError] = [];
+
+/**
+ * Saves a form while the user works in it. Of the response, only the parts that describe the draft are shown, because a
+ * patch of the form would disturb the typing.
+ */
+async function saveTypedInput(form) {
+  const sent = new Map(editedIn(form).map((control) => [control, control.value]));
+  if (!form.isConnected || !sent.size) return;
+  const body = new URLSearchParams(new FormData(form));
+  body.set("command", "autosave");
+  const response = await fetch(form.getAttribute("action"), { method: "post", body }).catch(() => undefined);
+  const page = new DOMParser().parseFromString(await response?.text() ?? "", "text/html");
+  const revision = response && new URL(response.url).searchParams.get("saved");
+  if (!revision) {
+    if (response) showRejection(response, page);
+    else fail("The node is not responding. Your input is still here, and is saved when the node is back.");
+    saveError = notice.firstElementChild;
+    if (!response || response.status >= 500) scheduleSave(form, SAVE_RETRY_MS);
+    return;
+  }
+  saveError?.remove();
+  for (const [control, value] of sent) if (control.value === value) edited.delete(control);
+  for (const selector of [".draft-heading", "[data-on-save]"]) {
+    const [part, next] = [main, page].map((it) => it.querySelector(selector));
+    if (part && next) show(part, next.innerHTML);
+  }
+  for (const field of main.querySelectorAll("[name=revision]")) field.value = revision;
+}
+
+function scheduleSave(form, delayMs) {
+  clearTimeout(saveTimer);
+  saveTimer = setTimeout(() => enqueue(() => saveTypedInput(form)), delayMs);
+}
 
 document.addEventListener("click", (event) => {
   const button = event.target.closest("button[data-insert]");
@@ -241,7 +333,10 @@ document.addEventListener("click", (event) => {
   event.preventDefault();
   enqueue(async () => {
     // A link in an error message, such as "Reload", must work while the form cannot be saved.
-    if (notice.contains(link)) abandonInput();
+    if (notice.contains(link)) {
+      keepInput(unsaved(), { isAbandoned: true });
+      edited.clear();
+    }
     if (!await saveOthers()) return;
     if (isEnhanced) return load(url);
     busy(1);
@@ -297,9 +392,13 @@ document.addEventListener("input", ({ target }) => {
   edited.add(target);
   rejected = undefined;
   if (target.form.matches("[data-preview]")) preview(target.form);
+  if (savesWhileTyping(target.form)) scheduleSave(target.form, SAVE_DELAY_MS);
 });
 document.addEventListener("change", ({ target }) => target.closest("[data-submit]") && target.form.requestSubmit());
 addEventListener("beforeunload", (event) => unsaved() && event.preventDefault());
 addEventListener("popstate", () => location.pathname + location.search !== shownUrl && location.reload());
 // The browser's back button can restore a page that was busy when the user left it.
 addEventListener("pageshow", ({ persisted }) => persisted && busy(-pending));
+addEventListener("pagehide", () => savesWhileTyping(unsaved()) && keepInput(unsaved()));
+addEventListener("pageshow", ({ persisted }) => persisted && showKeptInput());
+showKeptInput();

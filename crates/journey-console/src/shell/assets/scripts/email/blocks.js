@@ -6,7 +6,7 @@ import { IMAGE_PLACEHOLDER, attributesOf, decode, descendants, encode, tokenize,
 import { isRichText } from "./rich-text.js";
 
 export const LABELS = {
-  email: "Email", section: "Section", column: "Column", heading: "Heading", text: "Text", image: "Image", button: "Button",
+  email: "Email", section: "Section", column: "Column", heading: "Heading", text: "Text", list: "List", image: "Image", button: "Button",
   columns: "Columns", divider: "Divider", social: "Social links", footer: "Footer", html: "HTML", spacer: "Spacer", code: "Code",
 };
 /** The review warns about this link until the author replaces it. */
@@ -59,21 +59,14 @@ export const socialHtml = (links) => links.map(([label, href]) => {
   return leaf("a", { href, style }, encode(label));
 }).join(" ");
 
-/** Without a public URL, a message with these links would not be sent. */
-export function footerHtml({ brand, hasPublicUrl }) {
-  const links = [["unsubscribe_url", "Unsubscribe"], ["preferences_url", "Email preferences"]];
-  const anchors = links.map(([name, label]) => `<a href="{{ ${name} }}" style="color:inherit">${label}</a>`);
-  const lines = [brand.name, brand.address?.trim().split(/\s*\n\s*/).join(", ")].filter(Boolean).map((it) => encode(it));
-  return [...lines, ...(hasPublicUrl ? [anchors.join(" · ")] : [])].join("<br>");
-}
-
 /** Functions that write MJML in the brand's colors. */
 export function writer(settings) {
   const { color } = settings.brand;
   const write = {
     heading: (html = "Heading", attributes = {}, level = "h2") => leaf("mj-text", attributes, headingHtml(level, html)),
     text: (html = "Write your text here.", attributes = {}) => leaf("mj-text", attributes, html),
-    image: (attributes) => (attributes ? withAttributes("<mj-image />", attributes) : IMAGE_PLACEHOLDER),
+    list: (html = "<ul><li>First item</li></ul>", attributes = {}) => write.text(html, attributes),
+    image: () => IMAGE_PLACEHOLDER,
     button: (html = "Button", attributes = {}) => leaf("mj-button", { href: SAMPLE_URL, "background-color": color, color: contrastOf(color), ...attributes }, html),
     divider: () => "<mj-divider />",
     social: () => leaf("mj-text", { "css-class": "social", align: "center", "font-size": "14px" }, ""),
@@ -81,7 +74,7 @@ export function writer(settings) {
     column: (blocks, attributes = {}) => nest("mj-column", attributes, blocks),
     section: (columns, attributes = {}) => nest("mj-section", { "background-color": "#ffffff", padding: "12px 8px", ...attributes }, columns),
     columns: () => write.section([write.column([]), write.column([])]),
-    footer: () => nest("mj-section", {}, [write.column([write.text(footerHtml(settings), { "css-class": "footer", align: "center", color: QUIET, "font-size": "13px" })])]),
+    footer: () => nest("mj-section", {}, [write.column([write.text(settings.footer, { "css-class": "footer", align: "center", color: QUIET, "font-size": "13px" })])]),
   };
   return write;
 }
@@ -100,7 +93,7 @@ export function newBlock(store, kind, container) {
   const background = ancestors(container).map((it) => attributesOf(it.open ?? "")["background-color"]).find(Boolean);
   const isDark = /^#[\da-f]{6}$/i.test(background) && contrastOf(background) === "#ffffff";
   const write = writer(store.settings)[kind];
-  return isDark && ["heading", "text"].includes(kind) ? write(undefined, { color: "#ffffff" }) : write();
+  return isDark && ["heading", "text", "list"].includes(kind) ? write(undefined, { color: "#ffffff" }) : write();
 }
 
 /** Adds a block after the selection, or at the end of the email but before its footer. */

@@ -16,6 +16,7 @@ import { Store } from "./store.js";
 const PALETTE = {
   heading: "M6 5v14M18 5v14M6 12h12",
   text: "M4 6h16M4 12h16M4 18h10",
+  list: "M9 6h11M9 12h11M9 18h11M4.5 6h.1M4.5 12h.1M4.5 18h.1",
   image: "M4 5h16v14H4zM4 16l5-5 5 5 2-2 4 4M15.5 9h.1",
   button: "M3 8h18v8H3zM8 12h8",
   columns: "M4 5h16v14H4zM12 5v14",
@@ -24,6 +25,10 @@ const PALETTE = {
   footer: "M4 5h16v14H4zM4 15h16",
   html: "M8.5 7l-5 5 5 5M15.5 7l5 5-5 5",
 };
+
+const HISTORY = "email-history";
+/** The characters that the histories of all emails take in the tab's storage, which also holds unsaved input. */
+const HISTORIES_LENGTH_MAX = 2_000_000;
 
 const sourceField = () => document.querySelector("#visual textarea[name=mjml]");
 
@@ -34,7 +39,10 @@ function palette(store, canvas) {
       const element = elementOf(canvas, store.selected);
       element.focus();
       // Typing replaces the sample text.
-      if (kind !== "footer" && element.querySelector("[role=textbox]")) getSelection().selectAllChildren(focusText().startContainer);
+      if (kind !== "footer" && element.querySelector("[role=textbox]")) {
+        const text = focusText().startContainer;
+        getSelection().selectAllChildren(text.querySelector("li") ?? text);
+      }
     };
     const control = button([icon(path), LABELS[kind]], add, { draggable: true, ariaLabel: `Add ${LABELS[kind]}` });
     control.dataset.kind = kind;
@@ -75,12 +83,28 @@ function mount(root) {
   const templates = button("Templates", () => show(templates.ariaExpanded !== "true"));
   const [blocks, workspace, other] = [palette(store, canvas), h("div.email-workspace", {}, canvas, inspector), h("div")];
 
+  /** The template that was chosen last. Nothing is lost when another one replaces it. */
+  let untouched = "";
+
+  function choose(source, name) {
+    const replace = () => {
+      const hadDesign = store.source.trim();
+      store.replace(untouched = source);
+      if (hadDesign) store.announce("The design was replaced. “Undo edit” restores the previous one.");
+    };
+    if (store.source.trim() === untouched.trim() || !store.source.trim()) return replace();
+    const keep = button("Keep my design", () => { show(false); templates.focus(); });
+    const question = h("p", {}, `Replace your design with “${name}”?`);
+    other.replaceChildren(h("div.callout.warn", { role: "alert" }, question, group("Replace the design", button("Replace design", replace, { className: "danger" }), keep)));
+    return keep.focus();
+  }
+
   /** Shows the gallery, the blocks, or the reason why there are none. */
   function show(wantsGallery) {
     const isEmpty = !store.source.trim();
     const showsGallery = wantsGallery || isEmpty;
     const problem = !store.tree && `This email cannot be shown as blocks. ${store.error} Choose the format MJML to edit it.`;
-    other.replaceChildren(showsGallery ? gallery(store.settings, (it) => store.replace(it)) : problem ? h("p.callout.warn", {}, problem) : "");
+    other.replaceChildren(showsGallery ? gallery(store.settings, choose) : problem ? h("p.callout.warn", {}, problem) : "");
     workspace.hidden = blocks.hidden = showsGallery || !store.tree;
     Object.assign(templates, { ariaExpanded: String(showsGallery), hidden: isEmpty });
   }
@@ -100,23 +124,40 @@ function mount(root) {
   root.addEventListener("keydown", (event) => !event.isComposing && handleKey(event, store, canvas) && event.preventDefault());
   enableDragging(root, canvas, store);
   root.replaceChildren(h("div.email-toolbar", {}, blocks, group("History and templates", undo, redo, templates), status), other, workspace);
-  store.load(sourceField().value);
-  return store;
+  const key = `${location.pathname}#${sourceField().form.getAttribute("id")}`;
+  store.open(sourceField().value, readHistories()[key]);
+  return { root, store, key };
 }
 
-const stores = new WeakMap();
+/** The editor that was started last. */
+let editor;
+
+const readHistories = () => JSON.parse(sessionStorage.getItem(HISTORY) ?? "{}");
+
+/** Lets the user undo after a visit to another page. Above the limit, the histories of other emails are dropped. */
+function keepHistory() {
+  if (!editor) return;
+  const own = { [editor.key]: editor.store.history };
+  const all = JSON.stringify({ ...readHistories(), ...own });
+  sessionStorage.setItem(HISTORY, all.length > HISTORIES_LENGTH_MAX ? JSON.stringify(own) : all);
+}
 
 /** Starts the editor where a page has one, and follows a source that the node has changed. */
 function update() {
   const root = document.getElementById("email-editor");
   if (!root) return;
-  if (!stores.has(root)) stores.set(root, mount(root));
+  if (editor?.root !== root) {
+    keepHistory();
+    editor = mount(root);
+  }
   const { value } = sourceField();
   // A field has only line feeds, while a saved template can have other line breaks.
-  if (value !== stores.get(root).source.replace(/\r\n?/g, "\n")) stores.get(root).load(value);
+  if (value !== editor.store.source.replace(/\r\n?/g, "\n")) editor.store.load(value);
 }
 
 // A patched field gets its value in a microtask, and a reset field after its event.
 document.addEventListener("shown", () => queueMicrotask(update));
 document.addEventListener("reset", () => setTimeout(update));
+document.addEventListener("input", ({ target }) => target === sourceField() && update());
+addEventListener("pagehide", keepHistory);
 update();

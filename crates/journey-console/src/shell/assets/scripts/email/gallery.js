@@ -16,12 +16,12 @@ function picture(source) {
 function tiles(label, templates, onChoice) {
   const tile = ([name, source]) => {
     const miniature = h("div.miniature", { inert: true, ariaHidden: "true" }, picture(source));
-    return h("button", { type: "button", onclick: () => onChoice(source) }, miniature, name);
+    return h("button", { type: "button", onclick: () => onChoice(source, name) }, miniature, name);
   };
   return [h("h2", {}, label), h("div.email-tiles", { role: "group", ariaLabel: label }, templates.map(tile))];
 }
 
-/** `onChoice` gets the MJML of the chosen template. */
+/** `onChoice` gets the MJML and the name of the chosen template. */
 export function gallery(settings, onChoice) {
   const element = h("div.fields", {}, tiles("Starters", starters(settings), onChoice));
   const showSaved = (saved) => Object.keys(saved).length && element.append(...tiles("Saved templates", Object.entries(saved), onChoice));

@@ -8,6 +8,12 @@ const IMAGES = "/console/images";
 const FILE_TYPES = "image/png,image/jpeg,image/gif,image/webp";
 /** The width of an email. A narrower image gets a width, because MJML would stretch it. */
 const EMAIL_WIDTH = 600;
+/** The horizontal padding of an image block and of its section. */
+const PADDING = 66;
+/** The room for an image on a small phone. */
+const PHONE_WIDTH = 300;
+/** The attribute with which an image grows when the columns stack. */
+export const FLUID = "fluid-on-mobile";
 /** The images that the library shows before **Show more**. Each is loaded at its full size. */
 const LIBRARY_PAGE_SIZE = 12;
 
@@ -19,13 +25,20 @@ export function thumbnail(url, alt = "") {
   return path ? h("img", { src: path, alt, draggable: false, loading: "lazy", onerror: ({ target }) => target.replaceWith(named) }) : named;
 }
 
+/** The attributes for a width in pixels, or for none. An image that fills its column also fills a phone, and a logo does not. */
+export function sizeAttributes({ parent: column }, width) {
+  const percent = /^([\d.]+)%$/.exec(attributesOf(column.open ?? "").width)?.[1] ?? 100 / (column.parent?.children.length ?? 1);
+  const isSmall = width < Math.min(PHONE_WIDTH, (EMAIL_WIDTH * percent) / 100 - PADDING);
+  return { width: width && `${width}px`, [FLUID]: isSmall ? undefined : "true" };
+}
+
 /** Puts an image into an image block. The block keeps its width, unless the image is narrower. */
 export function placeImage(store, node, { url, name, width }) {
   const shown = Math.min(width, Number.parseInt(attributesOf(node.open ?? "").width, 10) || width);
-  const size = shown < EMAIL_WIDTH ? `${shown}px` : undefined;
+  const size = sizeAttributes(node, shown < EMAIL_WIDTH ? shown : undefined);
   const alt = name.replace(/\.\w+$/, "").replace(/[\s_{}-]+/g, " ");
-  const placeholder = [{ from: node.start, to: node.end, text: withAttributes("<mj-image />", { src: url, alt, width: size }) }];
-  store.restructure(node.open ? setAttributes(node, { src: url, width: size, height: undefined }) : placeholder, node.path);
+  const placeholder = [{ from: node.start, to: node.end, text: withAttributes("<mj-image />", { src: url, alt, ...size }) }];
+  store.restructure(node.open ? setAttributes(node, { src: url, ...size, height: undefined }) : placeholder, node.path);
 }
 
 /** Uploads a file into the selected image block. */

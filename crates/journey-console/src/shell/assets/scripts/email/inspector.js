@@ -1,12 +1,12 @@
 // The settings of the selected block.
 
-import { LABELS, SAMPLE_URL, footerHtml, headingHtml, headingOf, kindOf, linksOf, socialHtml, step } from "./blocks.js";
+import { LABELS, SAMPLE_URL, headingHtml, headingOf, kindOf, linksOf, socialHtml, step } from "./blocks.js";
 import { conditionFields } from "./condition.js";
 import { button, colorField, contrastOf, field, group, h, iconButton, input, select } from "./controls.js";
 import { duplicate, remove, setAttributes, setColumns, setInner } from "./edits.js";
-import { imagePicker, placeImage } from "./images.js";
+import { FLUID, imagePicker, placeImage, sizeAttributes } from "./images.js";
 import { attributesOf, effectiveAttributes } from "./parse.js";
-import { completeUrl, formattingTools, variableTools } from "./rich-text.js";
+import { completeUrl, formattingTools, onEnter, variableTools } from "./rich-text.js";
 
 const NETWORKS = ["Instagram", "Facebook", "LinkedIn", "X", "YouTube", "TikTok", "Website"];
 const FONTS = [
@@ -15,6 +15,7 @@ const FONTS = [
 ];
 const ALIGNMENTS = [["left", "Left"], ["center", "Center"], ["right", "Right"]];
 const SIZES = ["13px", "14px", "16px", "18px", "20px", "24px"].map((it) => [it, it]);
+const PHONE_WIDTHS = [["true", "Full width"], ["", "Same width"]];
 const LEVELS = [["h1", "Large"], ["h2", "Medium"], ["h3", "Small"]];
 /** The widths of the columns. Columns without a width share the space. */
 const LAYOUTS = { "1 column": [undefined], "2 columns": [undefined, undefined], "Wide left": ["66%", "34%"], "Wide right": ["34%", "66%"], "3 columns": [undefined, undefined, undefined] };
@@ -82,7 +83,7 @@ function footerFields(store) {
   const missing = [!brand.address && "a postal address", !hasPublicUrl && "a public URL for the unsubscribe link"].filter(Boolean);
   return [
     missing.length > 0 && h("p.callout.warn", {}, `Set ${missing.join(" and ")} in Settings > Sender and brand, and then reset this footer.`),
-    button("Reset footer", () => store.edit(setInner(store.selected, footerHtml(store.settings)))),
+    button("Reset footer", () => store.edit(setInner(store.selected, store.settings.footer))),
   ];
 }
 
@@ -111,20 +112,30 @@ const FIELDS = {
     fold("Style", false, choice("Size", "font-size", SIZES, "13px"), color("Text color", "color"), placement("left")),
   ],
   footer: (store, controls) => [...footerFields(store), ...FIELDS.text(store, controls)],
-  button: (store, { values, set, placement }) => [
-    field("Link URL", input(values.href === SAMPLE_URL ? "" : values.href, (it) => set({ href: completeUrl(it) || SAMPLE_URL }), { placeholder: "https://" })),
-    colorField("Button color", store.settings.brand, values["background-color"], (it) => set({ "background-color": it, color: contrastOf(it) })),
-    placement("center"), fold("Variables", false, variableTools(store.settings)),
-  ],
+  button(store, { values, set, placement }) {
+    const link = input(values.href === SAMPLE_URL ? "" : values.href, (it) => set({ href: completeUrl(it) || SAMPLE_URL }), { placeholder: "https://" });
+    return [
+      field("Link URL", link),
+      colorField("Button color", store.settings.brand, values["background-color"], (it) => set({ "background-color": it, color: contrastOf(it) })),
+      placement("center"), fold("Variables", false, variableTools(store.settings, (url) => set({ href: link.value = url }))),
+    ];
+  },
   image(store, { values, set, text, url, placement }) {
     if (!store.selected.open) {
-      const address = input("", undefined, { placeholder: "https://" });
-      const use = () => address.value.trim() && placeImage(store, store.selected, { url: completeUrl(address.value), name: "" });
-      return [...imagePicker(store), field("Image URL", address), button("Use URL", use), h("p.hint", {}, "Without an image, this block is not sent.")];
+      const use = () => source.value.trim() && placeImage(store, store.selected, { url: completeUrl(source.value), name: "" });
+      const source = input("", undefined, { placeholder: "https://", ...onEnter(use) });
+      return [...imagePicker(store), field("Image URL", source), button("Use URL", use), h("p.hint", {}, "Without an image, this block is not sent.")];
     }
-    const width = input(Number.parseInt(values.width, 10) || "", (it) => set({ width: it > 0 ? `${Math.ceil(it)}px` : undefined }), { type: "number", min: 1, placeholder: "Full width" });
+    const phone = select(PHONE_WIDTHS, values[FLUID] === "true" ? "true" : "", (it) => set({ [FLUID]: it || undefined }));
+    const resize = (pixels) => {
+      const size = sizeAttributes(store.selected, pixels > 0 ? Math.ceil(pixels) : undefined);
+      phone.value = size[FLUID] ?? "";
+      set(size);
+    };
+    const width = input(Number.parseInt(values.width, 10) || "", resize, { type: "number", min: 1, placeholder: "Full width" });
     return [
-      text("Alt text", "alt", String, "For screen readers, and for clients that block images."), url("Link URL", "href"), field("Width in pixels", width), placement("center"),
+      text("Alt text", "alt", String, "For screen readers, and for clients that block images."), url("Link URL", "href"),
+      h("div.row", {}, field("Width in pixels", width), field("On a phone", phone)), placement("center"),
       fold("Replace image", false, imagePicker(store), text("Image URL", "src", completeUrl)),
     ];
   },

@@ -2,14 +2,14 @@
 // both return to the source exactly as they were written. The author's HTML never reaches `innerHTML`.
 
 import { button, field, group, h, input, select } from "./controls.js";
-import { attributesOf, decode, encode, tokenize, withAttributes } from "./parse.js";
+import { attributesOf, decode, encode, splitTags, tokenize, withAttributes } from "./parse.js";
 
 const BLOCK_TAGS = new Set(["p", "div", "ul", "ol", "li", "h1", "h2", "h3", "h4", "blockquote", "br"]);
 const INLINE_TAGS = new Set(["a", "b", "strong", "i", "em", "u", "s", "del", "span", "small", "sub", "sup", "code"]);
 /** The styles that the canvas shows. None of them can load a file or leave its block. */
 const SHOWN_STYLE = /^(color|background-color|font(-[a-z]+)?|line-height|letter-spacing|text-[a-z]+|(padding|border)(-radius)?)$/;
 const LINK = '<a href="" style="color:inherit">';
-const LINK_VARIABLES = [["unsubscribe_url", "Unsubscribe page"], ["preferences_url", "Preference center"]];
+const LINK_TEXTS = { confirm_url: "Confirm subscription", unsubscribe_url: "Unsubscribe", preferences_url: "Email preferences" };
 
 /** Whether the HTML has only text elements, and closes each of them. */
 export function isRichText(html) {
@@ -119,7 +119,7 @@ function replaceSelection(range, node) {
 }
 
 /** Links the selection, changes the link at the cursor, or removes that link if `url` is empty. */
-function setLink(url) {
+function setLink(url, label = url) {
   const range = focusText();
   const old = closestIn(range.commonAncestorContainer, "a") ?? [...editable().querySelectorAll("a")].find((it) => !range.collapsed && range.intersectsNode(it));
   if (old) {
@@ -128,9 +128,57 @@ function setLink(url) {
     changed();
   } else if (url) {
     const link = elementFor("a", withAttributes(LINK, { href: url }));
-    link.append(range.collapsed ? url : range.extractContents());
+    link.append(range.collapsed ? label : range.extractContents());
     replaceSelection(range, link);
   }
+}
+
+const isBreak = (node) => BLOCK_TAGS.has(node.localName);
+
+/** Turns the lines from one node to another into the items of a list. */
+function wrapLines(list, first, last) {
+  const blocks = [...editable().querySelectorAll("p, div, blockquote")];
+  const parent = blocks.findLast((it) => it.contains(first) && it.contains(last)) ?? editable();
+  for (const text of [...parent.childNodes].filter((it) => it.data?.includes("\n"))) {
+    text.replaceWith(...text.data.split("\n").flatMap((it) => [h("br"), it]).slice(1));
+  }
+  const nodes = [...parent.childNodes];
+  const [from, to] = [first, last].map((marker) => nodes.findIndex((it) => it.contains(marker)));
+  const start = isBreak(nodes[from]) ? from : nodes.findLastIndex((it, idx) => idx < from && isBreak(it)) + 1;
+  const next = nodes.find((it, idx) => idx > to && (isBreak(it) || isBreak(nodes[to])));
+  parent.insertBefore(list, next ?? null).append(h("li"));
+  for (const node of nodes.slice(start, next && nodes.indexOf(next))) {
+    // A line break or a paragraph starts an item.
+    if (isBreak(node)) {
+      if (node.localName === "br" || list.lastChild.textContent) list.append(h("li"));
+      list.lastChild.append(...node.childNodes);
+      node.remove();
+    } else list.lastChild.append(node);
+  }
+  if (next?.localName === "br") next.remove();
+  // An empty item needs a line break to hold the cursor.
+  for (const item of list.children) if (!item.textContent) item.append(h("br"));
+}
+
+/** Makes, changes or removes a list. The browser's own command misplaces chips and the cursor, and adds `style` attributes. */
+function toggleList(name) {
+  const range = focusText();
+  const old = closestIn(range.commonAncestorContainer, ":is(ul, ol)") ?? [...editable().querySelectorAll("ul, ol")].find((it) => !range.collapsed && range.intersectsNode(it));
+  // These mark the selection while its nodes move.
+  const [first, last, end] = [h("span"), h("span"), range.cloneRange()];
+  end.collapse(false);
+  end.insertNode(last);
+  range.insertNode(first);
+  if (!old) wrapLines(h(name), first, last);
+  else if (old.localName === name) old.replaceWith(...[...old.childNodes].map((it) => (it.localName === "li" ? h("div", {}, ...it.childNodes) : it)));
+  else old.replaceWith(h(name, {}, ...old.childNodes));
+  const selected = new Range();
+  selected.setStartBefore(first);
+  selected.setEndBefore(last);
+  first.remove();
+  last.remove();
+  getSelection().setBaseAndExtent(selected.startContainer, selected.startOffset, selected.endContainer, selected.endOffset);
+  changed();
 }
 
 /** Adds the scheme that people leave out of a URL. */
@@ -140,7 +188,21 @@ export function completeUrl(text) {
   return /^[\w-]+(\.[\w-]+)+([/?#]|$)/.test(url) ? `https://${url}` : url;
 }
 
-/** Keeps typing, pasting and copying to what an email can hold. `isFormatted` allows bold text, which a heading or a button already is. */
+/** Inserts text as it is, and lets `paste.js` translate it. The translation is an undo step of its own. */
+function paste(root, pasted) {
+  const node = new Text(pasted);
+  replaceSelection(focusText(), node);
+  const replace = (translation) => {
+    if (root !== editable() || !root.contains(node) || !node.data.startsWith(pasted)) return false;
+    node.before(...splitTags(translation).map((part, idx) => (idx % 2 ? chip(part) : part)).filter(Boolean));
+    node.deleteData(0, pasted.length);
+    changed();
+    return true;
+  };
+  root.dispatchEvent(new CustomEvent("pasted", { bubbles: true, detail: { pasted, replace } }));
+}
+
+/** Keeps typing, pasting and copying to what an email can hold. `isFormatted` allows lists and bold text, which a heading or a button already is. */
 export function guardInput(root, isFormatted, announce) {
   root.addEventListener("beforeinput", (event) => {
     const type = event.inputType;
@@ -152,7 +214,7 @@ export function guardInput(root, isFormatted, announce) {
     event.preventDefault();
     const text = event.clipboardData.getData("text/plain").replaceAll("\r", "");
     if (/^\s*<(!doctype|html|mjml)/i.test(text)) announce("This is a complete email. Choose the format HTML or MJML, and paste it there.", true);
-    else if (text) replaceSelection(focusText(), new Text(text));
+    else if (text) paste(root, text);
   });
   for (const type of ["copy", "cut"]) {
     root.addEventListener(type, (event) => {
@@ -166,7 +228,7 @@ export function guardInput(root, isFormatted, announce) {
 }
 
 /** Enter in a field presses its button. */
-const onEnter = (action) => ({
+export const onEnter = (action) => ({
   onkeydown(event) {
     if (event.key !== "Enter" || event.isComposing) return;
     event.preventDefault();
@@ -181,6 +243,7 @@ export function formattingTools(isFormatted) {
   const url = input("", undefined, { className: "link-url", placeholder: "https://", ...onEnter(apply) });
   return [
     group("Formatting", isFormatted && command("Bold", "bold"), command("Italic", "italic")),
+    isFormatted && group("Lists", button("Bulleted list", () => toggleList("ul")), button("Numbered list", () => toggleList("ol"))),
     field("Link URL", url),
     group("Link", button("Link selection", apply), button("Remove link", () => setLink(""))),
   ];
@@ -193,12 +256,17 @@ document.addEventListener("selectionchange", () => {
   if (link) url.value = attributesOf(link.dataset.open ?? "").href ?? "";
 });
 
-export function variableTools({ traits, hasPublicUrl }) {
+/** `onLink` gets the URL and a text for a variable that is a link. */
+export function variableTools({ traits, links, hasPublicUrl }, onLink = setLink) {
+  // A confirmation email is not valid without its link, so that link is offered before the public URL is set.
+  const offered = links.filter(([name]) => hasPublicUrl || name === "confirm_url");
   const first = traits.find(([, name]) => name === "first_name") ?? traits[0];
-  const variable = select([...traits, ["customer.id", "Customer id"], ...(hasPublicUrl ? LINK_VARIABLES : [])], first[0]);
+  const variable = select([...traits, ["customer.id", "Customer id"], ...offered], first[0]);
   const insert = () => {
     const filter = variable.value.startsWith("customer.traits") ? ` | default(${JSON.stringify(fallback.value)})` : "";
-    replaceSelection(focusText(), chip(`{{ ${variable.value}${filter} }}`));
+    const tag = `{{ ${variable.value}${filter} }}`;
+    if (variable.value in LINK_TEXTS) onLink(tag, LINK_TEXTS[variable.value]);
+    else replaceSelection(focusText(), chip(tag));
   };
   const fallback = input("", undefined, { placeholder: "if missing", ...onEnter(insert) });
   return [h("div.row", {}, field("Variable", variable), field("Fallback", fallback)), button("Insert variable", insert)];

@@ -3,7 +3,7 @@
 import { writer } from "./blocks.js";
 import { contrastOf, tintOf } from "./controls.js";
 import { insert, applySplices } from "./edits.js";
-import { encode, parse } from "./parse.js";
+import { parse } from "./parse.js";
 
 const FIRST_NAME = '{{ customer.traits.first_name | default("there") }}';
 const CENTER = { align: "center" };
@@ -12,15 +12,14 @@ const LEFT = { align: "left" };
 /** The MJML of each starter by name. */
 export function starters(settings) {
   const { heading, text, image, button, divider, column, section, footer } = writer(settings);
-  const { name, logo, color } = settings.brand;
+  const { color } = settings.brand;
   const [onBrand, tint] = [{ ...CENTER, color: contrastOf(color) }, tintOf(color)];
   const single = (blocks, attributes) => section([column(blocks)], attributes);
   const banner = (blocks, background) => single(blocks, { "background-color": background, padding: "40px 8px" });
   const eyebrow = (words, attributes) => text(words, { "font-size": "13px", "font-weight": "bold", "letter-spacing": "2px", padding: "0px 25px", ...attributes });
   const card = (title, words, attributes) => [heading(title, { padding: "10px 25px 0px", ...attributes }, "h3"), text(words, { "font-size": "15px", ...attributes })];
   const inverted = { "background-color": contrastOf(color), color };
-  const mark = name ? text(encode(name), { ...CENTER, "font-size": "20px", "font-weight": "bold" }) : image();
-  const header = single([logo ? image({ src: logo, alt: name ?? "Logo", width: "140px" }) : mark], { "background-color": undefined, padding: "14px 0px" });
+  const header = single([settings.header ?? image()], { "background-color": undefined, padding: "14px 0px" });
   const designs = {
     Blank: [single([text("")], { padding: "24px 8px" })],
     Welcome: [

@@ -5,6 +5,8 @@ import { descendants, parse } from "./parse.js";
 
 /** Each step holds a whole source, of up to 288 KiB. */
 const UNDO_STEPS_MAX = 200;
+/** The characters of undo steps that outlast the page. Browsers limit the storage of a tab to about 5 million. */
+const STORED_LENGTH_MAX = 1_000_000;
 /** Input in one control is one undo step, until the user pauses for this long. */
 const TYPING_PAUSE_MS = 1000;
 
@@ -46,9 +48,22 @@ export class Store {
     this.#notify("selection");
   }
 
+  /** The newest undo steps, for `open`. */
+  get history() {
+    let length = 0;
+    const idx = this.#past.findLastIndex((it) => (length += it.source.length) > STORED_LENGTH_MAX);
+    return { source: this.source, past: this.#past.slice(idx + 1) };
+  }
+
+  /** Shows the first source, with the history of an earlier visit if that visit ended at this source. */
+  open(source, history) {
+    this.#past = history?.source === source ? history.past : [];
+    this.#restore({ source, path: [] }, "load");
+  }
+
   /** Shows a source that was changed elsewhere. */
   load(source) {
-    [this.#past, this.#future] = [[], []];
+    this.#remember();
     this.#restore({ source, path: [] }, "load");
   }
 
