@@ -1,6 +1,6 @@
-//! Pastes a Liquid template into the message editor.
+//! Pastes the templates of other tools into the message editor and into its blocks.
 
-use tests::Browser;
+use tests::{Browser, Tab};
 
 use super::open;
 use crate::broadcasts::subscribers;
@@ -36,5 +36,36 @@ async fn a_pasted_template_is_translated() -> anyhow::Result<()> {
         "document.getElementById('problems-subject').innerText.includes('Not translated')",
     )
     .await?;
+    paste_into_blocks(&tab).await?;
     tab.check_accessibility().await
+}
+
+async fn paste_into_blocks(tab: &Tab<'_>) -> anyhow::Result<()> {
+    let has =
+        |text: &str| format!("document.querySelector('[name=mjml]').value.includes({text:?})");
+    tab.click("Blank").await?;
+    tab.click("Add Text").await?;
+    tab.evaluate(
+        "{ const clipboardData = new DataTransfer();
+           clipboardData.setData('text/plain', \"1 < 2, {{ customer.first_name | default: 'you' }}\");
+           document.activeElement.dispatchEvent(new ClipboardEvent('paste', { bubbles: true, clipboardData })); }",
+    )?;
+    let report = tab.text("#pasted-mjml").await?;
+    assert!(report.contains("Translated from Liquid"), "{report}");
+    tab.type_text("!")?;
+    tab.wait_for(&has(
+        r#">1 &lt; 2, {{ customer.traits.first_name | text("you") }}!<"#,
+    ))
+    .await?;
+    tab.press("Control+z")?;
+    tab.wait_for(&has("{{ customer.first_name | default: 'you' }}<"))
+        .await?;
+
+    tab.click("Add HTML").await?;
+    tab.fill("HTML source", "").await?;
+    tab.evaluate(
+        "document.activeElement.dispatchEvent(new Event('paste', { bubbles: true }));
+         document.execCommand('insertText', false, '<p>*|LNAME|*</p>')",
+    )?;
+    tab.wait_for(&has("<p>{{ customer.traits.last_name")).await
 }

@@ -1,5 +1,9 @@
 //! The visual email editor, from an empty message to the email that a mail server receives.
 
+mod saving;
+
+use std::process::Command;
+
 use anyhow::Context as _;
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
@@ -16,11 +20,16 @@ name: Corner shop
 color: '#0f766e'
 address: 1 High Street
 ---
+segment: members
+when: has(customer.traits.first_name)
+---
 policy: house
 purposes: { marketing: { default: granted } }
 ";
 /// A PNG of 120 by 40 pixels.
 const LOGO: &str = "iVBORw0KGgoAAAANSUhEUgAAAHgAAAAoAQAAAAAdkQOIAAAAD0lEQVR42mNgGAWjYOAAAAKAAAHaWrItAAAAAElFTkSuQmCC";
+/// A PNG of 700 by 40 pixels.
+const BANNER: &str = "iVBORw0KGgoAAAANSUhEUgAAArwAAAAoAQAAAAA0qRSSAAAAGklEQVR42u3BAQ0AAADCoPdPbQ8HFAAAAE8GDegAAdw0xxUAAAAASUVORK5CYII=";
 /// MJML as a person writes it, with everything that an editor could damage.
 const HANDWRITTEN: &str = r#"<mj-section   padding='0px'><mj-column>
   <!-- Greeting -->
@@ -75,6 +84,22 @@ async fn build_email(tab: &Tab<'_>, world: &World) -> anyhow::Result<()> {
     settings.click("Condition").await?;
     settings.select("Show to", "first_name").await?;
     settings.fill("Value", "Ann").await?;
+    for (text, membership) in [("Member", "is a member"), ("Guest", "is not a member")] {
+        tab.click("Add List").await?;
+        tab.type_text(&format!("{text}\nprices"))?;
+        settings.click("Numbered list").await?;
+        settings.click("Condition").await?;
+        settings.select("Show to", "Segment: members").await?;
+        settings.select("Membership", membership).await?;
+    }
+    tab.fill("Preview as", "bo").await?;
+    let frame = "document.querySelector('#preview iframe').src";
+    let preview = tab.evaluate(&format!("fetch({frame}).then((it) => it.text())"))?;
+    let preview = preview.as_str().context("no preview")?;
+    assert!(
+        preview.contains("Member") && !preview.contains("Guest"),
+        "{preview}"
+    );
     drag(
         tab,
         "[data-kind=button]",
@@ -82,6 +107,10 @@ async fn build_email(tab: &Tab<'_>, world: &World) -> anyhow::Result<()> {
     )?;
     tab.fill("Button", "Shop <now>").await?;
     tab.fill("Link URL", "shop.example/spring").await?;
+    tab.click("Add Image").await?;
+    std::fs::write(&logo, BASE64_STANDARD.decode(BANNER)?)?;
+    tab.upload("Upload image", &logo).await?;
+    tab.fill("Alt text", "Banner").await?;
     for width in [390, 1280] {
         tab.set_screen(width, "dark")?;
         tab.check_accessibility().await?;
@@ -150,18 +179,22 @@ async fn two_columns_with_a_logo_arrive_and_stack_on_a_phone() -> anyhow::Result
         .split_whitespace()
         .collect::<Vec<_>>()
         .join(" ");
-    let expected =
-        "Corner shop Hello Bo Shop <now> Corner shop 1 High Street Unsubscribe · Email preferences";
+    let expected = "Corner shop Hello Bo Member prices Shop <now> \
+        Corner shop 1 High Street Unsubscribe · Email preferences";
     assert_eq!(text, expected);
-    for (width, is_wide) in [(1280, true), (390, false)] {
-        let images = [("Our logo", 120, 120)];
+    assert_eq!(
+        email.evaluate("document.querySelectorAll('ol > li').length")?,
+        2
+    );
+    for (width, is_wide, banner) in [(1280, true, 242), (390, false, 324)] {
+        let images = [("Our logo", 120, 120), ("Banner", 700, banner)];
         let expected = json!({ "isSideBySide": is_wide, "isStacked": !is_wide, "fits": true, "images": images });
         assert_eq!(layout_at(&email, width)?, expected, "{html}");
     }
     let button = "getComputedStyle(document.querySelector('[href=\"https://shop.example/spring\"]')).backgroundColor";
     assert_eq!(email.evaluate(button)?, "rgb(15, 118, 110)");
     let hosts = "[...document.querySelectorAll('[src], link')].map((it) => new URL(it.src ?? it.href).host)";
-    assert_eq!(email.evaluate(hosts)?, json!([public]));
+    assert_eq!(email.evaluate(hosts)?, json!([public, public]));
     Ok(())
 }
 
@@ -219,6 +252,9 @@ async fn an_edit_changes_only_its_block() -> anyhow::Result<()> {
     ] {
         tab.click("Templates").await?;
         tab.click(starter).await?;
+        if starter == "Welcome" {
+            tab.click("Replace design").await?;
+        }
         tab.wait_for(
             "document.querySelector('#preview iframe') && !document.querySelector('#main p.bad')",
         )
@@ -228,6 +264,28 @@ async fn an_edit_changes_only_its_block() -> anyhow::Result<()> {
     tab.click("house_style").await?;
     assert_eq!(source(&tab)?, moved);
     tab.check_accessibility().await
+}
+
+#[test]
+fn the_parser_passes_its_unit_tests() -> anyhow::Result<()> {
+    let file = concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/it/console/visual_editor/parse.test.mjs"
+    );
+    let output = match Command::new("node").args(["--test", file]).output() {
+        Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
+            journey_test_env::missing_tool("node");
+            return Ok(());
+        }
+        output => output?,
+    };
+    let report = [output.stdout, output.stderr].concat();
+    assert!(
+        output.status.success(),
+        "{}",
+        String::from_utf8_lossy(&report)
+    );
+    Ok(())
 }
 
 #[tokio::test]
