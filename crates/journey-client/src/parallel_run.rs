@@ -1,5 +1,9 @@
-//! Describes the report of a parallel run, for the CLI and the console.
+//! Reads the send log of a parallel run and describes its report, for the CLI and the console.
 
+mod loader;
+mod send_log;
+
+pub use self::send_log::{NO_MATCHING_ROW, SendLogError, SendLogReader, SkippedRows};
 use crate::wire::{CompareParallelRunResponse, Journey};
 
 /// The kinds of differences, with their labels.
@@ -74,7 +78,7 @@ pub fn verdict(report: &CompareParallelRunResponse) -> String {
 pub fn warnings(report: &CompareParallelRunResponse) -> Vec<String> {
     let mut warnings = Vec::new();
     if report.log_last_at.is_none() {
-        let text = "The send log has no rows. Load it with `journeyctl migrate send-log FILE`.";
+        let text = "The send log has no rows. Load it in the console, or with `journeyctl migrate send-log FILE`.";
         warnings.push(text.to_owned());
     }
     let gaps = report.log_rows_by_day.iter().filter(|(_, n)| **n == 0);

@@ -36,7 +36,7 @@ pub(crate) async fn risks(node: &Node, report: &CheckReport) -> Vec<wire::Publis
         risks.extend(gap.map(|gap| wire::PublishRisk {
             description: format!(
                 "journey `{journey}` goes live, but {}, so it can repeat messages of the old tool; \
-                 load the final log with `journeyctl migrate send-log FILE`",
+                 load the final log in the console, or with `journeyctl migrate send-log FILE`",
                 gap.cause
             ),
             journeys: vec![journey.to_string()],

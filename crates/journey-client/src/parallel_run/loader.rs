@@ -1,19 +1,18 @@
 //! Turns rows into events in chunks, so that a send log of any size takes bounded memory.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 use futures::{StreamExt as _, TryStreamExt as _, stream};
-use journey_client::{Client, wire};
 use journey_customer::messaging::parallel_run::EXTERNAL_MESSAGE_SENT;
-use journey_event_files::{BadLine, LoggedSend};
+use journey_event_files::LoggedSend;
 use journey_model::LineProblem;
 use journey_types::{
     CustomerEvent, CustomerId, CustomerKey, IdentifierKind, Value, WorkspaceId, draw,
 };
 use tokio::runtime::Handle;
 
-use crate::ingest::Batcher;
+use super::send_log::SendLogError;
+use crate::{Client, ClientError, wire};
 
 /// Concurrent lookups of customers: enough to hide the latency of a remote cluster.
 const LOOKUPS_AT_ONCE: usize = 32;
@@ -26,13 +25,12 @@ const CACHE_SIZE_BYTES: usize = 64 * 1024 * 1024;
 type Match = Result<CustomerId, LineProblem>;
 type Row = Result<LoggedSend, LineProblem>;
 
-/// Looks the customers up before it sends their rows, because an event would create an unknown
+/// Looks the customers up before it passes their rows on, because an event would create an unknown
 /// customer. Its methods block, so it needs a blocking thread of the runtime.
-pub(super) struct Loader {
-    client: Client,
-    workspace: WorkspaceId,
-    file: Arc<str>,
-    batcher: Batcher,
+pub(super) struct Loader<'l, F> {
+    client: &'l Client,
+    workspace: &'l WorkspaceId,
+    on_event: F,
     /// Each row with its line number.
     chunk: Vec<(u64, Row)>,
     chunk_size_bytes: usize,
@@ -40,18 +38,16 @@ pub(super) struct Loader {
     cache_size_bytes: usize,
 }
 
-impl Loader {
-    pub(super) const fn new(
-        client: Client,
-        workspace: WorkspaceId,
-        file: Arc<str>,
-        batcher: Batcher,
-    ) -> Self {
+impl<'l, E, F> Loader<'l, F>
+where
+    E: From<SendLogError>,
+    F: FnMut(u64, Result<CustomerEvent, LineProblem>) -> Result<(), E>,
+{
+    pub(super) const fn new(client: &'l Client, workspace: &'l WorkspaceId, on_event: F) -> Self {
         Self {
             client,
             workspace,
-            file,
-            batcher,
+            on_event,
             chunk: Vec::new(),
             chunk_size_bytes: 0,
             cache: BTreeMap::new(),
@@ -59,7 +55,7 @@ impl Loader {
         }
     }
 
-    pub(super) fn push(&mut self, line: u64, row: Row) -> anyhow::Result<()> {
+    pub(super) fn push(&mut self, line: u64, row: Row) -> Result<(), E> {
         self.chunk_size_bytes += size_of::<Row>();
         if let Ok(send) = &row {
             self.chunk_size_bytes += send.customer.len() + send.campaign.len() + send.message.len();
@@ -71,32 +67,21 @@ impl Loader {
         Ok(())
     }
 
-    pub(super) fn finish(mut self) -> anyhow::Result<()> {
-        self.flush()?;
-        self.batcher.finish()
-    }
-
-    fn flush(&mut self) -> anyhow::Result<()> {
+    pub(super) fn flush(&mut self) -> Result<(), E> {
         self.look_up_customers()?;
         self.chunk_size_bytes = 0;
         for (line, row) in std::mem::take(&mut self.chunk) {
-            let matched = row.and_then(|send| Ok((self.cache[&send.customer].clone()?, send)));
-            let event = match matched {
-                Ok((customer, send)) => Ok(event_of(&self.workspace, customer, send)?),
-                Err(problem) => Err(BadLine {
-                    file: Arc::clone(&self.file),
-                    line,
-                    problem,
-                    needs_map: false,
-                }),
-            };
-            self.batcher.push(&self.file, line, event)?;
+            let event = row.and_then(|send| {
+                let customer = self.cache[&send.customer].clone()?;
+                Ok(event_of(self.workspace, customer, send))
+            });
+            (self.on_event)(line, event)?;
         }
         Ok(())
     }
 
     /// Adds the customers of the chunk to the cache.
-    fn look_up_customers(&mut self) -> anyhow::Result<()> {
+    fn look_up_customers(&mut self) -> Result<(), SendLogError> {
         if self.cache_size_bytes >= CACHE_SIZE_BYTES {
             self.cache.clear();
             self.cache_size_bytes = 0;
@@ -111,11 +96,12 @@ impl Loader {
                 self.cache_size_bytes += size_of::<(String, Match)>() + 2 * send.customer.len();
             }
         }
-        // As a task, the lookups are cancelled if the command ends with an error.
+        // As a task, the lookups are cancelled if the runtime shuts down.
         let runtime = Handle::current();
         let lookups = find_all(self.client.clone(), self.workspace.to_string(), names);
-        let found = runtime.block_on(runtime.spawn(lookups))??;
-        self.cache.extend(found);
+        let found = runtime.block_on(runtime.spawn(lookups));
+        self.cache
+            .extend(found.map_err(|_| SendLogError::Cancelled)??);
         Ok(())
     }
 }
@@ -124,13 +110,17 @@ async fn find_all(
     client: Client,
     workspace: String,
     names: BTreeSet<String>,
-) -> anyhow::Result<BTreeMap<String, Match>> {
+) -> Result<BTreeMap<String, Match>, ClientError> {
     let lookup = move |query: String| find(client.clone(), workspace.clone(), query);
     let found = stream::iter(names).map(lookup);
     found.buffer_unordered(LOOKUPS_AT_ONCE).try_collect().await
 }
 
-async fn find(client: Client, workspace: String, query: String) -> anyhow::Result<(String, Match)> {
+async fn find(
+    client: Client,
+    workspace: String,
+    query: String,
+) -> Result<(String, Match), ClientError> {
     let request = wire::FindCustomersRequest {
         workspace,
         query: query.clone(),
@@ -165,26 +155,22 @@ fn match_of(query: &str, found: &wire::FindCustomersResponse) -> Match {
     Err(LineProblem::new(reason, format!("`{query}` {message}")))
 }
 
-fn event_of(
-    workspace: &WorkspaceId,
-    customer: CustomerId,
-    row: LoggedSend,
-) -> anyhow::Result<CustomerEvent> {
+fn event_of(workspace: &WorkspaceId, customer: CustomerId, row: LoggedSend) -> CustomerEvent {
     let hash = draw([&*row.campaign, &*row.message, &*row.sent_at.to_string()]);
     let properties = [("campaign", row.campaign), ("message", row.message)];
-    Ok(CustomerEvent {
+    CustomerEvent {
         customer: CustomerKey {
             workspace: workspace.clone(),
             customer,
         },
-        source: "send_log".parse()?,
-        id: format!("{hash:x}").parse()?,
-        name: EXTERNAL_MESSAGE_SENT.parse()?,
+        source: "send_log".parse().expect("a valid source"),
+        id: format!("{hash:x}").parse().expect("a valid id"),
+        name: EXTERNAL_MESSAGE_SENT.parse().expect("a valid name"),
         occurred_at: row.sent_at,
         channel: None,
         device: None,
         properties: properties
             .map(|(name, it)| (name.to_owned(), Value::text(it)))
             .into(),
-    })
+    }
 }
