@@ -91,19 +91,29 @@ impl Condition {
     /// The condition in words, such as `plan is “pro” and purchase happened`.
     #[must_use]
     pub fn describe(&self) -> String {
-        self.describe_at(0)
+        self.describe_with(&|_| None)
     }
 
-    fn describe_at(&self, depth: usize) -> String {
+    /// Like [`Self::describe`], but shows the title of a row's subject instead of its id, if
+    /// `title_of` returns one.
+    #[must_use]
+    pub fn describe_with(&self, title_of: &dyn Fn(&Row) -> Option<String>) -> String {
+        self.describe_at(0, title_of)
+    }
+
+    fn describe_at(&self, depth: usize, title_of: &dyn Fn(&Row) -> Option<String>) -> String {
         let rows = self
             .rows
             .iter()
             .map(|row| match (row.group(), row.subject) {
                 (Some(group), _) if depth < DESCRIBED_DEPTH_MAX => {
-                    format!("({})", group.describe_at(depth + 1))
+                    format!("({})", group.describe_at(depth + 1, title_of))
                 }
                 (_, Subject::Expression) if self.rows.len() > 1 => tokens::enclosed(&row.name),
-                _ => words::describe(row),
+                _ => words::describe(&Row {
+                    name: title_of(row).unwrap_or_else(|| row.name.clone()),
+                    ..row.clone()
+                }),
             });
         let joint = if self.is_any { " or " } else { " and " };
         rows.collect::<Vec<_>>().join(joint)

@@ -13,7 +13,7 @@ pub use self::new_step::STEP_KINDS;
 use self::new_step::{Names, placeholder_content};
 pub use self::ports::{Edge, edges, kind_of};
 use crate::document::shared;
-use crate::{EditError, Value, append, document, documents, remove, replace};
+use crate::{Document, EditError, Value, append, document, documents, remove, replace};
 
 const JOURNEY: &str = "journey";
 const CONTENT: &str = "content";
@@ -100,16 +100,55 @@ pub fn apply_avoiding(
     for id in &names.new_contents {
         text = append(&text, &placeholder_content(id, &old))?;
     }
-    for id in contents_of(&old).difference(&contents_of(&new)) {
+    let is_placeholder = |it: &Document| it.value == placeholder_content(&it.id, &old);
+    let text = without_unused(text, &old, &new, is_placeholder)?;
+    Ok(Applied { text, step: added })
+}
+
+/// Deletes a step. Its content is removed too, unless it is published or still in use.
+///
+/// # Errors
+/// As for [`apply`].
+pub fn delete_step(
+    text: &str,
+    journey: &str,
+    step: &str,
+    is_published: impl Fn(&str) -> bool,
+) -> Result<String, EditError> {
+    let old = document(text, JOURNEY, journey)?.value;
+    let mut new = old.clone();
+    gestures::delete(&mut new, step)?;
+    let text = replace(text, JOURNEY, journey, &new)?;
+    without_unused(text, &old, &new, |it| !is_published(&it.id))
+}
+
+/// Removes the contents that the journey no longer sends, unless another document refers to them.
+fn without_unused(
+    mut text: String,
+    old: &Value,
+    new: &Value,
+    is_removable: impl Fn(&Document) -> bool,
+) -> Result<String, EditError> {
+    for id in contents_of(old).difference(&contents_of(new)) {
         let all = documents(&text)?;
-        let is_placeholder = all
-            .iter()
-            .any(|it| it.value == placeholder_content(id, &old));
-        if is_placeholder && !all.iter().any(|it| contents_of(&it.value).contains(id)) {
+        let (contents, others): (Vec<_>, Vec<_>) = all.iter().partition(|it| it.kind == CONTENT);
+        if contents.iter().any(|it| it.id == *id && is_removable(it))
+            && !others.iter().any(|it| refers_to(&it.value, id))
+        {
             text = remove(&text, CONTENT, id)?;
         }
     }
-    Ok(Applied { text, step: added })
+    Ok(text)
+}
+
+/// Whether a step, a cap or a form names the content. A test only compares the id.
+fn refers_to(value: &Value, content: &str) -> bool {
+    let in_entry = |(key, child): &(String, Value)| match (key.as_str(), child.as_text()) {
+        (CONTENT | "confirmation", Some(id)) => id == content,
+        ("tests", _) if value.get(JOURNEY).is_some() => false,
+        _ => refers_to(child, content),
+    };
+    value.entries().iter().any(in_entry) || value.items().iter().any(|it| refers_to(it, content))
 }
 
 /// Why the fields of a step cannot be edited outside the YAML view, if that is so.

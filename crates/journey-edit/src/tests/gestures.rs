@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use journey_model::{Catalog, Source, check};
 
 use super::properties::{assert_same_graph, compiled};
-use crate::journey::{Gesture, STEP_KINDS, apply, apply_avoiding, locked_reason};
+use crate::journey::{Gesture, STEP_KINDS, apply, apply_avoiding, delete_step, locked_reason};
 use crate::{EditError, document};
 
 const HEAD: &str = "journey: j\nentry: [{ event: e }]\n";
@@ -129,6 +129,27 @@ fn a_new_content_takes_a_free_id_and_goes_with_its_step_unless_edited() {
             .text
             .contains("Welcome")
     );
+}
+
+#[test]
+fn a_deleted_step_takes_its_content_along_unless_it_is_published_or_in_use() {
+    let send = "{ message: { content: j, channels: [email] } }";
+    let text =
+        format!("{HEAD}steps:\n  a: {send}\n  b: {{ delay: 1d }}\n---\ncontent: j\nvariants: []\n");
+    let is_kept = |text: &str, is_published: bool| {
+        let text = delete_step(text, "j", "a", |_| is_published).unwrap();
+        document(&text, "content", "j").is_ok()
+    };
+    assert!(!is_kept(&text, false));
+    assert!(is_kept(&text, true));
+    assert!(is_kept(&text.replace("{ delay: 1d }", send), false));
+    for other in [
+        format!("journey: k\nsteps: {{ a: {send} }}"),
+        "form: f\nconfirmation: j".to_owned(),
+        "policy: p\ncaps: { c: { max: 1, per: 1d, content: j } }".to_owned(),
+    ] {
+        assert!(is_kept(&format!("{text}---\n{other}\n"), false), "{other}");
+    }
 }
 
 #[test]

@@ -141,8 +141,12 @@ fn any_title_has_a_valid_id() {
     let id = |title: &str| id_from_title(title, |id| id == "taken");
     assert_eq!(id("Café Crème: Tom's Größe!"), "cafe_creme_toms_grosse");
     assert_eq!(
-        [id("欢迎"), id("2037 sale"), id("Taken")],
-        ["untitled", "n2037_sale", "taken_2"]
+        ["🎉!", "🎉 Sale", "2037 sale", "Taken"].map(id),
+        ["untitled", "sale", "n2037_sale", "taken_2"]
+    );
+    assert_eq!(
+        ["Добро пожаловать", "欢迎", "Νέα", "Łódź"].map(id),
+        ["dobro_pozhalovat", "huan_ying", "nea", "lodz"]
     );
     assert!(journey_types::JourneyId::new(id(&"long ".repeat(99))).is_ok());
 }

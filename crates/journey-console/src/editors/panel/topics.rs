@@ -15,8 +15,8 @@ const UNNAMED: &str = "new_topic";
 
 /// The id for a new topic with this name.
 pub(crate) fn id_of(name: &str, is_taken: impl Fn(&str) -> bool) -> String {
-    // All names without Latin letters have this stem. For other names, a taken id is a duplicate.
-    let is_generic = id_from_title(name, |_| false) == id_from_title("", |_| false);
+    // Different names can have the same transliteration. For other names, a taken id is a duplicate.
+    let is_generic = !name.contains(|c: char| c.is_ascii_alphanumeric());
     id_from_title(name, |id| {
         [SERVICE_PURPOSE, TRACKING_PURPOSE].contains(&id) || (is_generic && is_taken(id))
     })

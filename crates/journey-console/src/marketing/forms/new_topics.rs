@@ -133,10 +133,7 @@ mod tests {
         };
         let mut typed = form(["Marketing", "Tea tips", "Новости", "Акции"]);
         let new = resolve(&mut typed, &Catalog::default(), &Value::Null);
-        assert_eq!(
-            typed,
-            form(["marketing", "tea_tips", "untitled", "untitled_2"])
-        );
+        assert_eq!(typed, form(["marketing", "tea_tips", "novosti", "aktsii"]));
         let label = |rule: &Value| rule.get("label").unwrap().scalar_text();
         let labels: Vec<_> = new.iter().map(|(_, rule)| label(rule)).collect();
         assert_eq!(labels, ["Tea tips", "Новости", "Акции"]);
