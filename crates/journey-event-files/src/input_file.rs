@@ -82,6 +82,22 @@ impl InputFile {
         matches!(self.content, Content::StandardInput)
     }
 
+    /// The content, if it is in memory.
+    pub(crate) fn bytes(&self) -> Option<Bytes> {
+        match &self.content {
+            Content::InMemory(bytes) => Some(bytes.clone()),
+            Content::StandardInput | Content::OnDisk(_) => None,
+        }
+    }
+
+    /// A file that was unpacked from this one. Its reads are cancelled together with this file's.
+    pub(crate) fn unpacked(&self, name: &str, bytes: Vec<u8>) -> Self {
+        Self {
+            is_over: self.is_over.clone(),
+            ..Self::in_memory(&format!("{name} in {}", self.name), bytes)
+        }
+    }
+
     /// Opens a reader at the start of the file.
     pub(crate) fn open(&self) -> Result<Box<dyn Read>, ReadError> {
         let reader: Box<dyn Read> = match &self.content {

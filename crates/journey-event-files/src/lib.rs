@@ -1,5 +1,6 @@
 //! Reads events and customer lists from files: any layout of JSON, XES, or delimited text with a
-//! map. Files can be compressed with gzip and can use any common encoding.
+//! map. Files can be compressed with gzip and can use any common encoding. A customer list can also
+//! be a ZIP archive.
 //!
 //! This crate never prints: it returns warnings to the caller. An unreadable line never stops the
 //! read, and is returned with its line number.
@@ -34,6 +35,7 @@ mod table;
 mod texts;
 mod window;
 mod xes;
+mod zip_file;
 
 pub use customers::{Listed, read_customers, read_import_list};
 pub use encoding::decode_text;
@@ -45,9 +47,9 @@ pub use remark::Remark;
 pub use send_logs::read_send_log;
 pub use sorter::{Sortable, Sorted, Sorter};
 pub use table::{
-    CustomerListReader, ImportColumn, ImportDoubt, ImportKind, ImportMapping, ImportOptions,
-    ImportPlan, ImportRole, ImportScope, ImportTable, LoggedSend, MapReader, Refusal, RowPlace,
-    RowTest, find_address_column,
+    CustomerListReader, ImportColumn, ImportDoubt, ImportFiles, ImportKind, ImportMapping,
+    ImportOptions, ImportPlan, ImportRole, ImportScope, ImportTable, LoggedSend, MapReader,
+    Refusal, RowPlace, RowTest, find_address_column,
 };
 pub use table_rows::{TableRow, read_table};
 pub use whole_file::{read_bytes, read_text};

@@ -17,9 +17,10 @@ mod start;
 
 pub use self::address_column::find_address_column;
 pub use self::customer_list::CustomerListReader;
+pub(crate) use self::import::ContactStatus;
 pub use self::import::{
-    ImportColumn, ImportDoubt, ImportKind, ImportMapping, ImportOptions, ImportPlan, ImportRole,
-    ImportScope, ImportTable,
+    ImportColumn, ImportDoubt, ImportFiles, ImportKind, ImportMapping, ImportOptions, ImportPlan,
+    ImportRole, ImportScope, ImportTable,
 };
 pub use self::map_reader::MapReader;
 pub use self::refusal::Refusal;

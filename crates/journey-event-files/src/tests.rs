@@ -4,6 +4,7 @@ mod as_saved;
 mod bad_files;
 mod mutated_files;
 mod xes;
+mod zip_files;
 
 use std::io::Write as _;
 use std::path::Path;

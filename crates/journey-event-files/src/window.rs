@@ -207,7 +207,7 @@ impl Window {
 }
 
 /// Returns the first bytes, and a reader that still includes them.
-fn sniff(mut reader: Box<dyn Read>) -> io::Result<(Vec<u8>, Box<dyn Read>)> {
+pub(crate) fn sniff(mut reader: Box<dyn Read>) -> io::Result<(Vec<u8>, Box<dyn Read>)> {
     let mut start = Vec::new();
     reader
         .by_ref()

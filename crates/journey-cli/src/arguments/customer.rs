@@ -243,8 +243,8 @@ Examples:
 #[derive(Debug, Args)]
 pub struct ImportListArguments {
     /// CSV file with a header row, JSON Lines, or `-` for standard input. It may be compressed with
-    /// gzip. Exports of Braze, Customer.io, HubSpot, Klaviyo, listmonk, Mailchimp and Shopify are
-    /// recognized.
+    /// gzip or ZIP. Exports of Braze, Customer.io, HubSpot, Klaviyo, listmonk, Mailchimp and Shopify
+    /// are recognized.
     pub file: PathBuf,
     /// Show how the columns are read and check all rows, without contacting a node.
     #[arg(long)]

@@ -46,8 +46,10 @@ pub(super) async fn run(
     let (n_rows, vendor, name) = (plan.n_rows(), plan.vendor(), Arc::clone(file.name()));
     let read = move |mut batcher: Batcher| {
         for (line, event) in plan.events() {
-            let event = event.map_err(|problem| bad_line(&name, line, problem));
-            batcher.push(&name, line, event)?;
+            let (part, line) = plan.files().locate(line);
+            let name = part.unwrap_or(&name);
+            let event = event.map_err(|problem| bad_line(name, line, problem));
+            batcher.push(name, line, event)?;
         }
         batcher.finish()
     };
@@ -188,7 +190,10 @@ fn dry_run(
                     sample.push(event);
                 }
             }
-            Err(problem) => totals.reject_line(&bad_line(file, line, problem)),
+            Err(problem) => {
+                let (part, line) = plan.files().locate(line);
+                totals.reject_line(&bad_line(part.unwrap_or(file), line, problem));
+            }
         }
     }
     let columns = plan.columns().iter();

@@ -12,6 +12,7 @@ mod column;
 mod json;
 mod languages;
 mod mapping;
+mod parts;
 mod plan;
 mod role;
 mod standard;
@@ -28,6 +29,9 @@ use journey_types::{IdentifierKind, Timestamp, WorkspaceId};
 pub use self::column::{ImportColumn, ImportDoubt};
 use self::json::Nested;
 pub use self::mapping::ImportMapping;
+pub(crate) use self::parts::ContactStatus;
+pub use self::parts::ImportFiles;
+use self::parts::Parts;
 pub use self::plan::ImportPlan;
 pub(super) use self::role::words;
 pub use self::role::{ImportRole, ImportScope};
@@ -150,20 +154,22 @@ pub struct ImportTable {
     layout: Option<(Layout, Option<usize>)>,
     /// The header and the rows below it, each with its line number.
     rows: Vec<(u64, Box<str>)>,
-    /// The fields of a list in JSON, in the order of their first use.
-    json_header: Vec<String>,
+    /// The fields of a list in JSON, or the columns of several files, in the order of their first use.
+    joined_header: Vec<String>,
+    parts: Parts,
     size_bytes: usize,
 }
 
 impl ImportTable {
     /// An empty table.
     #[must_use]
-    pub const fn new(options: ImportOptions) -> Self {
+    pub fn new(options: ImportOptions) -> Self {
         Self {
             options,
             layout: None,
             rows: Vec::new(),
-            json_header: Vec::new(),
+            joined_header: Vec::new(),
+            parts: Parts::default(),
             size_bytes: 0,
         }
     }
@@ -217,7 +223,7 @@ impl ImportTable {
     /// # Errors
     /// When the list is too large.
     pub fn push(&mut self, line: u64, row: &str) -> Result<(), LineProblem> {
-        if !self.json_header.is_empty() {
+        if !self.joined_header.is_empty() {
             return Err(mixed_formats());
         }
         self.make_room(row)?;
@@ -237,7 +243,7 @@ impl ImportTable {
         if self.layout.is_some() {
             return Err(mixed_formats());
         }
-        let row = json::to_row(text, &mut self.json_header);
+        let row = json::to_row(text, &mut self.joined_header);
         let row = row.map_err(|message| LineProblem::new("not_a_table", message))?;
         self.make_room(&row)?;
         self.rows.push((line, row.into()));
@@ -264,8 +270,8 @@ impl ImportTable {
     /// # Errors
     /// When there is no table, or its header is invalid.
     pub fn finish(mut self) -> Result<ImportPlan, LineProblem> {
-        if !self.json_header.is_empty() {
-            let header = json::csv_row(&self.json_header);
+        if !self.joined_header.is_empty() {
+            let header = json::csv_row(&self.joined_header);
             self.look_at(&header, 1)?;
             self.rows.insert(0, (1, header.into()));
         }
@@ -325,14 +331,9 @@ impl ImportTable {
             }
         }
 
+        let (options, rows) = (self.options, (rows, self.parts));
         Ok(ImportPlan::new(
-            self.options,
-            &layout,
-            vendor,
-            columns,
-            nested,
-            id_idx,
-            rows,
+            options, &layout, vendor, columns, nested, id_idx, rows,
         ))
     }
 }

@@ -22,6 +22,7 @@ use xxhash_rust::xxh3::xxh3_128;
 
 use super::column::ImportColumn;
 use super::json::Nested;
+use super::parts::{ImportFiles, Parts};
 use super::standard::StandardTrait;
 use super::values::{self, ImportKind, unguarded};
 use super::vendors::Vendor;
@@ -50,6 +51,7 @@ pub struct ImportPlan {
     /// The opt-in that the export implies for each row with an opt-in time, as a column.
     implied_opt_in: Option<ImportColumn>,
     file_name: String,
+    parts: Parts,
     id_idx: usize,
     rows: Vec<(u64, Box<str>)>,
 }
@@ -75,7 +77,7 @@ impl ImportPlan {
         mut columns: Vec<ImportColumn>,
         nested: Vec<Nested>,
         id_idx: usize,
-        mut rows: Vec<(u64, Box<str>)>,
+        (mut rows, parts): (Vec<(u64, Box<str>)>, Parts),
     ) -> Self {
         let delimiter = layout.delimiter;
         let is_blank = |row: &str| {
@@ -86,7 +88,7 @@ impl ImportPlan {
         rows.pop_if(|(_, row)| delimiter.columns(row).is_ok_and(|it| is_total(&it)));
         rows.retain(|(line, row)| {
             // A row that cannot be split stays, and is reported with the others.
-            let Ok(cells) = delimiter.columns(row) else {
+            let (Ok(cells), None) = (delimiter.columns(row), parts.broken.get(line)) else {
                 return true;
             };
             // Files that were joined repeat their header.
@@ -113,7 +115,8 @@ impl ImportPlan {
         let constants = constants.map(|(role, text)| ImportColumn::new(text, role.clone()));
         let constants: Vec<_> = constants.collect();
         Self {
-            implied_opt_in: consent::implied_opt_in(vendor, &columns, &constants),
+            implied_opt_in: consent::implied_opt_in(vendor, &columns, &constants, &parts.files),
+            parts,
             file_name: String::new(),
             constants,
             options,
@@ -131,7 +134,7 @@ impl ImportPlan {
     #[must_use]
     pub fn with_file_name(mut self, file_name: &str) -> Self {
         file_name.clone_into(&mut self.file_name);
-        if self.is_named_like_opt_outs() {
+        if self.parts.files.0.is_empty() && self.is_named_like_opt_outs() {
             self.implied_opt_in = None;
         }
         self
@@ -163,6 +166,12 @@ impl ImportPlan {
         self.id_idx
     }
 
+    /// The files that the rows come from.
+    #[must_use]
+    pub const fn files(&self) -> &ImportFiles {
+        &self.parts.files
+    }
+
     /// The number of rows with data.
     #[must_use]
     pub const fn n_rows(&self) -> usize {
@@ -174,9 +183,10 @@ impl ImportPlan {
         self.rows.iter().flat_map(|(line, row)| {
             let cells = self.delimiter.columns(row);
             let cells = cells.and_then(|it| with_nested(it, self.columns.len(), &self.nested));
-            let outcomes = match cells {
-                Ok(cells) => self.read_row(&cells),
-                Err(message) => self.read_broken_row(row, message),
+            let outcomes = match (cells, self.parts.broken.get(line)) {
+                (_, Some(message)) => self.read_broken_row_of_part(*line, row, message),
+                (Ok(cells), None) => self.read_row(*line, &cells),
+                (Err(message), None) => self.read_broken_row(row, message),
             };
             outcomes.into_iter().map(move |it| (*line, it))
         })
@@ -201,7 +211,8 @@ impl ImportPlan {
     }
 
     /// Each consent answer is an event of its own, so an invalid trait cannot hide an opt-out.
-    fn read_row(&self, cells: &[String]) -> Vec<Outcome> {
+    fn read_row(&self, line: u64, cells: &[String]) -> Vec<Outcome> {
+        let may_opt_in = self.parts.may_opt_in(line, cells);
         let id = unguarded(&cells[self.id_idx]);
         let cells = self
             .columns
@@ -233,7 +244,11 @@ impl ImportPlan {
                 customer
             }
         };
-        outcomes.extend(self.read_answers(&customer, &cells, &addresses, is_complete));
+        let of_file = self.opt_out_of_file(line, &cells);
+        let mut answers = cells.clone();
+        answers.extend(of_file.iter().map(|it| (it, it.header.as_str())));
+        let may_opt_in = may_opt_in && is_complete;
+        outcomes.extend(self.read_answers(&customer, &answers, &addresses, may_opt_in));
         if is_complete {
             let traits = self.traits(&cells, &addresses);
             outcomes.push(traits.and_then(|traits| {
@@ -439,7 +454,7 @@ fn address_trait(column: &ImportColumn) -> Option<&'static str> {
 }
 
 /// An email address in lower case, without its display name.
-fn bare_email(text: &str) -> String {
+pub(super) fn bare_email(text: &str) -> String {
     let named = text
         .trim()
         .strip_suffix('>')
@@ -475,7 +490,7 @@ fn problem(code: &'static str, column: &ImportColumn, text: &str, reason: &str) 
 }
 
 /// One cell for each column, including the nested ones.
-fn with_nested(
+pub(super) fn with_nested(
     mut cells: Vec<String>,
     n_columns: usize,
     nested: &[Nested],

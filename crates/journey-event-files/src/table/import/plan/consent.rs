@@ -10,6 +10,7 @@ use super::{Addresses, Cells, EMAIL, ImportPlan, Outcome, id_of_address, problem
 use crate::table::import::answers::{self, Answer};
 use crate::table::import::column::ImportColumn;
 use crate::table::import::json;
+use crate::table::import::parts::{ContactStatus, ImportFiles, first_email};
 use crate::table::import::role::{ImportRole, ImportScope};
 use crate::table::import::values::{is_email, unguarded};
 use crate::table::import::vendors::Vendor;
@@ -52,16 +53,20 @@ pub(super) fn implied_opt_in(
     vendor: Option<&Vendor>,
     columns: &[ImportColumn],
     constants: &[ImportColumn],
+    files: &ImportFiles,
 ) -> Option<ImportColumn> {
     let vendor = vendor?;
+    // In a joined table, the tool's opt-out columns belong to the other files.
+    let has_subscribers = (files.0.iter()).any(|it| it.status == ContactStatus::Subscribed);
     let states_consent = |column: &ImportColumn| {
         let of_vendor = vendor.role_of(&column.header, "");
         matches!(column.role, ImportRole::Consent(_))
-            || of_vendor.is_some_and(|role| role.scope().is_some())
+            || (!has_subscribers && of_vendor.is_some_and(|role| role.scope().is_some()))
     };
     let is_stated = columns.iter().any(states_consent)
         || constants.iter().any(|column| column.role.scope().is_some());
-    let role = vendor.implied_opt_in().filter(|_| !is_stated)?;
+    let is_implied = !is_stated && (has_subscribers || files.0.is_empty());
+    let role = vendor.implied_opt_in().filter(|_| is_implied)?;
     Some(ImportColumn::new("yes", role))
 }
 
@@ -104,6 +109,40 @@ impl ImportPlan {
             // Several columns can give the same answer.
             new.retain(|it| !outcomes.contains(it));
             outcomes.extend(new);
+        }
+        outcomes
+    }
+
+    /// The opt-out that the status of a row's file implies, unless a cell has it with its own time.
+    pub(super) fn opt_out_of_file(&self, line: u64, cells: &Cells<'_>) -> Option<ImportColumn> {
+        let on = |channel| ImportScope::on(Some(channel));
+        let role = match self.parts.files.at(line)?.status {
+            ContactStatus::Unsubscribed => ImportRole::Unsubscribed(on(EMAIL)),
+            ContactStatus::UnsubscribedFromSms => ImportRole::Unsubscribed(on("sms")),
+            ContactStatus::Cleaned => ImportRole::Bounced(on(EMAIL)),
+            ContactStatus::NonSubscribed | ContactStatus::Subscribed => return None,
+        };
+        let is_stated = cells.iter().any(|(column, text)| {
+            column.role == role && read(column, text, self.vendor).is_some_and(Answer::is_opt_out)
+        });
+        (!is_stated).then(|| ImportColumn::new("yes", role))
+    }
+
+    /// The error of a row that does not fit the header of its file, and that file's opt-out.
+    pub(super) fn read_broken_row_of_part(
+        &self,
+        line: u64,
+        row: &str,
+        message: &str,
+    ) -> Vec<Outcome> {
+        let mut outcomes = vec![Err(LineProblem::new("bad_columns", message.to_owned()))];
+        let email = first_email(&self.delimiter.columns(row).unwrap_or_default());
+        let addresses: Addresses = email.map(|it| (EMAIL, it)).into_iter().collect();
+        if let Some(customer) = id_of_address(&addresses) {
+            let of_file = self.opt_out_of_file(line, &[]);
+            let columns = self.constants.iter().chain(&of_file);
+            let answers: Vec<_> = columns.map(|it| (it, it.header.as_str())).collect();
+            outcomes.extend(self.read_answers(&customer, &answers, &addresses, false));
         }
         outcomes
     }

@@ -1,8 +1,11 @@
 //! Messages about a list as a whole: its tool, its ids, its time, and consent that it may lack.
 
+use std::collections::BTreeMap;
+
 use super::{EMAIL, ImportPlan};
 use crate::table::import::ImportMapping;
 use crate::table::import::column::ImportColumn;
+use crate::table::import::parts::ContactStatus;
 use crate::table::import::role::ImportRole;
 use crate::table::import::values::is_email;
 
@@ -27,7 +30,7 @@ impl ImportPlan {
     #[must_use]
     pub fn notices(&self) -> Vec<String> {
         let notices = [
-            self.vendor_notice(),
+            self.parts_notice().or_else(|| self.vendor_notice()),
             self.opt_in_notice(),
             self.file_name_notice(),
             self.address_notice(),
@@ -51,6 +54,29 @@ impl ImportPlan {
         columns.find(|column| column.role == *role && !column.example().is_empty())
     }
 
+    /// The number of contacts of each status in a Mailchimp export.
+    fn parts_notice(&self) -> Option<String> {
+        let mut counts = BTreeMap::<ContactStatus, usize>::new();
+        for (line, _) in &self.rows {
+            *counts
+                .entry(self.parts.files.at(*line)?.status)
+                .or_default() += 1;
+        }
+        let counts = counts.iter().rev();
+        let counts: Vec<_> = counts
+            .map(|(it, n)| format!("{n} {}", it.label()))
+            .collect();
+        let has = |status| self.parts.files.0.iter().any(|part| part.status == status);
+        let gap = if has(ContactStatus::Unsubscribed) {
+            ""
+        } else {
+            ". It has no file of unsubscribed contacts; import all opt-outs before you send"
+        };
+        let (file, list) = (&self.file_name, counts.join(", "));
+        (!counts.is_empty())
+            .then(|| format!("{file} is a Mailchimp export with these contacts: {list}{gap}"))
+    }
+
     fn vendor_notice(&self) -> Option<String> {
         let vendor = self.vendor?;
         let gap = vendor
@@ -66,7 +92,9 @@ impl ImportPlan {
             "add `--everyone consent.PURPOSE.email`",
             "set “Everyone in this file”",
         );
-        let file = &self.file_name;
+        let mut parts = self.parts.files.0.iter();
+        let subscribers = parts.find(|part| part.status == ContactStatus::Subscribed);
+        let file = subscribers.map_or(self.file_name.as_str(), |part| &part.name);
         Some(match self.column_with(&ImportRole::OptedInAt) {
             Some(_) => format!(
                 "{file} lists subscribers, so its rows with an opt-in time opt in to {scope}; for \
@@ -85,6 +113,7 @@ impl ImportPlan {
             .map(|column| column.answers.n_opt_outs)
             .sum();
         let is_suspect = self.is_named_like_opt_outs()
+            && self.parts.files.0.is_empty()
             && n_opt_outs < self.rows.len()
             && self
                 .constants
