@@ -1,4 +1,4 @@
-//! What may be changed of a customer: an answer to a question of consent, and a standstill.
+//! Records a customer's consent, and releases a parked customer.
 
 use journey_client::ConsentAnswer;
 use journey_client::wire::event_result::Status;
@@ -6,30 +6,26 @@ use journey_client::wire::{CustomerEvent, IngestRequest, ReleaseCustomerRequest}
 use journey_model::limits::PURPOSE_SIZE_BYTES_MAX;
 use journey_types::Channel;
 
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::live::Done;
 use crate::shell::visit::{Sent, Visit};
-use crate::widgets::links;
 
-/// Whom answers given here come from.
+/// The `source` of the console's events.
 const SOURCE: &str = "console";
 
-/// Where a change of a customer, given by workspace and id, is sent.
-pub(super) fn address(workspace: &str, id: &str, change: &str) -> String {
-    format!("{}/{change}", links::customer_address(workspace, id))
-}
-
-/// Notes what a customer has answered.
 pub(super) async fn answer_consent(app: App, sent: Sent) -> Result<Done, Fault> {
     let (workspace, id) = (sent.visit.param("workspace"), sent.visit.param("id"));
     let answer = read_answer(["purpose", "channel", "granted"].map(|name| sent.field(name)))?;
-    let noted = noted(&answer);
-    let next = links::customer_address(workspace, id);
+    let notice = saved_notice(&answer);
+    let next = routes::customer(workspace, id);
     Ok(
         match record(&app, &sent.visit, answer.into_event()).await? {
-            None => Done::success(next, noted),
-            Some(why) => Done::failure(next, format!("The consent change was rejected: {why}")),
+            None => Done::success(next, notice),
+            Some(reason) => {
+                Done::failure(next, format!("The consent change was rejected: {reason}"))
+            }
         },
     )
 }
@@ -53,11 +49,10 @@ pub(super) async fn record(
     };
     let results = app.client.ingest(request).await?.results;
     let rejected = results.iter().find(|it| it.status() == Status::Rejected);
-    Ok(rejected.map(|it| format!("{} ({})", it.message, it.reason)))
+    Ok(rejected.map(|it| it.message.clone()))
 }
 
-/// An answer as it was typed. The node passes over one that names nothing it knows, so that is told
-/// here.
+/// Validates the form, because the node ignores a consent event with an invalid purpose or channel.
 pub(super) fn read_answer([purpose, channel, granted]: [&str; 3]) -> Result<ConsentAnswer, Fault> {
     let (purpose, channel) = (purpose.trim(), channel.trim());
     if purpose.is_empty() || purpose.len() > PURPOSE_SIZE_BYTES_MAX {
@@ -83,8 +78,8 @@ pub(super) fn read_answer([purpose, channel, granted]: [&str; 3]) -> Result<Cons
     })
 }
 
-fn noted(answer: &ConsentAnswer) -> String {
-    let what = if answer.is_granted {
+fn saved_notice(answer: &ConsentAnswer) -> String {
+    let verb = if answer.is_granted {
         "opted in to"
     } else {
         "opted out of"
@@ -92,23 +87,22 @@ fn noted(answer: &ConsentAnswer) -> String {
     let channel = answer.channel.as_ref();
     let on = channel.map_or_else(String::new, |channel| format!(" by {channel}"));
     format!(
-        "Saved: the customer {what} {} messages{on}.",
+        "Saved: the customer {verb} {} messages{on}.",
         answer.purpose
     )
 }
 
-/// Lets a customer go on that was parked after failures of the node.
 pub(super) async fn release(app: App, sent: Sent) -> Result<Done, Fault> {
     let (workspace, id) = (sent.visit.param("workspace"), sent.visit.param("id"));
     let request = ReleaseCustomerRequest {
         workspace: workspace.to_owned(),
         customer_id: id.to_owned(),
     };
-    let answer = app.client.release_customer(request).await?;
-    let text = if answer.was_parked {
+    let response = app.client.release_customer(request).await?;
+    let text = if response.was_parked {
         "The customer was released."
     } else {
         "The customer was not parked."
     };
-    Ok(Done::success(links::customer_address(workspace, id), text))
+    Ok(Done::success(routes::customer(workspace, id), text))
 }

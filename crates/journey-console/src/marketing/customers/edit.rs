@@ -11,13 +11,13 @@ use maud::{Html, html};
 
 use super::list::{plain, traits};
 use super::{changes, one};
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::live::Done;
 use crate::shell::page::{Page, Section};
 use crate::shell::visit::{Sent, Visit};
 use crate::widgets::format::capitalized;
-use crate::widgets::links::customer_address;
 use crate::widgets::ui::{field, heading, select};
 
 /// The traits that always have a field, with their check and an example.
@@ -42,9 +42,6 @@ async fn read(app: &App, visit: &Visit) -> Result<Customer, Fault> {
 }
 
 pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
-    if !visit.may_change() {
-        return Err(Fault::not_allowed());
-    }
     let customer = read(&app, &visit).await?;
     let mut shown = BTreeMap::from(ADDRESSES.map(|(name, ..)| (name.to_owned(), Value::text(""))));
     shown.extend(traits(&customer));
@@ -67,7 +64,7 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
             }
             div.actions {
                 button.first { "Save profile" }
-                a.button href=(customer_address(&customer.workspace, &customer.customer_id)) { "Cancel" }
+                a.button href=(routes::customer(&customer.workspace, &customer.customer_id)) { "Cancel" }
             }
         }
     } };
@@ -98,7 +95,7 @@ pub(super) async fn save(app: App, sent: Sent) -> Result<Done, Fault> {
     let changed = changed_traits(&sent)?;
     // An event would create an erased customer again.
     let customer = read(&app, &sent.visit).await?;
-    let next = customer_address(&customer.workspace, &customer.customer_id);
+    let next = routes::customer(&customer.workspace, &customer.customer_id);
     if changed.is_empty() {
         return Ok(Done::success(next, "Nothing was changed."));
     }

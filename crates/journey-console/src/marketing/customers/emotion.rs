@@ -1,11 +1,11 @@
-//! The emotional curve, signal by signal, with what is behind each point.
+//! A customer's emotion scores as a chart, with the signal behind each point.
 
 use journey_client::wire::CustomerEmotion;
 use maud::{Html, html};
 
 use crate::widgets::format::instant;
 
-/// Each line has a pattern beside its colour.
+/// Each line has a pattern in addition to its color.
 const LINES: [(&str, &str, &str); 4] = [
     ("valence", "var(--accent)", "none"),
     ("trust", "var(--good)", "8 3"),
@@ -47,7 +47,7 @@ pub(super) fn section(care: Option<&CustomerEmotion>) -> Html {
     }
 }
 
-/// Signals stand side by side however much time lay between them: most come in bursts.
+/// Signals are evenly spaced regardless of their times, because most arrive in bursts.
 fn curve(care: &CustomerEmotion) -> Html {
     let points: Vec<_> = care
         .curve
@@ -74,8 +74,8 @@ fn curve(care: &CustomerEmotion) -> Html {
             }
             @for at in (0..care.curve.len()).step_by(care.curve.len() / 8 + 1) { text x=(x(at)) y="123" text-anchor="middle" { (at + 1) } }
             text x="304" y="123" text-anchor="middle" { "now" }
-            @for (at, (name, colour, pattern)) in LINES.into_iter().enumerate() {
-                g fill="none" stroke=(colour) stroke-width="2" stroke-dasharray=(pattern) {
+            @for (at, (name, color, pattern)) in LINES.into_iter().enumerate() {
+                g fill="none" stroke=(color) stroke-width="2" stroke-dasharray=(pattern) {
                     polyline points=(line(name)) {}
                     line x1=(24 + at * 72) x2=(44 + at * 72) y1="138" y2="138" {}
                 }

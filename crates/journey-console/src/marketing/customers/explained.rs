@@ -1,27 +1,28 @@
-//! Why each journey let a customer in or not, what it sent and why: the node's own sentences.
+//! The node's explanation of why a customer entered each journey or not, and which messages it sent.
 
 use journey_client::wire::{Customer, JourneyExplanation};
 use maud::{Html, html};
 
-use super::one::Known;
+use super::one::PageData;
 use super::timeline::journey_choice;
 use crate::operations::bulk::Names;
+use crate::routes;
 use crate::shell::limits::SENTENCES_SHOWN;
 use crate::widgets::condition::describe;
 use crate::widgets::format::{counted, instant};
 use crate::widgets::links;
 use crate::widgets::prose::prose;
 
-pub(super) fn section(known: &Known) -> Html {
-    let (explained, names) = (&known.explained, &known.names);
+pub(super) fn section(data: &PageData) -> Html {
+    let (explained, names) = (&data.explained, &data.names);
     html! {
         h2 #why { "Journey history" }
-        @match &known.why {
+        @match &data.why {
             None => {}
-            Some(Ok(answer)) => {
-                @for journey in &answer.journeys { (one(journey, true, names)) }
+            Some(Ok(response)) => {
+                @for journey in &response.journeys { (explanation(journey, true, names)) }
             }
-            Some(Err(error)) => p.trouble { (error) }
+            Some(Err(error)) => p.trouble { (prose(error.text())) }
         }
         @if explained.journeys.is_empty() {
             p {
@@ -30,31 +31,31 @@ pub(super) fn section(known: &Known) -> Html {
             }
         }
         @for journey in &explained.journeys {
-            (one(journey, matches!(&*journey.state, "inside" | "parked"), names))
+            (explanation(journey, matches!(&*journey.state, "inside" | "parked"), names))
         }
         @if !explained.contacts.is_empty() {
             h3 { "Contacts by other tools" }
             (sentences(&explained.contacts))
         }
-        (form(&known.customer, known.journeys.as_deref(), names))
+        (form(&data.customer, data.journeys.as_deref(), names))
         p.quiet {
             "Covers all activity since " (instant(explained.complete_since.as_ref())) "."
         }
     }
 }
 
-/// Asks about a journey that the customer may never have come to.
+/// Requests the explanation for any journey, including one that the customer has never entered.
 fn form(customer: &Customer, journeys: Option<&[String]>, names: &Names) -> Html {
-    let address = links::customer_address(&customer.workspace, &customer.customer_id);
+    let url = routes::customer(&customer.workspace, &customer.customer_id);
     html! {
-        form.inline action=(address) data-keep {
+        form.inline action=(url) data-keep {
             label { "Check journey " (journey_choice("why", "", "select a journey", journeys, names)) }
             button { "Explain" }
         }
     }
 }
 
-fn one(journey: &JourneyExplanation, is_open: bool, names: &Names) -> Html {
+fn explanation(journey: &JourneyExplanation, is_open: bool, names: &Names) -> Html {
     let name = match journey.title.as_str() {
         "" => &journey.journey,
         title => title,
@@ -102,7 +103,7 @@ fn with_sent_subjects(sentence: &str, journey: &JourneyExplanation) -> String {
 }
 
 /// A sentence of the node, which is written for the command line, in the terms of the console. The
-/// word before a name in backticks tells its kind. Any other name stays as it is.
+/// word before a name in backticks indicates its kind. Any other name stays as it is.
 pub(super) fn in_words(sentence: &str, journey: &str, names: &Names) -> String {
     if sentence.contains("`journeyctl journey launch ") {
         return "To enroll the customers who match now, select Launch on the journey’s page. This \
@@ -131,7 +132,7 @@ pub(super) fn in_words(sentence: &str, journey: &str, names: &Names) -> String {
     text
 }
 
-/// The first and the last of them; what stands between opens by a click.
+/// Lists the first and the last sentences, and collapses those between them.
 fn sentences(sentences: &[String]) -> Html {
     let (n_first, n_last) = SENTENCES_SHOWN;
     let list = |sentences: &[String]| {
@@ -150,7 +151,7 @@ fn sentences(sentences: &[String]) -> Html {
     }
 }
 
-/// How a customer stands in a journey.
+/// The customer's state in a journey.
 fn state(state: &str) -> Html {
     match state {
         "inside" => html! { span.tag.good { "active" } },

@@ -1,4 +1,4 @@
-//! Lists of customers: of a workspace, a segment, a journey and its step, or a number of a report.
+//! Lists of customers: of a workspace, a segment, a journey and its step, or a metric of a report.
 
 use journey_client::wire::{Customer, ListCustomersRequest, ListCustomersResponse, MessageFilter};
 use journey_client::{ClientError, ConsentRow, Pages, read_map};
@@ -18,38 +18,37 @@ use crate::shell::limits::{CUSTOMERS_PER_PAGE, LISTED_AT_ONCE, LOOK_FOR_MAX, LOO
 use crate::shell::visit::Visit;
 use crate::widgets::download::{self, Cell, Download, Row};
 use crate::widgets::format::{count, instant};
-use crate::widgets::links;
+use crate::widgets::table::Table;
 
-/// Which customers are meant; what is empty makes no difference.
+/// Filters for a customer list. Empty fields match everyone.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct CustomerFilter {
     pub(crate) workspace: String,
     pub(crate) segment: String,
-    /// They are inside it.
+    /// Customers with a running instance of this journey.
     pub(crate) journey: String,
-    /// They are at this step of it.
+    /// Customers at this step of `journey`.
     pub(crate) step: String,
-    /// A report has counted one of their messages.
+    /// Customers with a message that a report has counted.
     pub(crate) message: Option<MessageFilter>,
 }
 
 impl CustomerFilter {
-    /// What an address asks for.
     pub(crate) fn from_query(visit: &Visit) -> Self {
-        let asked = |name| visit.query(name).to_owned();
+        let value = |name| visit.query(name).to_owned();
         let label = |it: &Dimension| visit.query(&format!("sent_{it}")).to_owned();
         let labels = Dimension::ALL.iter().map(|it| (it.to_string(), label(it)));
         let message = MessageFilter {
-            journey: asked("sent_by"),
-            metric: asked("metric"),
+            journey: value("sent_by"),
+            metric: value("metric"),
             filter: labels.filter(|(_, label)| !label.is_empty()).collect(),
         };
         Self {
             message: Some(message).filter(|it| !it.journey.is_empty()),
-            workspace: asked("workspace"),
-            segment: asked("segment"),
-            journey: asked("journey"),
-            step: asked("step"),
+            workspace: value("workspace"),
+            segment: value("segment"),
+            journey: value("journey"),
+            step: value("step"),
         }
     }
 
@@ -60,12 +59,7 @@ impl CustomerFilter {
         }
     }
 
-    /// Where they are given away as a file.
-    pub(crate) fn download_address(&self) -> String {
-        self.with_query(routes::CUSTOMERS_DOWNLOAD)
-    }
-
-    /// The query parameters that [`Self::asked`] reads into `message`.
+    /// The query parameters that [`Self::from_query`] reads into `message`.
     pub(crate) fn message_parameters(&self) -> Vec<(String, &str)> {
         let Some(message) = &self.message else {
             return Vec::new();
@@ -77,7 +71,7 @@ impl CustomerFilter {
         named.into_iter().chain(labels).collect()
     }
 
-    pub(crate) fn with_query(&self, address: &str) -> String {
+    pub(crate) fn with_query(&self, url: &str) -> String {
         let pairs = [
             ("workspace", &*self.workspace),
             ("segment", &self.segment),
@@ -86,7 +80,7 @@ impl CustomerFilter {
         ];
         let more = self.message_parameters();
         let more = more.iter().map(|(name, it)| (name.as_str(), *it));
-        with_query(address, &Vec::from_iter(pairs.into_iter().chain(more)))
+        with_query(url, &Vec::from_iter(pairs.into_iter().chain(more)))
     }
 
     fn request(&self, page_size: u32, page_token: &str) -> ListCustomersRequest {
@@ -103,7 +97,6 @@ impl CustomerFilter {
         }
     }
 
-    /// Who they are, for people.
     fn title(&self) -> String {
         if let Some(message) = &self.message {
             return format!("Recipients of {} ({})", message.journey, message.metric);
@@ -122,19 +115,19 @@ impl CustomerFilter {
     }
 }
 
-/// The page of them that an address asks for. Where few are meant, many are looked at to find one.
-async fn look(
+/// Reads the requested page. A selective filter yields empty pages, which are skipped until a timeout.
+async fn read_page(
     app: &App,
-    choice: &CustomerFilter,
+    filter: &CustomerFilter,
     visit: &Visit,
 ) -> Result<ListCustomersResponse, ClientError> {
     let from = visit.query("from");
-    let patience = match from {
+    let timeout = match from {
         "" => LOOK_FOR_MAX,
         _ => LOOK_FURTHER_MAX,
     };
-    let until = Instant::now() + patience;
-    let request = choice.request(CUSTOMERS_PER_PAGE, from);
+    let until = Instant::now() + timeout;
+    let request = filter.request(CUSTOMERS_PER_PAGE, from);
     let pages = Pages::new(request, |it| app.client.list_customers(it));
     pages
         .until(|it| !it.customers.is_empty() || Instant::now() >= until)
@@ -145,7 +138,7 @@ async fn look(
 /// needs all partitions, and its failure would hide the rest of the page.
 pub(crate) async fn table_if_available(
     app: &App,
-    choice: &CustomerFilter,
+    filter: &CustomerFilter,
     visit: &Visit,
     render: impl FnOnce(&ListCustomersResponse) -> Html,
 ) -> Result<Html, ClientError> {
@@ -154,28 +147,28 @@ pub(crate) async fn table_if_available(
             html! { p.quiet { "The customers are listed when all partitions are available." } },
         );
     }
-    let page = look(app, choice, visit).await?;
-    Ok(html! { (render(&page)) (download::links(&choice.download_address())) })
+    let page = read_page(app, filter, visit).await?;
+    Ok(html! { (render(&page)) (download::links(&filter.with_query(routes::CUSTOMERS_DOWNLOAD))) })
 }
 
 /// The title and the content of a list's page.
 pub(super) async fn content(
     app: &App,
     visit: &Visit,
-    choice: &CustomerFilter,
+    filter: &CustomerFilter,
 ) -> Result<(String, Html), Fault> {
-    let page = look(app, choice, visit).await?;
+    let page = read_page(app, filter, visit).await?;
     let names = Names::load(app).await;
     let content = html! {
-        (table(&page, &choice.with_query(routes::CUSTOMERS), &names))
-        (download::links(&choice.download_address()))
+        (table(&page, &filter.with_query(routes::CUSTOMERS), &names))
+        (download::links(&filter.with_query(routes::CUSTOMERS_DOWNLOAD)))
     };
-    Ok((choice.title(), content))
+    Ok((filter.title(), content))
 }
 
-/// Customers with the way to the next page, which is `address` from a token on.
-pub(crate) fn table(page: &ListCustomersResponse, address: &str, names: &Names) -> Html {
-    let next = with_query(address, &[("from", &page.next_page_token)]);
+/// The customers, and a link to the next page of the list at `url`.
+pub(crate) fn table(page: &ListCustomersResponse, url: &str, names: &Names) -> Html {
+    let next = with_query(url, &[("from", &page.next_page_token)]);
     html! {
         @if page.customers.is_empty() && page.next_page_token.is_empty() {
             p {
@@ -188,22 +181,22 @@ pub(crate) fn table(page: &ListCustomersResponse, address: &str, names: &Names) 
                 " (may take a few seconds)."
             }
         } @else {
-            div.scroll tabindex="0" { table.stacked {
-                thead { tr {
-                    th { "Customer" } th { "Subscriptions" } th { "Lifecycle" } th { "Segments" }
-                    th.n { "Journeys" } th { "Last updated" }
-                } }
-                tbody { @for customer in &page.customers { (row(customer, names)) } }
-            } }
+            (Table::of(&page.customers)
+                .key("Customer", link_with_address)
+                .plain("Subscriptions", subscriptions::summary)
+                .plain("Lifecycle", |it| &it.lifecycle)
+                .plain("Segments", |it| segments(it, names))
+                .number("Journeys", |it| count(it.instances.into()))
+                .text("Last updated", |it| instant(it.updated_at.as_ref())))
             @if !page.next_page_token.is_empty() { p { a href=(next) { "Next page" } } }
         }
     }
 }
 
-/// A customer, by name.
+/// A link with the customer's name.
 pub(crate) fn link(customer: &Customer) -> Html {
-    let address = links::customer_address(&customer.workspace, &customer.customer_id);
-    html! { a href=(address) { (name(customer)) } }
+    let url = routes::customer(&customer.workspace, &customer.customer_id);
+    html! { a href=(url) { (name(customer)) } }
 }
 
 pub(super) fn segments(customer: &Customer, names: &Names) -> Html {
@@ -213,21 +206,11 @@ pub(super) fn segments(customer: &Customer, names: &Names) -> Html {
     } }
 }
 
-fn row(customer: &Customer, names: &Names) -> Html {
+pub(super) fn link_with_address(customer: &Customer) -> Html {
     let address = name_and_address(customer)
         .1
         .filter(|it| *it != name(customer));
-    html! { tr {
-        th scope="row" {
-            (link(customer))
-            @if let Some(address) = address { small.hint { (address) } }
-        }
-        td { (subscriptions::summary(customer)) }
-        td { (customer.lifecycle) }
-        td { (segments(customer, names)) }
-        td.n data-label="Journeys" { (count(customer.instances.into())) }
-        td data-label="Last updated" { (instant(customer.updated_at.as_ref())) }
-    } }
+    html! { (link(customer)) @if let Some(address) = address { small.hint { (address) } } }
 }
 
 fn has_same_purpose(one: &ConsentRow, other: &ConsentRow) -> bool {
@@ -245,16 +228,16 @@ fn summary(rows: &[ConsentRow], value: fn(&ConsentRow) -> &str) -> String {
     values.collect::<Vec<_>>().join(", ")
 }
 
-/// All of them as a file.
+/// Exports all matching customers.
 pub(super) async fn download(
     app: App,
     visit: Visit,
     mut download: Download,
 ) -> Result<Download, Fault> {
-    let choice = CustomerFilter::from_query(&visit);
+    let filter = CustomerFilter::from_query(&visit);
     let request = ListCustomersRequest {
         is_export: true,
-        ..choice.request(LISTED_AT_ONCE, "")
+        ..filter.request(LISTED_AT_ONCE, "")
     };
     let mut pages = Pages::new(request, |it| app.client.list_customers(it));
     while let Some(page) = pages.next().await? {
@@ -262,7 +245,7 @@ pub(super) async fn download(
             break;
         }
     }
-    Ok(download.named(choice.title()))
+    Ok(download.named(filter.title()))
 }
 
 impl Row for Customer {
@@ -295,13 +278,13 @@ fn text_of(at: Option<Timestamp>) -> String {
     at.map_or_else(String::new, |at| at.to_string())
 }
 
-/// What is known of a customer, by name.
+/// The customer's traits, sorted by name.
 pub(super) fn traits(customer: &Customer) -> Vec<(String, Value)> {
     let traits = read_map(customer.traits.clone(), &customer.traits_json);
     traits.unwrap_or_default().into_iter().collect()
 }
 
-/// A value as somebody typed it: text without quotes.
+/// A text without quotes, and any other value as JSON.
 pub(super) fn plain(value: &Value) -> String {
     value
         .as_text()

@@ -14,7 +14,7 @@ use super::timeline;
 use crate::marketing::messages::versions;
 use crate::operations::bulk::Names;
 use crate::routes;
-use crate::shell::address::{path, with_query};
+use crate::shell::address::with_query;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::limits::{CUSTOMERS_PER_PAGE, SEARCH_FOR_MAX};
@@ -23,9 +23,10 @@ use crate::shell::visit::Visit;
 use crate::widgets::email::{self, Frames};
 use crate::widgets::format::{channel_label, instant, message_status};
 use crate::widgets::links;
+use crate::widgets::table::Table;
 
-/// The address of a customer's log.
-pub(super) fn address_of(workspace: &str, customer: &str) -> String {
+/// The URL of a customer's log.
+pub(super) fn log_url(workspace: &str, customer: &str) -> String {
     with_query(
         routes::MESSAGE_LOG,
         &[("workspace", workspace), ("customer", customer)],
@@ -109,43 +110,25 @@ async fn read(
         .await
 }
 
-fn table(workspace: &str, page: &ListMessagesResponse, address: &str, names: &Names) -> Html {
-    let next = with_query(address, &[("from", &page.next_page_token)]);
+fn table(workspace: &str, page: &ListMessagesResponse, url: &str, names: &Names) -> Html {
+    let next = with_query(url, &[("from", &page.next_page_token)]);
     let is_last = page.next_page_token.is_empty();
     html! {
         @if page.messages.is_empty() {
             p { @if is_last { "No messages." } @else { "No messages among the customers scanned so far." } }
         } @else {
-            div.scroll tabindex="0" { table.stacked {
-                thead { tr {
-                    th { "Message" } th { "Customer" } th { "Journey" } th { "Status" } th { "Since" }
-                } }
-                tbody { @for message in &page.messages { (row(workspace, message, names)) } }
-            } }
+            (Table::of(&page.messages)
+                .key("Message", |it| html! {
+                    a href=(routes::customer_message(workspace, &it.customer_id, &it.effect)) { (title(it, names)) }
+                    @if !it.channel.is_empty() { " " span.quiet { (channel_label(&it.channel)) } }
+                })
+                .text("Customer", |it| links::customer(workspace, &it.customer_id))
+                .text("Journey", |it| names.journey_link(&it.journey))
+                .text("Status", |it| html! { (message_status(it.status())) " " span.quiet { (it.detail) } })
+                .text("Since", |it| instant(it.since.as_ref())))
         }
         @if !is_last { p { a href=(next) { "Next page" } } }
     }
-}
-
-fn row(workspace: &str, message: &CustomerMessage, names: &Names) -> Html {
-    let parts = [
-        "console",
-        "customers",
-        workspace,
-        &message.customer_id,
-        "messages",
-        &message.effect,
-    ];
-    html! { tr {
-        th scope="row" {
-            a href=(path(&parts)) { (title(message, names)) }
-            @if !message.channel.is_empty() { " " span.quiet { (channel_label(&message.channel)) } }
-        }
-        td data-label="Customer" { (links::customer(workspace, &message.customer_id)) }
-        td data-label="Journey" { (names.journey_link(&message.journey)) }
-        td data-label="Status" { (message_status(message.status())) " " span.quiet { (message.detail) } }
-        td data-label="Since" { (instant(message.since.as_ref())) }
-    } }
 }
 
 pub(super) fn title(message: &CustomerMessage, names: &Names) -> String {
@@ -177,7 +160,7 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
         ("Clicked", &message.clicked_at),
     ];
     let main = html! {
-        p { a href=(address_of(workspace, &message.customer_id)) { "Message log" } }
+        p { a href=(log_url(workspace, &message.customer_id)) { "Message log" } }
         h1 { (title(&message, &names)) }
         dl.facts {
             dt { "Status" }

@@ -1,4 +1,4 @@
-//! What runs for a customer now, and what each journey waits for.
+//! A customer's running instances, with their steps and waits.
 
 use journey_client::wire::instance_wait::Kind;
 use journey_client::wire::{
@@ -7,54 +7,48 @@ use journey_client::wire::{
 use maud::{Html, html};
 
 use crate::operations::bulk::Names;
+use crate::routes;
 use crate::widgets::condition::describe;
 use crate::widgets::format::instant;
 use crate::widgets::prose::prose;
+use crate::widgets::table::Table;
 
 pub(super) fn section(running: &GetCustomerJourneyMapResponse, names: &Names) -> Html {
+    let rows = running.instances.iter().flat_map(|progress| {
+        let root = progress.instance.iter().map(move |it| (it, Some(progress)));
+        root.chain(progress.branches.iter().map(|it| (it, None)))
+    });
     html! {
         h2 { "Active journeys" }
         @if running.instances.is_empty() {
             p { "This customer is not in any journey. See the journey history below." }
         } @else {
-            div.scroll tabindex="0" { table.stacked {
-                thead { tr { th { "Journey" } th { "Step" } th { "Waiting for" } th { "Until" } } }
-                tbody { @for progress in &running.instances {
-                    @if let Some(root) = &progress.instance {
-                        (row(root, names, Some(progress)))
-                    }
-                    @for branch in &progress.branches { (row(branch, names, None)) }
-                } }
-            } }
+            (Table::of(rows)
+                .key("Journey", |(it, _)| html! {
+                    (names.journey_link(&it.journey))
+                    @if !it.key.is_empty() { br; span.quiet { "for " (it.key) } }
+                })
+                .text("Step", |(it, progress)| step(it, progress, names))
+                .text("Waiting for", |(it, _)| waiting_for(it))
+                .text("Until", |(it, _)| instant(it.next_timer_at.as_ref())))
             @if !running.next_page_token.is_empty() { p.quiet { "More instances are not shown." } }
         }
     }
 }
 
-fn row(instance: &Instance, names: &Names, progress: Option<&InstanceProgress>) -> Html {
-    let step = (&*instance.journey, &*instance.step);
-    html! { tr {
-        th scope="row" {
-            (names.journey_link(&instance.journey))
-            @if !instance.key.is_empty() { br; span.quiet { "for " (instance.key) } }
-        }
-        td data-label="Step" {
-            (names.step_link(step.0, step.1))
-            span.quiet { " since " (instant(instance.step_entered_at.as_ref())) }
-            @if let Some(progress) = progress { (super::progress::lines(step.0, progress, names)) }
-        }
-        td data-label="Waiting for" {
-            @if instance.state == "parked" {
-                span.bad { "Parked: " } (prose(&instance.parked_reason))
-                br; span.quiet { "Retry it from the step's page." }
-            } @else {
-                (prose(&reason(instance)))
-            }
-        }
-        @if instance.next_timer_at.is_some() {
-            td data-label="Until" { (instant(instance.next_timer_at.as_ref())) }
-        } @else { td {} }
-    } }
+fn step(instance: &Instance, progress: Option<&InstanceProgress>, names: &Names) -> Html {
+    html! {
+        (names.step_link(&instance.journey, &instance.step))
+        span.quiet { " since " (instant(instance.step_entered_at.as_ref())) }
+        @if let Some(progress) = progress { (super::progress::lines(&instance.journey, progress, names)) }
+    }
+}
+
+fn waiting_for(instance: &Instance) -> Html {
+    html! { @if instance.state == "parked" {
+        span.bad { "Parked: " } (prose(&instance.parked_reason))
+        br; span.quiet { "An operator can retry it from the step's page." }
+    } @else { (prose(&reason(instance))) } }
 }
 
 /// The waits of an instance without their times, which have their own column.
@@ -76,20 +70,16 @@ fn reason(instance: &Instance) -> String {
     }
 }
 
-/// A customer for whom nothing is decided until somebody says so.
-pub(super) fn standstill(parked: &ParkedCustomer, may_change: bool) -> Html {
-    let action = super::changes::address(&parked.workspace, &parked.customer_id, "release");
+/// A parked customer's events are not processed until a user releases the customer.
+pub(super) fn parked_notice(parked: &ParkedCustomer) -> Html {
+    let action = routes::customer_release(&parked.workspace, &parked.customer_id);
     html! {
         div.standstill {
             p {
                 b.bad { "This customer is parked" } " since " (instant(parked.since.as_ref()))
                 ": processing failed three times within a minute. Last error: " (parked.reason)
             }
-            @if may_change {
-                form method="post" action=(action) {
-                    button.first { "Release customer" }
-                }
-            }
+            form method="post" action=(action) { button.first { "Release customer" } }
         }
     }
 }

@@ -13,11 +13,10 @@ use journey_client::{Client, ClientError, read_map};
 use journey_model::{Normaliser, Policies};
 use maud::{Html, html};
 
-use super::{
-    changes, contact, emotion, explained, inbox, now, profile, subscriptions, timeline, waiting,
-};
+use super::{contact, emotion, explained, inbox, now, profile, subscriptions, timeline, waiting};
 use crate::operations::bulk::Names;
 use crate::operations::policies::rules;
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::page::{Page, Section};
@@ -26,22 +25,21 @@ use crate::widgets::format::{identifier, instant};
 use crate::widgets::links;
 use crate::widgets::ui::{self, Icon, icon};
 
-/// Shows the customer that the address names.
 pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     let (workspace, id) = (visit.param("workspace"), visit.param("id"));
     Ok(page(&app, &visit, workspace, id).await?)
 }
 
-/// Everything that the page tells.
-pub(super) struct Known {
+/// The data of the page.
+pub(super) struct PageData {
     pub(super) customer: Customer,
     pub(super) emotion: Option<CustomerEmotion>,
     pub(super) inbox: Option<CustomerInbox>,
     pub(super) instances: GetCustomerJourneyMapResponse,
     pub(super) latest: GetTimelineResponse,
     pub(super) explained: ExplainCustomerResponse,
-    /// How the customer stands in the journey that was asked for.
-    pub(super) why: Option<Result<ExplainCustomerResponse, ClientError>>,
+    /// The customer's state in the journey that the user has selected.
+    pub(super) why: Option<Result<ExplainCustomerResponse, Fault>>,
     pub(super) parked: Option<ParkedCustomer>,
     pub(super) policies: Option<Policies>,
     /// The ids of all journeys.
@@ -49,9 +47,14 @@ pub(super) struct Known {
     pub(super) names: Names,
 }
 
-impl Known {
-    /// Asks for all of it at once. What only helps may be missing.
-    async fn of(app: &App, workspace: &str, id: &str, journey: &str) -> Result<Self, ClientError> {
+impl PageData {
+    /// Reads all parts concurrently. Optional parts are omitted if their call fails.
+    async fn load(
+        app: &App,
+        workspace: &str,
+        id: &str,
+        journey: &str,
+    ) -> Result<Self, ClientError> {
         let client = &app.client;
         let customer = client.get_customer(GetCustomerRequest {
             workspace: workspace.to_owned(),
@@ -80,7 +83,11 @@ impl Known {
         let why = async {
             match journey {
                 "" => None,
-                journey => Some(explain(client, workspace, id, journey).await),
+                journey => Some(
+                    explain(client, workspace, id, journey)
+                        .await
+                        .map_err(Fault::from),
+                ),
             }
         };
         let (needed, why, parked, policies, journeys, emotion, inbox, names) = join!(
@@ -132,7 +139,7 @@ async fn explain(
     client.explain_customer(request).await
 }
 
-/// Whether the customer stands still after failures of the node itself.
+/// The customer's entry in the quarantine, if repeated processing failures have parked the customer.
 async fn parked(client: &Client, workspace: &str, id: &str) -> Option<ParkedCustomer> {
     let filter = SetAsideFilter {
         workspace: workspace.to_owned(),
@@ -144,48 +151,46 @@ async fn parked(client: &Client, workspace: &str, id: &str) -> Option<ParkedCust
         page_size: 1,
         page_token: String::new(),
     };
-    let answer = client.list_quarantined(request).await.ok()?;
-    answer
+    let response = client.list_quarantined(request).await.ok()?;
+    response
         .parked
         .into_iter()
         .find(|parked| parked.customer_id == id)
 }
 
-/// The page of a customer, by workspace and id.
 pub(super) async fn page(
     app: &App,
     visit: &Visit,
     workspace: &str,
     id: &str,
 ) -> Result<Page, ClientError> {
-    let known = Box::pin(Known::of(app, workspace, id, visit.query("why"))).await?;
-    let main = render(&known, visit.may_change());
-    Ok(Page::new(Section::Customers, name(&known.customer), main)
+    let data = Box::pin(PageData::load(app, workspace, id, visit.query("why"))).await?;
+    let main = render(&data, visit);
+    Ok(Page::new(Section::Customers, name(&data.customer), main)
         .help("docs/journeys/troubleshooting.md#investigate-one-customer")
         .live())
 }
 
-/// The page, out of what is known.
-pub(super) fn render(known: &Known, may_change: bool) -> Html {
-    let (customer, names) = (&known.customer, &known.names);
+pub(super) fn render(data: &PageData, visit: &Visit) -> Html {
+    let (customer, names) = (&data.customer, &data.names);
     html! {
-        (heading(customer, names, may_change))
-        @if let Some(parked) = &known.parked { (now::standstill(parked, may_change)) }
+        (heading(customer, names))
+        @if let Some(parked) = &data.parked { (now::parked_notice(parked)) }
         div.customer {
             div {
-                (waiting::section(customer, &known.explained, names))
-                (now::section(&known.instances, names))
-                (explained::section(known))
-                (inbox::section(known.inbox.as_ref()))
+                (waiting::section(customer, &data.explained, names))
+                (now::section(&data.instances, names))
+                (explained::section(data))
+                (inbox::section(data.inbox.as_ref()))
             }
             div {
                 (profile::section(customer))
-                (subscriptions::section(customer, known.policies.as_ref(), may_change))
+                (subscriptions::section(customer, data.policies.as_ref(), visit))
                 (contact::section(customer))
                 (super::predictions::section(customer.predictions.as_ref()))
-                (emotion::section(known.emotion.as_ref()))
+                (emotion::section(data.emotion.as_ref()))
             }
-            div { (timeline::latest(customer, &known.latest, known.journeys.as_deref(), names)) }
+            div { (timeline::latest(customer, &data.latest, data.journeys.as_deref(), names)) }
         }
     }
 }
@@ -202,20 +207,19 @@ pub(super) fn name_and_address(customer: &Customer) -> (Option<String>, Option<S
 /// The customer's name, or else an address, or else the id.
 pub(super) fn name(customer: &Customer) -> String {
     let (name, address) = name_and_address(customer);
-    let known = name.or(address);
-    known.unwrap_or_else(|| identifier(&customer.customer_id))
+    name.or(address)
+        .unwrap_or_else(|| identifier(&customer.customer_id))
 }
 
-fn heading(customer: &Customer, names: &Names, may_change: bool) -> Html {
+fn heading(customer: &Customer, names: &Names) -> Html {
     let (name, address) = (name(customer), name_and_address(customer).1);
     let ids = [&customer.customer_id]
         .into_iter()
         .chain(&customer.identifiers);
     let mut ids: Vec<String> = ids.map(|id| identifier(id)).collect();
     ids.retain(|id| *id != name && Some(id) != address.as_ref());
-    let edit = changes::address(&customer.workspace, &customer.customer_id, "edit");
-    let actions =
-        html! { @if may_change { a.button href=(edit) { (icon(Icon::Edit)) "Edit profile" } } };
+    let edit = routes::customer_edit(&customer.workspace, &customer.customer_id);
+    let actions = html! { a.button href=(edit) { (icon(Icon::Edit)) "Edit profile" } };
     html! {
         (ui::heading(&name, "", &actions))
         p.quiet.about {

@@ -1,12 +1,13 @@
-//! Who a customer is: traits, and what conditions count.
+//! A customer's traits, event summaries and event aggregates.
 
-use journey_client::wire::{Customer, HistoryAggregate};
+use journey_client::wire::Customer;
 use journey_types::Value;
 use maud::{Html, html};
 
 use super::list::{plain, traits};
 use crate::shell::limits::TRAITS_SHOWN;
 use crate::widgets::format::{capitalized, count, instant};
+use crate::widgets::table::Table;
 
 pub(super) fn section(customer: &Customer) -> Html {
     let traits = traits(customer);
@@ -24,31 +25,19 @@ pub(super) fn section(customer: &Customer) -> Html {
         }
         @if !customer.event_summaries.is_empty() { details {
             summary { "Event summaries" }
-            div.scroll tabindex="0" { table {
-                thead { tr { th { "Event" } th.n { "Count" } th { "First" } th { "Last" } } }
-                tbody { @for it in &customer.event_summaries { tr {
-                    td { code { (it.label) } }
-                    td.n { (count(it.count)) }
-                    td { (instant(it.first.as_ref())) }
-                    td { (instant(it.last.as_ref())) }
-                } } }
-            } }
+            (Table::of(&customer.event_summaries)
+                .plain("Event", |it| html! { code { (it.label) } })
+                .number("Count", |it| count(it.count))
+                .text("First", |it| instant(it.first.as_ref()))
+                .text("Last", |it| instant(it.last.as_ref())))
         } }
         @if !customer.history.is_empty() { details {
             summary { "Event aggregates" }
-            div.scroll tabindex="0" { table {
-                thead { tr { th { "Aggregate" } th.n { "Events" } th.n { "Sum" } th { "Last event" } } }
-                tbody { @for counted in &customer.history { (row(counted)) } }
-            } }
+            (Table::of(&customer.history)
+                .plain("Aggregate", |it| html! { code { (it.label) } })
+                .number("Events", |it| count(it.count))
+                .number("Sum", |it| html! { (it.sum) })
+                .text("Last event", |it| instant(it.last.as_ref())))
         } }
     }
-}
-
-fn row(counted: &HistoryAggregate) -> Html {
-    html! { tr {
-        td { code { (counted.label) } }
-        td.n { (count(counted.count)) }
-        td.n { (counted.sum) }
-        td { (instant(counted.last.as_ref())) }
-    } }
 }

@@ -39,12 +39,12 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
         query: visit.query("id"),
         condition: condition.trim(),
         names: Names::load(&app).await,
-        choice: CustomerFilter::from_query(&visit),
+        filter: CustomerFilter::from_query(&visit),
     };
-    let workspace = &search.choice.workspace;
+    let workspace = &search.filter.workspace;
     let mut content = None;
     if search.query.trim().is_empty() && search.condition.is_empty() {
-        content = Some(list::content(&app, &visit, &search.choice).await?);
+        content = Some(list::content(&app, &visit, &search.filter).await?);
     } else if search.condition.is_empty() && visit.query("scan").is_empty() {
         let request = FindCustomersRequest {
             workspace: workspace.clone(),
@@ -53,7 +53,7 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
         let found = app.client.find_customers(request).await?;
         let offer = html! {
             @if found.index_behind { p { "New addresses are still being indexed." } }
-            p { a href=(search.scan_address()) { "Scan all customers" } " for this text." }
+            p { a href=(search.scan_url()) { "Scan all customers" } " for this text." }
         };
         let is_address =
             Address::new(search.query).is_some_and(|it| it.is_email() || it.is_phone());
@@ -71,14 +71,13 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
         None => search.scanned(&app, visit.query("from")).await?,
     };
     let suggestions = condition::suggestions(&app).await;
-    let import = html! { @if visit.may_change() {
-        a.button href=(routes::IMPORT) { (icon(Icon::Upload)) "Import customers" }
-    } };
+    let import =
+        html! { a.button href=(routes::IMPORT) { (icon(Icon::Upload)) "Import customers" } };
     let main = html! {
         (heading(&title, "", &import))
         (search.form(&suggestions))
         div #results { (content) }
-        @if visit.may_change() && !search.condition.is_empty() { (search.segment_form()) }
+        @if !search.condition.is_empty() { (search.segment_form()) }
         (condition::datalists(&suggestions))
     };
     Ok(Page::new(Section::Customers, title, main))
@@ -89,14 +88,14 @@ struct Search<'v> {
     query: &'v str,
     condition: &'v str,
     names: Names,
-    choice: CustomerFilter,
+    filter: CustomerFilter,
 }
 
 impl Search<'_> {
     /// The page of a scan that starts at a token.
     async fn scanned(&self, app: &App, from: &str) -> Result<Content, Fault> {
         let request = SearchCustomersRequest {
-            workspace: self.choice.workspace.clone(),
+            workspace: self.filter.workspace.clone(),
             name: self.query.to_owned(),
             condition: self.condition.to_owned(),
             page_size: CUSTOMERS_PER_PAGE,
@@ -105,7 +104,7 @@ impl Search<'_> {
         let found = match scan(app, request).await {
             // The form stays, so that the user can correct the condition.
             Err(error) if !error.is_retryable() => {
-                let text = html! { p.trouble role="alert" { (prose(&error.to_string())) } };
+                let text = html! { p.trouble role="alert" { (prose(Fault::from(error).text())) } };
                 return Ok(("Search failed".to_owned(), text));
             }
             found => found?,
@@ -124,8 +123,8 @@ impl Search<'_> {
         )
     }
 
-    fn scan_address(&self) -> String {
-        let workspace = self.choice.workspace.as_str();
+    fn scan_url(&self) -> String {
+        let workspace = self.filter.workspace.as_str();
         let pairs = [
             ("id", self.query),
             ("where", self.condition),
@@ -140,7 +139,7 @@ impl Search<'_> {
             customers,
             next_page_token,
         };
-        let table = list::table(&listed, &self.scan_address(), &self.names);
+        let table = list::table(&listed, &self.scan_url(), &self.names);
         (RESULTS.to_owned(), html! { (table) (note) })
     }
 
@@ -148,7 +147,7 @@ impl Search<'_> {
         if self.condition.is_empty() {
             return (
                 "Customer not found".to_owned(),
-                html! { (advice(&self.choice)) (note) },
+                html! { (advice(&self.filter)) (note) },
             );
         }
         (
@@ -158,7 +157,7 @@ impl Search<'_> {
     }
 
     fn form(&self, suggestions: &Suggestions) -> Html {
-        let workspace = self.choice.workspace_name();
+        let workspace = self.filter.workspace_name();
         let legend = "Only customers who match";
         html! { form.customer-search action=(routes::CUSTOMERS) role="search" data-enhance {
             input type="hidden" name="built" value="1";
@@ -210,9 +209,9 @@ async fn scan(
     Ok(found)
 }
 
-fn advice(choice: &CustomerFilter) -> Html {
+fn advice(filter: &CustomerFilter) -> Html {
     html! {
-        p { "No customer in the workspace " code { (choice.workspace_name()) } " matches." }
+        p { "No customer in the workspace " code { (filter.workspace_name()) } " matches." }
         ul {
             li { "Enter a phone number with its country code." }
             li { "The customer may be in another workspace, or may have been erased." }

@@ -7,7 +7,8 @@ use journey_client::wire::{ConsentStatus, Customer};
 use journey_model::Policies;
 use maud::{Html, html};
 
-use super::changes;
+use crate::routes;
+use crate::shell::visit::Visit;
 use crate::widgets::format::{capitalized, channel_label, instant};
 
 /// A status in words.
@@ -63,23 +64,23 @@ pub(super) fn summary(customer: &Customer) -> Html {
     } }
 }
 
-pub(super) fn section(customer: &Customer, policies: Option<&Policies>, may_change: bool) -> Html {
+pub(super) fn section(customer: &Customer, policies: Option<&Policies>, visit: &Visit) -> Html {
     let rows = ConsentRow::all(customer);
-    let action = changes::address(&customer.workspace, &customer.customer_id, "consent");
+    let action = routes::customer_consent(&customer.workspace, &customer.customer_id);
     html! {
         h2 { "Subscriptions" }
         @if rows.is_empty() {
             p { "There are no topics yet, and the customer has made no choice." }
         } @else {
-            ul.subscriptions { @for row in &rows { (item(row, may_change.then_some(&*action))) } }
+            ul.subscriptions { @for row in &rows { (item(row, &action)) } }
         }
-        @if may_change {
+        @if visit.may_post(&action) {
             details { summary { "Another topic or channel" } (form(customer, policies, &action)) }
         }
     }
 }
 
-fn item(row: &ConsentRow, action: Option<&str>) -> Html {
+fn item(row: &ConsentRow, action: &str) -> Html {
     let (status, words) = (&row.status, Words::of(&row.status));
     let (verb, granted) = if words.has_consent {
         ("Unsubscribe", "no")
@@ -92,7 +93,7 @@ fn item(row: &ConsentRow, action: Option<&str>) -> Html {
             small.hint { (words.reason) " " (instant(status.since.as_ref())) }
         }
         // An empty purpose stands for several topics, which an answer cannot name.
-        @if let Some(action) = action.filter(|_| !status.purpose.is_empty()) {
+        @if !status.purpose.is_empty() {
             form method="post" action=(action) {
                 input type="hidden" name="purpose" value=(status.purpose);
                 input type="hidden" name="channel" value=(status.channel);

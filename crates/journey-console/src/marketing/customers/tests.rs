@@ -1,4 +1,4 @@
-//! The pages of customers, with everything that a customer can type.
+//! The pages of customers, including the escaping of their data.
 
 use std::collections::BTreeMap;
 
@@ -10,13 +10,14 @@ use journey_client::wire::{
 use journey_client::{struct_from_map, timestamp_to_wire};
 use journey_types::{Timestamp, Value};
 
-use super::one::{Known, render};
-use super::{changes, edit, explained, list, subscriptions, timeline_table, waiting};
+use super::one::PageData;
+use super::{changes, edit, explained, list, one, subscriptions, timeline_table, waiting};
 use crate::operations::bulk::Names;
+use crate::shell::rights::Rights;
 use crate::shell::visit::Sent;
 use crate::widgets::download::Row;
 
-/// What somebody may have typed wherever text is taken.
+/// A value for every text field that needs escaping in HTML, URLs and spreadsheets.
 const TYPED: &str = "<script>=1+1</script>\"'";
 
 fn at(text: &str) -> Option<pbjson_types::Timestamp> {
@@ -92,7 +93,7 @@ fn customer() -> Customer {
     }
 }
 
-fn known() -> Known {
+fn data() -> PageData {
     use journey_client::wire::InstanceWait;
     use journey_client::wire::instance_wait::Kind;
     let wait = |kind: Kind, text: &str| InstanceWait {
@@ -121,7 +122,7 @@ fn known() -> Known {
         entries: vec![entry(7, "sent", &[("content", TYPED), ("channel", TYPED)])],
         messages: vec![message(MessageStatus::Failed, TYPED)],
     };
-    Known {
+    PageData {
         emotion: None,
         inbox: None,
         customer: customer(),
@@ -158,39 +159,34 @@ fn known() -> Known {
     }
 }
 
+fn render() -> String {
+    one::render(&data(), &Sent::of(Vec::new()).visit).into_string()
+}
+
 #[test]
-fn what_a_customer_typed_is_text_on_every_part_of_the_page() {
-    let html = render(&known(), true).into_string();
+fn customer_data_is_escaped_in_every_part_of_the_page() {
+    let html = render();
     assert!(!html.contains("<script"), "{html}");
     let n_shown = html
         .matches("&lt;script&gt;=1+1&lt;/script&gt;&quot;'")
         .count();
     assert!(n_shown > 30, "{n_shown} times in {html}");
-    // Addresses hold it too, as one part of a path each.
+    // In a URL, each value is one path segment.
     let typed = "%3Cscript%3E%3D1%2B1%3C%2Fscript%3E%22%27";
     let consent = format!("action=\"/console/customers/{typed}/{typed}/consent\"");
     assert!(html.contains(&consent), "{html}");
 }
 
 #[test]
-fn forms_that_change_things_are_for_those_who_may() {
-    assert_eq!(
-        render(&known(), true)
-            .into_string()
-            .matches("method=\"post\"")
-            .count(),
-        3
-    );
-    assert!(
-        !render(&known(), false)
-            .into_string()
-            .contains("method=\"post\"")
-    );
+fn a_visitor_without_a_session_gets_no_forms_that_change_data() {
+    assert_eq!(render().matches("method=\"post\"").count(), 3);
+    let restricted = Rights::without_sign_in(false).restrict("", render());
+    assert!(!restricted.contains("method=\"post\""), "{restricted}");
 }
 
 #[test]
-fn the_page_says_what_a_journey_waits_for_and_until_when() {
-    let html = render(&known(), false).into_string();
+fn the_page_shows_the_wait_of_an_instance_and_its_end() {
+    let html = render();
     let until = "data-label=\"Until\"><time datetime=\"2026-12-21T12:00:00Z\">";
     assert!(html.contains(until), "{html}");
     assert!(!html.contains("timer at"), "{html}");
@@ -201,7 +197,7 @@ fn the_page_says_what_a_journey_waits_for_and_until_when() {
 }
 
 #[test]
-fn an_answer_names_a_purpose_and_a_channel_that_there_may_be() {
+fn a_consent_change_needs_a_valid_purpose_and_channel() {
     let answer = changes::read_answer([" marketing ", "", "no"]).unwrap();
     assert_eq!(
         (&*answer.purpose, answer.channel, answer.is_granted),
@@ -219,7 +215,7 @@ fn an_answer_names_a_purpose_and_a_channel_that_there_may_be() {
 }
 
 #[test]
-fn what_happened_names_messages_and_says_reasons_in_words() {
+fn the_timeline_names_messages_and_describes_reasons() {
     let sent = entry(7, "sent", &[("content", "welcome"), ("channel", "email")]);
     let mut delivery = entry(9, "delivery", &[("effect", "7"), ("reason", "no_consent")]);
     delivery.text = "effect 7 deferred until 2026-12-21T08:00:00Z: no_consent".to_owned();
@@ -273,7 +269,7 @@ fn messages_are_listed_with_status_and_reason_newest_first() {
 }
 
 #[test]
-fn a_deferred_message_waits_until_it_is_granted_or_refused() {
+fn a_deferred_message_waits_until_it_is_granted_or_skipped() {
     let sent = || entry(7, "sent", &[("content", "offer"), ("channel", "email")]);
     let gathered = entry(5, "deferred", &[("step", "tell"), ("cap", "news")]);
     assert_eq!(
@@ -295,12 +291,12 @@ fn a_deferred_message_waits_until_it_is_granted_or_refused() {
     );
     assert!(waits(vec![deferred.clone(), sent()]).is_empty());
     assert!(waits(vec![deferred, entry(9, "refused", &[])]).is_empty());
-    // The customer has changed since then, so it was decided anew.
+    // The customer has changed since then, so it was evaluated again.
     assert!(waits(vec![entry(5, "deferred", &until("2026-12-20T11:00:00Z"))]).is_empty());
 }
 
 #[test]
-fn a_list_leads_to_each_customer_and_to_the_next_page() {
+fn a_list_links_to_each_customer_and_to_the_next_page() {
     let page = ListCustomersResponse {
         customers: vec![customer()],
         next_page_token: "3:a&b".to_owned(),
@@ -315,7 +311,7 @@ fn a_list_leads_to_each_customer_and_to_the_next_page() {
 }
 
 #[test]
-fn a_file_says_what_a_customer_typed() {
+fn an_export_has_customer_data_unchanged() {
     let cells = customer().cells();
     let typed = cells.iter().filter(|(_, cell)| *cell == TYPED.into());
     assert_eq!(typed.count(), 4, "{cells:?}");
@@ -369,7 +365,7 @@ fn an_opt_out_of_the_address_replaces_the_customers_own_opt_in() {
         }],
         ..customer()
     };
-    let html = subscriptions::section(&customer, None, false).into_string();
+    let html = subscriptions::section(&customer, None, &Sent::of(Vec::new()).visit).into_string();
     assert_eq!(html.matches("<li>").count(), 1, "{html}");
     for text in ["Product news (SMS)", ">Unsubscribed<", "another profile"] {
         assert!(html.contains(text), "{html}");

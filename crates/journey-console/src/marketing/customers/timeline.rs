@@ -1,5 +1,4 @@
-//! What happened to a customer over all journeys, with reasons: the latest, or everything that is
-//! kept, chosen by journey and kind, back in time.
+//! A customer's timeline across all journeys: the latest entries, or all stored entries with filters.
 
 use futures::join;
 use journey_client::wire::{
@@ -10,6 +9,7 @@ use maud::{Html, html};
 
 use super::timeline_table::table;
 use crate::operations::bulk::Names;
+use crate::routes;
 use crate::shell::address::with_query;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
@@ -18,9 +18,8 @@ use crate::shell::page::{Page, Section};
 use crate::shell::visit::Visit;
 use crate::widgets::download::{self, Download};
 use crate::widgets::format::{identifier, instant};
-use crate::widgets::links;
 
-/// What people look for, with the kinds that tell it.
+/// The options of the type filter: the name, the label and the kinds of entries.
 const KINDS: [(&str, &str, &[&str]); 5] = [
     (
         "messages",
@@ -63,19 +62,18 @@ const KINDS: [(&str, &str, &[&str]); 5] = [
     ("trouble", "Failures", &["parked", "incident", "refused"]),
 ];
 
-/// What of it is asked for.
-struct Choice<'v> {
+struct TimelineFilter<'v> {
     customer: (&'v str, &'v str),
     journey: &'v str,
-    /// The name of one of [`KINDS`]; empty: all.
+    /// The name of one of [`KINDS`]. Empty means all kinds.
     kinds: &'v str,
-    /// Only what is older than this fact.
+    /// Only entries with a lower sequence number.
     before: Option<u64>,
     /// Whether entries have the node's own text.
     is_raw: bool,
 }
 
-impl<'v> Choice<'v> {
+impl<'v> TimelineFilter<'v> {
     fn from_query(visit: &'v Visit) -> Self {
         Self {
             customer: (visit.param("workspace"), visit.param("id")),
@@ -99,41 +97,42 @@ impl<'v> Choice<'v> {
         }
     }
 
-    fn address(&self, more: &str) -> String {
-        let address = links::customer_address(self.customer.0, self.customer.1);
+    fn url(&self, route: fn(&str, &str) -> String) -> String {
         let raw = if self.is_raw { "on" } else { "" };
         let chosen = [
             ("journey", self.journey),
             ("kinds", self.kinds),
             ("raw", raw),
         ];
-        with_query(format!("{address}/timeline{more}"), &chosen)
+        with_query(route(self.customer.0, self.customer.1), &chosen)
     }
 }
 
-/// Everything that is kept and asked for, oldest first. The node keeps some thousand entries of a
-/// customer at most, and gives them in that order alone.
-async fn kept(client: &Client, choice: &Choice<'_>) -> Result<GetTimelineResponse, ClientError> {
-    let pages = Pages::new(choice.request(), |it| client.get_timeline(it));
+/// All matching entries, oldest first. The node stores a few thousand entries per customer at most,
+/// and returns them only in that order.
+async fn read_all(
+    client: &Client,
+    filter: &TimelineFilter<'_>,
+) -> Result<GetTimelineResponse, ClientError> {
+    let pages = Pages::new(filter.request(), |it| client.get_timeline(it));
     let mut all = pages.all().await?;
-    let is_meant = |entry: &TimelineEntry| choice.before.is_none_or(|it| entry.sequence < it);
-    all.entries.retain(is_meant);
+    let is_included = |entry: &TimelineEntry| filter.before.is_none_or(|it| entry.sequence < it);
+    all.entries.retain(is_included);
     Ok(all)
 }
 
-/// The ids of all journeys, to choose from.
+/// The ids of all journeys.
 pub(super) async fn journeys(client: &Client) -> Result<Vec<String>, ClientError> {
     let request = ListDocumentsRequest {
         kind: "journey".to_owned(),
         page_size: LISTED_AT_ONCE,
         page_token: String::new(),
     };
-    let answer = client.list_documents(request).await?;
-    Ok(answer.documents.into_iter().map(|it| it.id).collect())
+    let response = client.list_documents(request).await?;
+    Ok(response.documents.into_iter().map(|it| it.id).collect())
 }
 
-/// A field for a journey, with what it holds and what it says without: to choose where all are
-/// known, else to write.
+/// A select for a journey, or a text field if the journeys are unknown. `none` labels the empty value.
 pub(super) fn journey_choice(
     name: &str,
     chosen: &str,
@@ -155,40 +154,39 @@ pub(super) fn journey_choice(
     }
 }
 
-/// The page of everything that is kept.
 pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
-    let choice = Choice::from_query(&visit);
-    let (kept, journeys, names) = join!(
-        kept(&app.client, &choice),
+    let filter = TimelineFilter::from_query(&visit);
+    let (stored, journeys, names) = join!(
+        read_all(&app.client, &filter),
         journeys(&app.client),
         Names::load(&app)
     );
-    let (kept, journeys) = (kept?, journeys.ok());
-    let page = page_of(&kept.entries);
-    let earlier = page.first().filter(|_| page.len() < kept.entries.len());
-    let customer = identifier(choice.customer.1);
+    let (stored, journeys) = (stored?, journeys.ok());
+    let page = page_of(&stored.entries);
+    let earlier = page.first().filter(|_| page.len() < stored.entries.len());
+    let customer = identifier(filter.customer.1);
     let main = html! {
-        p { a href=(links::customer_address(choice.customer.0, choice.customer.1)) { (customer) } }
+        p { a href=(routes::customer(filter.customer.0, filter.customer.1)) { (customer) } }
         h1 { "Timeline" }
-        (filter(&choice, journeys.as_deref(), &names))
+        (filter_form(&filter, journeys.as_deref(), &names))
         @if page.is_empty() { p { "No matching timeline entries are stored." } }
-        @else { (table(page, &names, choice.is_raw)) }
+        @else { (table(page, &names, filter.is_raw)) }
         @if let Some(earlier) = earlier {
             @let before = earlier.sequence.to_string();
-            p { a href=(with_query(choice.address(""), &[("before", &before)])) { "Older" } }
+            p { a href=(with_query(filter.url(routes::timeline), &[("before", &before)])) { "Older" } }
         }
-        (complete(&kept))
-        (download::links(&choice.address("/download")))
+        (coverage(&stored))
+        (download::links(&filter.url(routes::timeline_download)))
     };
     let page = Page::new(Section::Customers, format!("Timeline of {customer}"), main);
-    Ok(if choice.before.is_none() {
+    Ok(if filter.before.is_none() {
         page.live()
     } else {
         page
     })
 }
 
-/// The latest entries that fit on a page. What one fact tells stays together.
+/// The latest entries that fit on a page. Entries with the same sequence number stay together.
 fn page_of(entries: &[TimelineEntry]) -> &[TimelineEntry] {
     let start = entries.len().saturating_sub(TIMELINE_ENTRIES_PER_PAGE);
     let Some(first) = entries.get(start) else {
@@ -197,33 +195,32 @@ fn page_of(entries: &[TimelineEntry]) -> &[TimelineEntry] {
     &entries[entries.partition_point(|entry| entry.sequence < first.sequence)..]
 }
 
-fn filter(choice: &Choice<'_>, journeys: Option<&[String]>, names: &Names) -> Html {
-    let address = links::customer_address(choice.customer.0, choice.customer.1);
+fn filter_form(filter: &TimelineFilter<'_>, journeys: Option<&[String]>, names: &Names) -> Html {
     html! {
-        form.inline action={ (address) "/timeline" } data-keep {
-            label { "Journey " (journey_choice("journey", choice.journey, "all journeys", journeys, names)) }
+        form.inline action=(routes::timeline(filter.customer.0, filter.customer.1)) data-keep {
+            label { "Journey " (journey_choice("journey", filter.journey, "all journeys", journeys, names)) }
             label { "Type "
                 select name="kinds" {
                     option value="" { "All types" }
                     @for (name, label, _) in KINDS {
-                        option value=(name) selected[name == choice.kinds] { (label) }
+                        option value=(name) selected[name == filter.kinds] { (label) }
                     }
                 }
             }
-            label { input type="checkbox" name="raw" checked[choice.is_raw]; "Technical details" }
+            label { input type="checkbox" name="raw" checked[filter.is_raw]; "Technical details" }
             button { "Filter" }
         }
     }
 }
 
-/// The latest, as a part of the customer's page.
+/// The latest entries, for the customer's page.
 pub(super) fn latest(
     customer: &Customer,
     latest: &GetTimelineResponse,
     journeys: Option<&[String]>,
     names: &Names,
 ) -> Html {
-    let choice = Choice {
+    let filter = TimelineFilter {
         customer: (&customer.workspace, &customer.customer_id),
         journey: "",
         kinds: "",
@@ -232,28 +229,28 @@ pub(super) fn latest(
     };
     html! {
         h2 { "Recent activity" }
-        (filter(&choice, journeys, names))
+        (filter_form(&filter, journeys, names))
         (table(&latest.entries, names, false))
-        p { a href=(choice.address("")) { "Full timeline" } }
-        (complete(latest))
+        p { a href=(filter.url(routes::timeline)) { "Full timeline" } }
+        (coverage(latest))
     }
 }
 
-fn complete(timeline: &GetTimelineResponse) -> Html {
+fn coverage(timeline: &GetTimelineResponse) -> Html {
     html! { p.quiet {
         "Includes every decision since " (instant(timeline.complete_since.as_ref()))
         ". Only recent customer events and journey steps are kept."
     } }
 }
 
-/// All of it as a file.
+/// Exports all matching entries.
 pub(super) async fn download(
     app: App,
     visit: Visit,
     mut download: Download,
 ) -> Result<Download, Fault> {
-    let choice = Choice::from_query(&visit);
-    let kept = kept(&app.client, &choice).await?;
-    kept.entries.iter().all(|entry| download.push(entry));
-    Ok(download.named(format!("timeline of {}", choice.customer.1)))
+    let filter = TimelineFilter::from_query(&visit);
+    let stored = read_all(&app.client, &filter).await?;
+    stored.entries.iter().all(|entry| download.push(entry));
+    Ok(download.named(format!("timeline of {}", filter.customer.1)))
 }

@@ -1,27 +1,33 @@
-//! What happened to a customer, entry by entry: as a table, and as rows of a file.
+//! Timeline entries as a table, and as the rows of an export.
 
 use journey_client::wire::TimelineEntry;
 use journey_client::wire_to_timestamp;
 use journey_customer::kernel::describe_reason;
-use maud::{Html, html};
+use maud::{Html, ToHtml as _, html};
 
 use super::activity::sentence;
 use crate::operations::bulk::Names;
 use crate::widgets::download::{Cell, Row};
 use crate::widgets::format::instant;
+use crate::widgets::table::Table;
 
 /// Entries, the latest first. With `is_raw`, they have the node's own text.
 pub(super) fn table(entries: &[TimelineEntry], names: &Names, is_raw: bool) -> Html {
-    html! {
-        div.scroll tabindex="0" { table.stacked.happenings {
-            thead { tr { th { "Time" } th { "Activity" } th { "Journey" } } }
-            tbody { @for entry in entries.iter().rev() { tr {
-                td.quiet { (instant(entry.at.as_ref())) }
-                td { @if is_raw { (entry.text) } @else { (sentence(entry, entries, names)) } }
-                td { @if !entry.journey.is_empty() { (names.journey_link(&entry.journey)) } }
-            } } }
-        } }
-    }
+    Table::of(entries.iter().rev())
+        .class("happenings")
+        .plain(
+            "Time",
+            |it| html! { span.quiet { (instant(it.at.as_ref())) } },
+        )
+        .plain(
+            "Activity",
+            |it| html! { @if is_raw { (it.text) } @else { (sentence(it, entries, names)) } },
+        )
+        .plain(
+            "Journey",
+            |it| html! { @if !it.journey.is_empty() { (names.journey_link(&it.journey)) } },
+        )
+        .to_html()
 }
 
 /// The value of a field; empty if it is missing.
@@ -29,8 +35,7 @@ pub(super) fn field<'e>(entry: &'e TimelineEntry, name: &str) -> &'e str {
     entry.fields.get(name).map_or("", String::as_str)
 }
 
-/// What it tells, with its reason in words. Its journey stands beside it, so the instance is left
-/// out.
+/// The entry's text with its reason in words. The instance is omitted, because the journey is shown.
 pub(super) fn words(entry: &TimelineEntry) -> String {
     let instance = format!("#{} ", entry.instance);
     let text = entry.text.trim_prefix(&instance);

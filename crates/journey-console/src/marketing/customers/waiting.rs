@@ -8,12 +8,13 @@ use journey_customer::kernel::describe_reason;
 use journey_types::Timestamp;
 use maud::{Html, html};
 
-use super::message_log::{address_of, title};
+use super::message_log::{log_url, title};
 use super::timeline_table::field;
 use crate::operations::bulk::Names;
 use crate::shell::limits::CUSTOMER_MESSAGES_MAX;
 use crate::widgets::format::{channel_label, count, instant, message_status};
 use crate::widgets::prose::with_instants;
+use crate::widgets::table::Table;
 
 pub(super) fn section(
     customer: &Customer,
@@ -29,11 +30,11 @@ pub(super) fn section(
     html! {
         @if !messages.is_empty() {
             h2 { "Messages" }
-            div.scroll tabindex="0" { table.stacked {
-                thead { tr { th { "Message" } th { "Status" } th { "Reason" } } }
-                tbody { @for (journey, it) in messages.iter().rev().take(CUSTOMER_MESSAGES_MAX) { (message_row(journey, it, names)) } }
-            } }
-            p { a href=(address_of(&customer.workspace, &customer.customer_id)) { "Message log" } }
+            (Table::of(messages.into_iter().rev().take(CUSTOMER_MESSAGES_MAX))
+                .key("Message", |(journey, it)| message_name(journey, it, names))
+                .text("Status", |(_, it)| status_with_times(it))
+                .text("Reason", |(_, it)| &it.detail))
+            p { a href=(log_url(&customer.workspace, &customer.customer_id)) { "Message log" } }
         }
         @if customer.open_effects > 0 {
             p.quiet {
@@ -42,50 +43,47 @@ pub(super) fn section(
         }
         @if !deferred.is_empty() {
             h2 { "Deferred messages" }
-            div.scroll tabindex="0" { table.stacked {
-                thead { tr { th { "Message" } th { "Reason" } th { "Until" } } }
-                tbody { @for entry in deferred { (deferred_row(entry, names)) } }
-            } }
+            (Table::of(deferred)
+                .key("Message", |it| deferred_name(it, names))
+                .text("Reason", deferral_reason)
+                .text("Until", |it| with_instants(field(it, "until"))))
         }
     }
 }
 
-fn message_row(journey: &str, message: &CustomerMessage, names: &Names) -> Html {
-    html! { tr {
-        th scope="row" {
-            (title(message, names))
-            @if !message.channel.is_empty() { " (" (channel_label(&message.channel)) ")" }
-            br; span.quiet { (names.journey_link(journey)) }
-        }
-        td data-label="Status" {
-            (message_status(message.status()))
-            span.quiet {
-                " " (instant(message.since.as_ref()))
-                @if message.until.is_some() { ", until " (instant(message.until.as_ref())) }
-            }
-        }
-        @if message.detail.is_empty() { td {} }
-        @else { td data-label="Reason" { (message.detail) } }
-    } }
+fn message_name(journey: &str, message: &CustomerMessage, names: &Names) -> Html {
+    html! {
+        (title(message, names))
+        @if !message.channel.is_empty() { " (" (channel_label(&message.channel)) ")" }
+        br; span.quiet { (names.journey_link(journey)) }
+    }
 }
 
-fn deferred_row(entry: &TimelineEntry, names: &Names) -> Html {
-    let reason = match ["reason", "cap", "struggle"].map(|name| field(entry, name)) {
+fn status_with_times(message: &CustomerMessage) -> Html {
+    html! {
+        (message_status(message.status()))
+        span.quiet {
+            " " (instant(message.since.as_ref()))
+            @if message.until.is_some() { ", until " (instant(message.until.as_ref())) }
+        }
+    }
+}
+
+fn deferred_name(entry: &TimelineEntry, names: &Names) -> Html {
+    html! {
+        // A digest item is named by its step.
+        (names.message(field(entry, "content"))) (names.step(&entry.journey, field(entry, "step")))
+        br; span.quiet { (names.journey_link(&entry.journey)) ", " (instant(entry.at.as_ref())) }
+    }
+}
+
+fn deferral_reason(entry: &TimelineEntry) -> String {
+    match ["reason", "cap", "struggle"].map(|name| field(entry, name)) {
         ["", "", ""] => "waiting for the end of a pause".to_owned(),
         ["", "", struggle] => format!("waiting for the end of a struggle: {struggle}"),
         ["", cap, _] => format!("waiting for the digest of cap {cap}"),
         [reason, ..] => describe_reason(reason),
-    };
-    let until = field(entry, "until");
-    html! { tr {
-        th scope="row" {
-            // A digest item is named by its step.
-            (names.message(field(entry, "content"))) (names.step(&entry.journey, field(entry, "step")))
-            br; span.quiet { (names.journey_link(&entry.journey)) ", " (instant(entry.at.as_ref())) }
-        }
-        td data-label="Reason" { (reason) }
-        @if until.is_empty() { td {} } @else { td data-label="Until" { (with_instants(until)) } }
-    } }
+    }
 }
 
 /// The deferrals that are still in effect. A deferred message is not granted yet, so it has no
