@@ -1,4 +1,4 @@
-//! Tasks, each from the first page on.
+//! Everyday tasks, each starting from the first page.
 
 use journey_client::wire::outcome::Result as Outcome;
 use journey_client::{WorkerMessage, wire};
@@ -8,7 +8,7 @@ use tests::{Browser, wait_until};
 use super::{YAML, find, follow, open};
 use crate::world::{World, accept, event, event_with, publish};
 
-/// Greets whoever signs up, waits, and greets again.
+/// Greets each customer who signs up, and then waits.
 const HELLO: &str = "\
 journey: hello
 title: Say hello
@@ -19,7 +19,7 @@ content: hi
 variants: [ { channel: push, body: Good to hav you } ]
 ";
 
-/// Nobody gets offers who has not agreed.
+/// Offers need an opt-in.
 const OFFERS: &str = "\
 policy: house
 purposes: { marketing: { default: denied } }
@@ -34,7 +34,7 @@ content: cart
 variants: [ { channel: push, body: Your cart waits } ]
 ";
 
-/// Two attempts, at once after one another.
+/// Two attempts, with almost no backoff.
 const TWO_ATTEMPTS: &str = "\
 [channels.push.retry]
 attempts-max = 2
@@ -84,7 +84,7 @@ async fn publish_a_corrected_text() -> anyhow::Result<()> {
 }
 
 #[tokio::test]
-async fn write_a_journey_with_a_mistake_and_mend_it() -> anyhow::Result<()> {
+async fn write_a_journey_with_a_mistake_and_fix_it() -> anyhow::Result<()> {
     let Some(browser) = Browser::start() else {
         return Ok(());
     };
@@ -137,7 +137,7 @@ async fn see_which_step_fails_and_for_whom() -> anyhow::Result<()> {
     let Some(browser) = Browser::start() else {
         return Ok(());
     };
-    // Whoever has no name gets nothing.
+    // The message fails for a customer without a name.
     let greeting = "\"Dear {{ customer.traits.name }}\"";
     let world = World::with_journeys(&HELLO.replace("Good to hav you", greeting)).await?;
     accept(&world.client, event("bob", "1", "signed_up")).await?;
@@ -149,7 +149,7 @@ async fn see_which_step_fails_and_for_whom() -> anyhow::Result<()> {
 }
 
 #[tokio::test]
-async fn find_who_waits_at_a_step() -> anyhow::Result<()> {
+async fn find_the_customers_at_a_step() -> anyhow::Result<()> {
     let Some(browser) = Browser::start() else {
         return Ok(());
     };
@@ -162,7 +162,7 @@ async fn find_who_waits_at_a_step() -> anyhow::Result<()> {
 }
 
 #[tokio::test]
-async fn pause_a_journey_and_let_it_go_on() -> anyhow::Result<()> {
+async fn pause_and_resume_a_journey() -> anyhow::Result<()> {
     let Some(browser) = Browser::start() else {
         return Ok(());
     };
@@ -197,7 +197,7 @@ async fn pause_a_journey_and_let_it_go_on() -> anyhow::Result<()> {
 }
 
 #[tokio::test]
-async fn see_what_policies_held_back_today() -> anyhow::Result<()> {
+async fn see_which_messages_policies_skipped_today() -> anyhow::Result<()> {
     let Some(browser) = Browser::start() else {
         return Ok(());
     };
@@ -214,7 +214,7 @@ async fn see_what_policies_held_back_today() -> anyhow::Result<()> {
 }
 
 #[tokio::test]
-async fn take_down_that_a_customer_agrees() -> anyhow::Result<()> {
+async fn record_an_opt_in() -> anyhow::Result<()> {
     let Some(browser) = Browser::start() else {
         return Ok(());
     };
@@ -281,7 +281,7 @@ async fn replay_a_dead_letter() -> anyhow::Result<()> {
 }
 
 #[tokio::test]
-async fn say_that_the_call_centre_is_busy() -> anyhow::Result<()> {
+async fn set_a_global_variable() -> anyhow::Result<()> {
     let Some(browser) = Browser::start() else {
         return Ok(());
     };
@@ -331,7 +331,7 @@ steps:
 }
 
 #[tokio::test]
-async fn work_off_a_queue_and_see_how_she_feels() -> anyhow::Result<()> {
+async fn complete_a_task_and_see_the_customers_emotion() -> anyhow::Result<()> {
     let Some(browser) = Browser::start() else {
         return Ok(());
     };

@@ -30,10 +30,7 @@ pub(crate) fn routes() -> Router<App> {
         .route(routes::SEGMENT_ESTIMATE, post(preview))
 }
 
-async fn new(_: App, visit: Visit) -> Result<Page, Fault> {
-    if !visit.may_change() {
-        return Err(Fault::not_allowed());
-    }
+async fn new(_: App, _: Visit) -> Result<Page, Fault> {
     let hint =
         "For example: Loyal customers. Journeys and broadcasts refer to the segment by this name.";
     let main = html! { div.import {
@@ -100,12 +97,12 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     let preview = routes::segment_estimate(&draft.id);
     let input = |key: &str| html! { input name=(key) value=(text_of(&segment, key)); };
     let main = html! {
-        (drafts::toolbar(&draft, Editor::Segment(id), visit.may_change()))
+        (drafts::toolbar(&draft, Editor::Segment(id), visit.may_post(routes::SEGMENT_BUILDER)))
         div.split {
             form.panel id={ "segment-" (id) } method="post" data-autosave data-preview=(preview)
                 data-target="estimate" action=(drafts::address(&draft.id, Editor::Segment(id))) {
                 (drafts::revision_field(&draft))
-                fieldset.fields disabled[!visit.may_change()] aria-label="Segment" {
+                fieldset.fields disabled[!visit.may_post(routes::SEGMENT_BUILDER)] aria-label="Segment" {
                     (condition::builder("when", "Who is in this segment?", &when, Scope::Segment, &suggestions))
                     details {
                         summary { "More options" }
@@ -115,7 +112,7 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
                             (workspace_field(workspace, own_workspace.is_empty()))
                         }
                     }
-                    @if visit.may_change() { button { "Save" } }
+                    button { "Save" }
                 }
             }
             section.panel.estimate #estimate aria-label="Estimate" aria-live="polite" { (estimate) }
@@ -169,9 +166,9 @@ async fn save(app: App, sent: Sent) -> Result<Done, Fault> {
         }
         Ok(journey_edit::replace(text, KIND, id, &segment.value)?)
     });
-    let address = drafts::address(&draft.await?.id, Editor::Segment(id));
+    let url = drafts::address(&draft.await?.id, Editor::Segment(id));
     Ok(Done::quiet(with_query(
-        address,
+        url,
         &[("workspace", sent.field("workspace").trim())],
     )))
 }

@@ -59,7 +59,8 @@ pub(crate) fn routes() -> Router<App> {
 }
 
 async fn owner(app: &App, visit: &Visit) -> Result<Owner, Fault> {
-    if !visit.may_change() {
+    // A visitor without a session has the same caller as the user who uploaded the file.
+    if !visit.may_post(routes::IMPORT) {
         return Err(Fault::not_allowed());
     }
     let caller = app.client.get_caller(GetCallerRequest {}).await?;
@@ -73,9 +74,6 @@ fn busy() -> Fault {
 
 async fn upload(State(app): State<App>, visit: Visit, form: Multipart) -> Result<Redirect, Fault> {
     let owner = owner(&app, &visit).await?;
-    if !owner.may_import() {
-        return Err(Fault::bad_request(pages::NEEDS_ROLE));
-    }
     let permit = app.uploads.permit().ok_or_else(busy)?;
     let too_slow = |_| Fault::bad_request("The upload took too long. Try a smaller file.");
     let file = timeout(UPLOAD_TIME_MAX, receive(form))
@@ -98,7 +96,7 @@ async fn upload(State(app): State<App>, visit: Visit, form: Multipart) -> Result
     };
     let reading = run::check(file.clone(), options, permit).await?;
     let upload = app.uploads.add(owner, file, reading).ok_or_else(busy)?;
-    Ok(Redirect::to(&upload.address("columns")))
+    Ok(Redirect::to(&routes::import_columns(&upload.id)))
 }
 
 async fn receive(mut form: Multipart) -> Result<InputFile, Fault> {
@@ -159,7 +157,7 @@ async fn map(app: App, sent: Sent) -> Result<Done, Fault> {
         stage: Stage::Checked,
         imported: Tally::default(),
     };
-    Ok(Done::quiet(upload.address("")))
+    Ok(Done::quiet(routes::import_status(&upload.id)))
 }
 
 /// Starts the import that the user has reviewed. A repeated request only shows its progress.
@@ -169,7 +167,7 @@ async fn start(app: App, sent: Sent) -> Result<Done, Fault> {
     if let (Stage::Checked | Stage::Failed(_), Some(file)) = (&state.stage, state.file.clone()) {
         if sent.field("version").parse() != Ok(state.version) {
             let fault = Fault::conflict("The column mapping has changed since this review.");
-            return Err(fault.with_link("Review again", upload.address("")));
+            return Err(fault.with_link("Review again", routes::import_status(&upload.id)));
         }
         let permit = app.uploads.permit().ok_or_else(busy)?;
         (state.stage, state.imported) = (Stage::Running, Tally::default());
@@ -182,7 +180,7 @@ async fn start(app: App, sent: Sent) -> Result<Done, Fault> {
             permit,
         ));
     }
-    Ok(Done::quiet(upload.address("")))
+    Ok(Done::quiet(routes::import_status(&upload.id)))
 }
 
 async fn discard(app: App, sent: Sent) -> Result<Done, Fault> {

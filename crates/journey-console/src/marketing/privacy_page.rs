@@ -1,6 +1,7 @@
-//! The page on which a person sees and decides what is kept of her. It is for the company's own site: no
-//! script, no cookie, no other address than its own, and any page may frame it. The link is all that is asked
-//! for, so another site cannot forge a form.
+//! The privacy page, on which customers view and control their data.
+//!
+//! It is meant for the company's own site, so it uses no script, cookie or other URL, and any page may
+//! frame it. The link is the only credential, so another site cannot forge a form.
 
 mod page;
 mod words;
@@ -17,7 +18,7 @@ use serde::Deserialize;
 
 use self::words::Words;
 
-/// A form holds one corrected value, each of whose bytes may be written as three.
+/// A form holds one corrected value, each of whose bytes can be percent-encoded as three.
 const FORM_SIZE_BYTES_MAX: usize = 4 * 1024;
 
 const HEADERS: [(header::HeaderName, &str); 4] = [
@@ -32,29 +33,29 @@ const HEADERS: [(header::HeaderName, &str); 4] = [
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-struct Asked {
+struct Input {
     wish: String,
     name: String,
     value: String,
-    /// The language of the page: after an erasure nobody else knows it.
+    /// The language of the page. After an erasure, the customer's locale is gone.
     lang: String,
 }
 
 pub(crate) fn routes(client: Client) -> Router {
-    let show = |client, link, headers| answer(client, link, headers, Form(Asked::default()));
+    let show = |client, link, headers| respond(client, link, headers, Form(Input::default()));
     Router::new()
-        .route("/me/{link}", get(show).post(answer))
+        .route("/me/{link}", get(show).post(respond))
         .layer(DefaultBodyLimit::max(FORM_SIZE_BYTES_MAX))
         .with_state(client)
 }
 
-async fn answer(
+async fn respond(
     State(client): State<Client>,
     Path(link): Path<String>,
     headers: HeaderMap,
-    Form(asked): Form<Asked>,
+    Form(input): Form<Input>,
 ) -> Response {
-    let said = |name| {
+    let header_text = |name| {
         headers
             .get(name)
             .and_then(|it| it.to_str().ok())
@@ -62,12 +63,12 @@ async fn answer(
     };
     let words = |locale: &str| {
         Words::first_of(
-            [locale, &asked.lang]
+            [locale, &input.lang]
                 .into_iter()
-                .chain(said(header::ACCEPT_LANGUAGE).split(',')),
+                .chain(header_text(header::ACCEPT_LANGUAGE).split(',')),
         )
     };
-    let wants_json = said(header::ACCEPT).starts_with("application/json");
+    let wants_json = header_text(header::ACCEPT).starts_with("application/json");
     let view = |wish| {
         client.get_own_view(wire::GetOwnViewRequest {
             link: link.clone(),
@@ -75,19 +76,19 @@ async fn answer(
             wish,
         })
     };
-    let wish = asked.wish();
-    let mut is_unfit = wish.is_none() && !asked.wish.is_empty();
-    let mut answered = view(wish).await;
-    if !asked.wish.is_empty() && answered.as_ref().is_err_and(|error| !error.is_retryable()) {
-        (answered, is_unfit) = (view(None).await, true);
+    let wish = input.wish();
+    let mut is_invalid = wish.is_none() && !input.wish.is_empty();
+    let mut result = view(wish).await;
+    if !input.wish.is_empty() && result.as_ref().is_err_and(|error| !error.is_retryable()) {
+        (result, is_invalid) = (view(None).await, true);
     }
-    let status = if is_unfit {
+    let status = if is_invalid {
         StatusCode::BAD_REQUEST
     } else {
         StatusCode::OK
     };
     let json = (header::CONTENT_TYPE, "application/json");
-    let response = match answered {
+    let response = match result {
         Ok(view) if !view.export.is_empty() => (
             [
                 json,
@@ -108,7 +109,7 @@ async fn answer(
         Ok(view) if view.erased => page::notice(words(""), words("").erased).into_response(),
         Ok(view) => {
             let words = words(&view.locale);
-            let notice = (!asked.wish.is_empty()).then_some(if is_unfit {
+            let notice = (!input.wish.is_empty()).then_some(if is_invalid {
                 words.unfit
             } else {
                 words.saved
@@ -120,7 +121,7 @@ async fn answer(
     (HEADERS, response).into_response()
 }
 
-/// What a node says of itself is not for customers.
+/// Customers never see the node's error message.
 fn failure(error: &ClientError, words: &Words, wants_json: bool) -> Response {
     let (status, text) = if error.is_retryable() {
         (StatusCode::SERVICE_UNAVAILABLE, words.later)
@@ -134,7 +135,7 @@ fn failure(error: &ClientError, words: &Words, wants_json: bool) -> Response {
     (status, page::notice(words, text)).into_response()
 }
 
-impl Asked {
+impl Input {
     fn wish(&self) -> Option<Wish> {
         let (name, value) = (self.name.clone(), self.value.clone());
         Some(match self.wish.as_str() {

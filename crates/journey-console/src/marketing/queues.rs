@@ -10,14 +10,12 @@ use journey_client::wire::{
 };
 use maud::{Html, html};
 
-use crate::operations::keys::needs_role;
 use crate::routes;
 use crate::shell::address::with_query;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::live::{Done, change, view};
 use crate::shell::page::{Page, Section};
-use crate::shell::sign_in::reason_of;
 use crate::shell::visit::{Sent, Visit};
 use crate::widgets::format::{count, counted};
 use crate::widgets::ui;
@@ -58,7 +56,7 @@ impl<'a> Selection<'a> {
         ]
     }
 
-    fn address(self) -> String {
+    fn url(self) -> String {
         with_query(routes::QUEUES, &self.fields())
     }
 
@@ -109,13 +107,7 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     if selection.workspace.is_empty() {
         selection.workspace = own.as_deref().unwrap_or("default");
     }
-    let mut listed = match list(&app, &visit, selection).await {
-        Ok(listed) => listed,
-        Err(error) => {
-            let text = "Tasks contain personal data. You need the care role for this workspace.";
-            return needs_role(error, Section::Queues, "Support tasks", text);
-        }
-    };
+    let mut listed = list(&app, &visit, selection).await?;
     let queues = listed.queues.iter().rev();
     let busiest = queues.max_by_key(|(_, it)| (it.overdue, it.open));
     let busiest = busiest.map(|(name, _)| name.clone()).unwrap_or_default();
@@ -147,11 +139,11 @@ fn content(listed: &ListQueuesResponse, selection: Selection<'_>, visit: &Visit)
     let n_shown = listed.tasks.len() as u64;
     html! {
         nav.queues aria-label="Queues" {
-            a.card href=(selection.with("", true).address()) aria-current=[selection.is_mine.then_some("page")] {
+            a.card href=(selection.with("", true).url()) aria-current=[selection.is_mine.then_some("page")] {
                 span.label { "Mine" } " " b { (count(n_mine)) } " " span.note { "claimed by you" }
             }
             @for (name, queue) in &listed.queues {
-                a.card href=(selection.with(name, false).address())
+                a.card href=(selection.with(name, false).url())
                     aria-current=[(name == selection.queue).then_some("page")] {
                     span.label { (name) } " " b { (count(queue.open)) } " "
                     span.note {
@@ -162,7 +154,7 @@ fn content(listed: &ListQueuesResponse, selection: Selection<'_>, visit: &Visit)
                 }
             }
         }
-        @if visit.may_change() && visit.user().is_none() { (name_form(selection)) }
+        @if visit.user().is_none() { (name_form(selection)) }
         @if listed.is_partial {
             p.callout.warn { "The list may be incomplete: too many effects are pending to scan them all." }
         }
@@ -173,7 +165,7 @@ fn content(listed: &ListQueuesResponse, selection: Selection<'_>, visit: &Visit)
         } @else {
             (ui::empty("No open tasks", "Everything in this queue is done.", &html! {}))
         }
-        @for task in &listed.tasks { (task::card(task, &selection.fields(), visit.may_change())) }
+        @for task in &listed.tasks { (task::card(task, &selection.fields(), visit)) }
         @if n_open > n_shown {
             p.quiet { "Showing the " (count(n_shown)) " most urgent of " (counted(n_open, "task")) "." }
         }
@@ -184,7 +176,7 @@ fn content(listed: &ListQueuesResponse, selection: Selection<'_>, visit: &Visit)
 fn name_form(selection: Selection<'_>) -> Html {
     html! { form.callout.agent-name method="post" action=(routes::SET_USER_NAME) {
         span { "Enter your name, so that your team sees which tasks you have claimed." }
-        input type="hidden" name="next" value=(selection.address());
+        input type="hidden" name="next" value=(selection.url());
         input name="name" aria-label="Your name" placeholder="Your name" autocomplete="name" required;
         button { "Save name" }
     } }
@@ -198,18 +190,18 @@ fn claim_request(sent: &Sent) -> TaskClaimRequest {
     }
 }
 
-fn return_address(sent: &Sent) -> String {
-    Selection::of(|name| sent.field(name)).address()
+fn return_url(sent: &Sent) -> String {
+    Selection::of(|name| sent.field(name)).url()
 }
 
 /// After a lost race, the list is shown again with the task's current state.
 fn outcome<T>(sent: &Sent, result: Result<T, ClientError>, text: &str) -> Result<Done, Fault> {
     match result {
-        Ok(_) => Ok(Done::success(return_address(sent), text)),
+        Ok(_) => Ok(Done::success(return_url(sent), text)),
         Err(error) if error.is_retryable() => Err(error.into()),
         Err(error) => {
-            let text = format!("Nothing was changed: {}.", reason_of(&error));
-            Ok(Done::failure(return_address(sent), text))
+            let text = format!("Nothing was changed. {}", Fault::from(error).text());
+            Ok(Done::failure(return_url(sent), text))
         }
     }
 }
@@ -232,5 +224,5 @@ async fn complete(app: App, sent: Sent) -> Result<Done, Fault> {
     };
     app.client.complete_task(request).await?;
     let text = "Task completed. Its journey continues.";
-    Ok(Done::success(return_address(&sent), text))
+    Ok(Done::success(return_url(&sent), text))
 }

@@ -1,9 +1,9 @@
-//! Segments: how many customers are in each, its condition, and who they are.
+//! The list of segments, and the page with a segment's size, condition and members.
 
 use axum::Router;
 use journey_client::wire::{ListSegmentsRequest, Segment};
 use journey_client::{Client, ClientError, Pages};
-use maud::{Html, html};
+use maud::{Html, ToHtml as _, html};
 
 use crate::editors::drafts::edit_button;
 use crate::editors::segment_builder::EVERYONE;
@@ -19,6 +19,7 @@ use crate::shell::page::{Page, Section};
 use crate::shell::visit::Visit;
 use crate::widgets::condition::describe;
 use crate::widgets::format::{count, instant};
+use crate::widgets::table::Table;
 use crate::widgets::ui::{Icon, empty, heading, icon};
 
 pub(crate) fn routes() -> Router<App> {
@@ -33,39 +34,40 @@ async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
         page_token: visit.query("from").to_owned(),
         ..Default::default()
     };
-    let answer = app.client.list_segments(request).await?;
+    let response = app.client.list_segments(request).await?;
     let names = Names::load(&app).await;
-    let next = with_query(routes::SEGMENTS, &[("from", &answer.next_page_token)]);
-    let new = html! { @if visit.may_change() {
-        a.button.first href=(routes::NEW_SEGMENT) { (icon(Icon::Plus)) "New segment" }
-    } };
+    let next = with_query(routes::SEGMENTS, &[("from", &response.next_page_token)]);
+    let new =
+        html! { a.button.first href=(routes::NEW_SEGMENT) { (icon(Icon::Plus)) "New segment" } };
     let subtitle =
         "Groups of customers that update themselves. Use them in journeys and broadcasts.";
     let example = "Define a group by traits and behavior, such as customers on the Pro plan who \
                    have not ordered for 30 days.";
     let main = html! {
-        @if answer.segments.is_empty() {
+        @if response.segments.is_empty() {
             (heading("Segments", subtitle, &html! {}))
             (empty("No segments yet", example, &new))
         } @else {
             (heading("Segments", subtitle, &new))
-            (table(&answer.segments, &names))
+            (table(&response.segments, &names))
         }
-        @if !answer.next_page_token.is_empty() { p { a href=(next) { "Next page" } } }
+        @if !response.next_page_token.is_empty() { p { a href=(next) { "Next page" } } }
     };
     Ok(Page::new(Section::Segments, "Segments", main).live())
 }
 
 fn table(segments: &[Segment], names: &Names) -> Html {
-    html! { div.scroll tabindex="0" { table.stacked {
-        thead { tr { th { "Segment" } th.n { "Customers" } th { "Condition" } th { "Published" } } }
-        tbody { @for segment in segments { tr {
-            th scope="row" { (names.segment_link(&segment.id)) }
-            td.n data-label="Customers" { (count(segment.members)) (still_counting(segment)) }
-            td { (in_words(segment)) }
-            td data-label="Published" { (instant(segment.published_at.as_ref())) }
-        } } }
-    } } }
+    Table::of(segments)
+        .key("Segment", |it| names.segment_link(&it.id))
+        .number("Customers", |it| {
+            html! {
+                (count(it.members))
+                @if it.partitions_behind > 0 { br; span.warn { "backfilling" } }
+            }
+        })
+        .plain("Condition", in_words)
+        .text("Published", |it| instant(it.published_at.as_ref()))
+        .to_html()
 }
 
 fn in_words(segment: &Segment) -> String {
@@ -75,15 +77,9 @@ fn in_words(segment: &Segment) -> String {
     }
 }
 
-fn still_counting(segment: &Segment) -> Html {
-    html! {
-        @if segment.partitions_behind > 0 { br; span.warn { "backfilling" } }
-    }
-}
-
 async fn one(app: App, visit: Visit) -> Result<Page, Fault> {
     let id = visit.param("id");
-    let choice = CustomerFilter {
+    let filter = CustomerFilter {
         segment: id.to_owned(),
         ..CustomerFilter::from_query(&visit)
     };
@@ -92,31 +88,36 @@ async fn one(app: App, visit: Visit) -> Result<Page, Fault> {
             "Segment `{id}` was not found. The Segments page lists all segments."
         ))
     })?;
-    let address = routes::segment(id);
-    let address = with_query(address, &[("workspace", &choice.workspace)]);
+    let url = with_query(routes::segment(id), &[("workspace", &filter.workspace)]);
     let names = Names::load(&app).await;
-    let members = customers::table_if_available(&app, &choice, &visit, |page| {
-        customers::table(page, &address, &names)
+    let members = customers::table_if_available(&app, &filter, &visit, |page| {
+        customers::table(page, &url, &names)
     });
-    let members = members.await?;
-    let actions = html! { @if visit.may_change() {
-        a.button href=(crate::marketing::archive::address_of("segment", id)) { "Archive · Delete" }
+    let members = if visit.may_get(routes::CUSTOMERS) {
+        Some(members.await?)
+    } else {
+        None
+    };
+    let actions = html! {
+        a.button href=(routes::archive_document("segment", id)) { "Archive · Delete" }
         (edit_button("segment", id))
-    } };
+    };
     let main = html! {
         (heading(&names.segment(id), "", &actions))
         div.panel { (facts(&segment)) }
-        h2 { "Members" }
-        form.inline {
-            label { "Workspace " input name="workspace" value=(choice.workspace_name()); }
-            button { "Show" }
+        @if let Some(members) = members {
+            h2 { "Members" }
+            form.inline {
+                label { "Workspace " input name="workspace" value=(filter.workspace_name()); }
+                button { "Show" }
+            }
+            (members)
         }
-        (members)
     };
     Ok(Page::new(Section::Segments, names.segment(id), main))
 }
 
-/// A segment with its count: only their list has counts.
+/// Reads the list of segments, because no other call returns their sizes.
 async fn find(client: &Client, id: &str) -> Result<Option<Segment>, ClientError> {
     let request = ListSegmentsRequest {
         page_size: LISTED_AT_ONCE,

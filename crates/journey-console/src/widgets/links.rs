@@ -1,4 +1,4 @@
-//! Links to what pages speak of.
+//! Links to customers, journeys, segments and the manual.
 
 use maud::{Html, html};
 
@@ -6,24 +6,19 @@ use crate::routes;
 use crate::shell::address::with_query;
 use crate::widgets::format::{identifier, segment_name};
 
-/// The address of the signals of a workspace's bad outcomes.
+/// The URL of the signals of a workspace's bad outcomes.
 pub(crate) fn bad_outcomes(workspace: &str) -> String {
     with_query(routes::BAD_OUTCOMES, &[("workspace", workspace)])
 }
 
-/// The address of a workspace's global holdout results.
+/// The URL of a workspace's global holdout results.
 pub(crate) fn global_holdout(workspace: &str) -> String {
     with_query(routes::GLOBAL_HOLDOUT, &[("workspace", workspace)])
 }
 
-/// The address of a customer's page.
-pub(crate) fn customer_address(workspace: &str, id: &str) -> String {
-    routes::customer(workspace, id)
-}
-
 /// A customer, by id.
 pub(crate) fn customer(workspace: &str, id: &str) -> Html {
-    html! { a href=(customer_address(workspace, id)) { (identifier(id)) } }
+    html! { a href=(routes::customer(workspace, id)) { (identifier(id)) } }
 }
 
 /// A journey, by id.
@@ -34,21 +29,21 @@ pub(crate) fn journey(id: &str) -> Html {
 /// A journey, by its title where it has one.
 pub(crate) fn titled_journey(id: &str, title: &str) -> Html {
     if id == journey_types::JourneyId::text_scoring().as_str() {
-        return html! { a href=(routes::POLICIES.to_owned()) { "Text scoring" } };
+        return html! { a href=(routes::POLICIES) { "Text scoring" } };
     }
     let name = match title {
         "" => id,
         title => title,
     };
-    let address = if id.starts_with(journey_types::JourneyId::TRANSACTIONAL_PREFIX) {
+    let url = if id.starts_with(journey_types::JourneyId::TRANSACTIONAL_PREFIX) {
         routes::TRANSACTIONAL.to_owned()
     } else {
         routes::journey(id)
     };
-    html! { a href=(address) { (name) } }
+    html! { a href=(url) { (name) } }
 }
 
-/// A step of a journey, with those who are there.
+/// A step of a journey, by id.
 pub(crate) fn step(journey: &str, step: &str) -> Html {
     titled_step(journey, step, step)
 }
@@ -71,9 +66,9 @@ pub(crate) fn titled_segment(id: &str, title: &str) -> Html {
 /// The table of contents of the manual.
 pub(crate) const MANUAL_INDEX: &str = "docs/README.md";
 
-/// The address of a page of the manual, by its path in the repository.
+/// The URL of a page of the manual, by its path in the repository.
 pub(crate) fn manual(page: &str) -> String {
-    format!("/console/{page}")
+    format!("{}/{page}", routes::CONSOLE)
 }
 
 /// The link from an error to the page of the manual that explains it.
@@ -81,7 +76,7 @@ pub(crate) fn learn_more(page: &str) -> Html {
     html! { a href=(manual(page)) target="_blank" { "Learn more" } }
 }
 
-/// The address of the Settings form for a document, if its kind has one.
+/// The URL of the Settings form for a document, if its kind has one.
 pub(crate) fn form_address(kind: &str, id: &str) -> Option<String> {
     let mut tabs = [
         ("brand", routes::SENDER),
@@ -89,6 +84,6 @@ pub(crate) fn form_address(kind: &str, id: &str) -> Option<String> {
         ("form", routes::FORM_EDITOR),
     ]
     .into_iter();
-    let (_, address) = tabs.find(|it| it.0 == kind)?;
-    Some(with_query(address, &[("id", id)]))
+    let (_, url) = tabs.find(|it| it.0 == kind)?;
+    Some(with_query(url, &[("id", id)]))
 }

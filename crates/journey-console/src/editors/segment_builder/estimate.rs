@@ -10,8 +10,8 @@ use maud::{Html, html};
 
 use crate::routes;
 use crate::shell::app::App;
+use crate::shell::fault::Fault;
 use crate::widgets::format::{count, counted, share};
-use crate::widgets::links::customer_address;
 use crate::widgets::prose::prose;
 
 /// Time after which a count stops and is extrapolated. The user waits for it after each change. It
@@ -35,7 +35,7 @@ pub(super) async fn panel(app: &App, workspace: &str, when: &str) -> Html {
                 } }
                 (members(&counts, workspace))
             },
-            Err(error) => uncounted(app, workspace, when, &error).await,
+            Err(error) => uncounted(app, workspace, when, error).await,
         },
     };
     html! { h2 { "Size" } (content) }
@@ -57,7 +57,7 @@ async fn estimate(
 
 /// Explains why there is no count. If all rows must match, those without past events give an upper
 /// bound.
-async fn uncounted(app: &App, workspace: &str, when: &str, error: &ClientError) -> Html {
+async fn uncounted(app: &App, workspace: &str, when: &str, error: ClientError) -> Html {
     let mut rest = Condition::parse(when);
     let n_rows = rest.rows.len();
     rest.rows.retain(|it| {
@@ -71,14 +71,9 @@ async fn uncounted(app: &App, workspace: &str, when: &str, error: &ClientError) 
         Ok(rest) if has_bound => estimate(app, workspace, &rest).await.ok(),
         Ok(_) | Err(_) => None,
     };
-    let reason = if let ClientError::Refused { status } = error {
-        status.message().to_owned()
-    } else {
-        error.to_string()
-    };
     html! {
         @if let Some(bound) = &bound { (size(bound, "At most ")) }
-        p.callout.warn { "The size is not known: " (prose(&reason)) "." }
+        p.callout.warn { "The size is not known. " (prose(Fault::from(error).text())) }
     }
 }
 
@@ -131,7 +126,7 @@ fn members(counts: &CountAudienceResponse, workspace: &str) -> Html {
         @if !counts.sample.is_empty() {
             ul.members { @for member in &counts.sample { li {
                 @let name = if member.name.is_empty() { &member.customer_id } else { &member.name };
-                a href=(customer_address(workspace, &member.customer_id)) { (name) }
+                a href=(routes::customer(workspace, &member.customer_id)) { (name) }
                 span.quiet { (member.email) }
             } } }
         } @else if counts.matching > 0 {

@@ -9,12 +9,14 @@ use super::choices::SUPPRESS;
 use super::pages::{discard_button, frame};
 use super::tally::Reading;
 use super::uploads::UploadState;
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::page::Page;
 use crate::shell::visit::Visit;
 use crate::widgets::condition::{Suggestions, suggestions};
 use crate::widgets::format::counted;
+use crate::widgets::table::Table;
 use crate::widgets::ui::{field, select};
 
 /// Offered before any document names them.
@@ -35,7 +37,7 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     let state = upload.state.lock();
     if state.editable_file().is_none() {
         let fault = Fault::conflict("This import has already started.");
-        return Err(fault.with_link("Show the result", upload.address("")));
+        return Err(fault.with_link("Show the result", routes::import_status(&upload.id)));
     }
     let Reading {
         columns, id_idx, ..
@@ -50,12 +52,14 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
                    who has that address.";
     let content = html! {
         @for remark in &state.reading.remarks { p.callout.warn { (remark) "." } }
-        form #mapping method="post" action=(upload.address("columns")) data-enhance {
+        form #mapping method="post" action=(routes::import_columns(&upload.id)) data-enhance {
             div.panel { (field("Identify customers by", id_hint, &ids)) }
-            div.scroll tabindex="0" { table.stacked.mapping {
-                thead { tr { th { "Column" } th { "Import as" } th { "Trait name" } th { "Type" } } }
-                tbody { @for (idx, column) in columns.iter().enumerate() { (row(idx, column, &answers, erased.contains(&column.example_line()))) } }
-            } }
+            (Table::of(columns.iter().enumerate())
+                .class("mapping")
+                .key("Column", |(_, it)| column_name(it, erased.contains(&it.example_line())))
+                .plain("Import as", |(idx, it)| role_select(idx, it, &answers))
+                .plain("Trait name", |(idx, it)| name_input(idx, it))
+                .plain("Type", |(idx, it)| kind_select(idx, it)))
             (options(&state, &answers))
         }
         div.actions { button.first form="mapping" { "Review import" } (discard_button(&upload)) }
@@ -129,7 +133,16 @@ fn role_value(role: &ImportRole) -> String {
     }
 }
 
-fn row(idx: usize, column: &ImportColumn, answers: &[ImportRole], hides_example: bool) -> Html {
+fn column_name(column: &ImportColumn, hides_example: bool) -> Html {
+    let example = if hides_example { "" } else { column.example() };
+    let example: String = example.chars().take(EXAMPLE_CHARS_MAX).collect();
+    html! {
+        (column.header) span.quiet { (example) }
+        @if let Some(doubt) = doubt(column) { small.hint.warn { (doubt) } }
+    }
+}
+
+fn role_select(idx: usize, column: &ImportColumn, answers: &[ImportRole]) -> Html {
     let pair = |value: &str, label: &str| (value.to_owned(), label.to_owned());
     let mut roles = vec![pair("trait", "Trait"), pair("email", "Email address")];
     roles.extend(answers.iter().map(|it| (role_value(it), labels(it).0)));
@@ -147,29 +160,27 @@ fn row(idx: usize, column: &ImportColumn, answers: &[ImportRole], hides_example:
     if roles.iter().all(|(value, _)| *value != current) {
         roles.push((current.clone(), column.description()));
     }
-    let (name, chosen, detected) = if let ImportRole::Trait(name, kind) = &column.role {
-        let detected = kind
-            .is_none()
-            .then(|| format!("Detected: {}", kind_label(column.kind())));
-        (name.clone(), *kind, detected)
+    html! { select name={ "role." (idx) } aria-label={ "Import " (header) " as" } {
+        @for (value, label) in &roles { option value=(value) selected[*value == current] { (label) } }
+    } }
+}
+
+fn name_input(idx: usize, column: &ImportColumn) -> Html {
+    let name = if let ImportRole::Trait(name, _) = &column.role {
+        name.clone()
     } else {
-        (column.trait_name(), None, None)
+        column.trait_name()
     };
-    let example = if hides_example { "" } else { column.example() };
-    let example: String = example.chars().take(EXAMPLE_CHARS_MAX).collect();
-    html! { tr {
-        th scope="row" {
-            (header) span.quiet { (example) }
-            @if let Some(doubt) = doubt(column) { small.hint.warn { (doubt) } }
+    html! { input name={ "name." (idx) } value=(name) aria-label={ "Trait name of " (column.header) }; }
+}
+
+fn kind_select(idx: usize, column: &ImportColumn) -> Html {
+    let is_chosen = |kind| matches!(column.role, ImportRole::Trait(_, Some(it)) if it == kind);
+    html! { select name={ "kind." (idx) } aria-label={ "Type of " (column.header) } {
+        option value="" {
+            @if matches!(column.role, ImportRole::Trait(_, None)) { "Detected: " (kind_label(column.kind())) } @else { "Detect" }
         }
-        td { select name={ "role." (idx) } aria-label={ "Import " (header) " as" } {
-            @for (value, label) in &roles { option value=(value) selected[*value == current] { (label) } }
-        } }
-        td.of-trait { input name={ "name." (idx) } value=(name) aria-label={ "Trait name of " (header) }; }
-        td.of-trait { select name={ "kind." (idx) } aria-label={ "Type of " (header) } {
-            option value="" { (detected.as_deref().unwrap_or("Detect")) }
-            @for kind in ImportKind::ALL { option value=(kind.word()) selected[chosen == Some(kind)] { (kind_label(kind)) } }
-        } }
+        @for kind in ImportKind::ALL { option value=(kind.word()) selected[is_chosen(kind)] { (kind_label(kind)) } }
     } }
 }
 

@@ -17,10 +17,9 @@ use crate::shell::page::{Page, Section};
 use crate::shell::visit::Visit;
 use crate::widgets::format::{count, counted};
 use crate::widgets::prose::prose;
+use crate::widgets::table::Table;
 use crate::widgets::ui::{empty, field, heading, stat};
 
-pub(super) const NEEDS_ROLE: &str =
-    "An import changes customer data, so it needs the care role. Ask an administrator.";
 const STEPS: [&str; 4] = ["Upload", "Map columns", "Review", "Import"];
 const TITLE: &str = "Import customers";
 
@@ -39,18 +38,11 @@ pub(super) fn frame(step: usize, subtitle: &str, content: &Html) -> Page {
 pub(super) async fn start(app: App, visit: Visit) -> Result<Page, Fault> {
     let subtitle = "Add customers, consent or a suppression list from a spreadsheet or another tool's export. \
          By default, an import sends no messages.";
-    if !visit.may_change() {
+    if !visit.may_post(routes::IMPORT) {
         let content = empty("Sign in to import", Fault::not_allowed().text(), &html! {});
         return Ok(frame(0, subtitle, &content));
     }
     let owner = super::owner(&app, &visit).await?;
-    if !owner.may_import() {
-        return Ok(frame(
-            0,
-            subtitle,
-            &empty("You cannot import lists", NEEDS_ROLE, &html! {}),
-        ));
-    }
     let hint = format!(
         "One customer in each row, with an id or an email address. Up to {} MiB and {} rows. \
          Save an Excel or Google Sheets file as CSV first.",
@@ -67,28 +59,27 @@ pub(super) async fn start(app: App, visit: Visit) -> Result<Page, Fault> {
         }
         @if !uploads.is_empty() {
             h2 { "Your recent uploads" }
-            div.scroll tabindex="0" { table {
-                thead { tr { th { "File" } th { "Status" } } }
-                tbody { @for upload in uploads.iter().rev() { (listed(upload)) } }
-            } }
+            (Table::of(uploads.iter().rev())
+                .key("File", |it| html! { a href=(url_and_status(it).0) { (it.name) } })
+                .plain("Status", |it| url_and_status(it).1))
         }
     };
     Ok(frame(0, subtitle, &content))
 }
 
-fn listed(upload: &Upload) -> Html {
-    let (page, status) = match upload.state.lock().stage {
-        Stage::Uploaded => ("columns", "Not imported yet"),
-        Stage::Checked => ("", "Not imported yet"),
-        Stage::Running => ("", "Importing"),
-        Stage::Failed(_) => ("", "Stopped"),
-        Stage::Finished => ("", "Imported"),
+fn url_and_status(upload: &Upload) -> (String, &'static str) {
+    let status = match upload.state.lock().stage {
+        Stage::Uploaded => return (routes::import_columns(&upload.id), "Not imported yet"),
+        Stage::Checked => "Not imported yet",
+        Stage::Running => "Importing",
+        Stage::Failed(_) => "Stopped",
+        Stage::Finished => "Imported",
     };
-    html! { tr { td { a href=(upload.address(page)) { (upload.name) } } td { (status) } } }
+    (routes::import_status(&upload.id), status)
 }
 
 pub(super) fn discard_button(upload: &Upload) -> Html {
-    html! { form method="post" action=(upload.address("discard")) { button { "Discard" } } }
+    html! { form method="post" action=(routes::import_discard(&upload.id)) { button { "Discard" } } }
 }
 
 /// The review, the progress or the result.
@@ -101,7 +92,7 @@ pub(super) async fn status(app: App, visit: Visit) -> Result<Page, Fault> {
     Ok(match &state.stage {
         Stage::Uploaded => {
             let fault = Fault::conflict("The columns of this file are not mapped yet.");
-            return Err(fault.with_link("Map columns", upload.address("columns")));
+            return Err(fault.with_link("Map columns", routes::import_columns(&upload.id)));
         }
         Stage::Checked => frame(2, &upload.name, &review(&upload, &state, &erased)),
         Stage::Running => {
@@ -109,7 +100,7 @@ pub(super) async fn status(app: App, visit: Visit) -> Result<Page, Fault> {
                 h2 { "Importing…" }
                 progress max=(n_rows) value=(n_done) aria-label="Imported rows" {}
                 p { (done) " done. The import continues if you leave this page." }
-                p.no-script { a href=(upload.address("")) { "Refresh" } }
+                p.no-script { a href=(routes::import_status(&upload.id)) { "Refresh" } }
             } };
             frame(3, &upload.name, &content).live()
         }
@@ -127,11 +118,11 @@ pub(super) async fn status(app: App, visit: Visit) -> Result<Page, Fault> {
 
 fn start_buttons(upload: &Upload, state: &UploadState, label: &str) -> Html {
     html! { div.actions {
-        form method="post" action=(upload.address("start")) {
+        form method="post" action=(routes::import_start(&upload.id)) {
             input type="hidden" name="version" value=(state.version);
             button.first { (label) }
         }
-        a.button href=(upload.address("columns")) { "Change mapping" }
+        a.button href=(routes::import_columns(&upload.id)) { "Change mapping" }
         (discard_button(upload))
     } }
 }
@@ -189,15 +180,11 @@ fn review(upload: &Upload, state: &UploadState, erased: &BTreeSet<u64>) -> Html 
         }
         @if !preview.is_empty() {
             h2 { "Preview" }
-            div.scroll tabindex="0" { table.stacked {
-                thead { tr { th { "Customer" } th { "Traits" } } }
-                tbody { @for (_, event) in preview { tr {
-                    th scope="row" { (event.customer.customer.without_prefix()) }
-                    td { div.values { @for (name, value) in &event.properties {
-                        span { span.quiet { (name) } " " (value.as_text().map_or_else(|| value.to_string(), str::to_owned)) }
-                    } } }
-                } } }
-            } }
+            (Table::of(preview)
+                .key("Customer", |(_, event)| event.customer.customer.without_prefix())
+                .plain("Traits", |(_, event)| html! { div.values { @for (name, value) in &event.properties {
+                    span { span.quiet { (name) } " " (value.as_text().map_or_else(|| value.to_string(), str::to_owned)) }
+                } } }))
         }
         (start_buttons(upload, state, "Start import"))
         (problems(tally, erased))
@@ -261,12 +248,8 @@ fn problems(tally: &Tally, erased: &BTreeSet<u64>) -> Html {
             "Correct these rows and import the file again."
             @if tally.has_more_problems { " Only the first " (tally.problems.len()) " errors are listed." }
         }
-        div.scroll tabindex="0" { table {
-            thead { tr { th.n { "Line" } th { "Error" } } }
-            tbody { @for (line, message) in &tally.problems { tr {
-                td.n { (line) }
-                td { @if erased.contains(line) { "This customer was erased." } @else { (prose(message)) } }
-            } } }
-        } }
+        (Table::of(&tally.problems)
+            .number("Line", |(line, _)| line)
+            .plain("Error", |(line, message)| prose(if erased.contains(line) { "This customer was erased." } else { message })))
     } }
 }

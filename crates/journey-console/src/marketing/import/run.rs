@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use journey_client::limits::{RETRIES_SPAN_MAX, RETRY_PAUSE_MAX};
 use journey_client::wire::event_result::Status;
-use journey_client::{Client, event_to_wire, should_retry_now, wire};
+use journey_client::{Client, ClientError, event_to_wire, should_retry_now, wire};
 use journey_event_files::{
     ImportColumn, ImportMapping, ImportOptions, ImportPlan, InputFile, read_import_list,
 };
@@ -160,6 +160,10 @@ pub(super) async fn import(
     }
 }
 
+fn error_text(error: ClientError) -> String {
+    Fault::from(error).text().to_owned()
+}
+
 /// Adds the addresses of a batch to the suppression list. They are the ids of its customers.
 async fn suppress(
     client: &Client,
@@ -179,7 +183,7 @@ async fn suppress(
         suppressions: suppressions.collect(),
     };
     let response = Box::pin(client.add_suppressions(request)).await;
-    for rejected in response.map_err(|error| error.to_string())?.rejected {
+    for rejected in response.map_err(error_text)?.rejected {
         let row = batch.events.get(rejected.index as usize);
         let problem = row.map(|(line, _)| (*line, rejected.message));
         batch.problems.extend(problem);
@@ -198,8 +202,8 @@ async fn send(client: &Client, batch: &mut Batch, mode: wire::IngestMode) -> Res
         };
         let (n_sent, mut reason) = (pending.len(), String::new());
         match Box::pin(client.ingest(request)).await {
-            Err(error) if error.is_retryable() => reason = error.to_string(),
-            Err(error) => return Err(error.to_string()),
+            Err(error) if error.is_retryable() => reason = error_text(error),
+            Err(error) => return Err(error_text(error)),
             Ok(response) => {
                 for (sent, result) in std::mem::take(&mut pending)
                     .into_iter()

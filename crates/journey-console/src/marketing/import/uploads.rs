@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use data_encoding::HEXLOWER;
-use journey_client::wire::{Caller, Role, SuppressionReason};
+use journey_client::wire::{Caller, SuppressionReason};
 use journey_event_files::InputFile;
 use journey_transport::{MemoryPool, MemoryReservation};
 use journey_types::Timestamp;
@@ -12,7 +12,6 @@ use parking_lot::Mutex;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use super::tally::{Reading, Tally};
-use crate::routes;
 use crate::shell::access::random;
 
 /// Maximum size of a file, and of its text after decompression: about 300,000 typical rows.
@@ -38,14 +37,6 @@ const LIST_MEMORY_BYTES: usize = 90 * 1024 * 1024;
 pub(super) struct Owner {
     pub(super) caller: Caller,
     pub(super) user: Option<String>,
-}
-
-impl Owner {
-    /// Whether the node will accept the user's events.
-    pub(super) fn may_import(&self) -> bool {
-        let mut roles = self.caller.roles();
-        roles.any(|it| matches!(it, Role::Admin | Role::Care | Role::Ingest))
-    }
 }
 
 /// An uploaded file.
@@ -97,12 +88,6 @@ pub(super) enum Stage {
 }
 
 impl Upload {
-    /// The address of the upload's page, or of a page below it.
-    pub(super) fn address(&self, page: &str) -> String {
-        let slash = if page.is_empty() { "" } else { "/" };
-        format!("{}{slash}{page}", routes::import_status(&self.id))
-    }
-
     fn is_running(&self) -> bool {
         self.state.lock().stage == Stage::Running
     }

@@ -1,4 +1,4 @@
-//! The privacy page as HTML: headings, lists and forms that work without anything else.
+//! The privacy page as HTML: headings, lists and forms that need no other resource.
 
 use jiff::tz::TimeZone;
 use journey_client::wire;
@@ -68,7 +68,7 @@ pub(super) fn view(view: &wire::OwnView, words: &Words, notice: Option<&str>) ->
             dt { (words.identifiers) }
             dd { (view.identifiers.join(", ")) }
             @for known in &view.traits { (page.known(known)) }
-            @if !view.inferred.is_empty() { dt { (words.inferred) } dd { (spoken(&view.inferred.join(", "))) } }
+            @if !view.inferred.is_empty() { dt { (words.inferred) } dd { (readable(&view.inferred.join(", "))) } }
             @if !view.estimates.is_empty() {
                 dt { (words.estimates) }
                 @for kind in &view.estimates { dd { (words.estimate(kind)) } }
@@ -151,7 +151,7 @@ impl Page<'_> {
                 @if !journey.step.is_empty() { li { (fill(words.now_at, &journey.step)) } }
                 @if journey.paused { li { (words.paused) } }
                 @if !journey.waits_for.is_empty() {
-                    li { (fill(words.waits_for, &spoken(&journey.waits_for.join(", ")))) }
+                    li { (fill(words.waits_for, &readable(&journey.waits_for.join(", ")))) }
                 }
                 @if !journey.next_kind.is_empty() && !hides_end { li {
                     (fill(next, &journey.next_step))
@@ -178,7 +178,7 @@ impl Page<'_> {
     fn purpose(&self, purpose: &str, label: Option<&String>, is_allowed: bool) -> Html {
         let (words, name) = (
             self.words,
-            label.cloned().unwrap_or_else(|| spoken(purpose)),
+            label.cloned().unwrap_or_else(|| readable(purpose)),
         );
         let (wish, state, action) = if is_allowed {
             ("refuse", words.allowed, words.refuse)
@@ -190,7 +190,7 @@ impl Page<'_> {
     }
 
     fn known(&self, known: &wire::OwnTrait) -> Html {
-        let (words, name) = (self.words, spoken(&known.name));
+        let (words, name) = (self.words, readable(&known.name));
         let source = match known.source.as_str() {
             "" => words.from_records.to_owned(),
             OWN_SOURCE => words.from_you.to_owned(),
@@ -211,7 +211,7 @@ impl Page<'_> {
     }
 }
 
-/// An author's id as near to words as it gets.
-fn spoken(id: &str) -> String {
+/// An id with spaces instead of underscores.
+fn readable(id: &str) -> String {
     id.replace('_', " ")
 }

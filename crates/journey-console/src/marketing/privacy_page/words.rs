@@ -1,4 +1,4 @@
-//! The sentences of the privacy page in each language that it speaks; `{}` stands for a name or a
+//! The sentences of the privacy page in each supported language. `{}` is a placeholder for a name or a
 //! time.
 
 pub(super) struct Words {
@@ -60,7 +60,7 @@ impl Words {
         known.map_or(kind, |idx| self.estimate_kinds[idx])
     }
 
-    /// Of the first of these locales that is spoken here, such as `de-AT` or `fr;q=0.8`; else English.
+    /// The texts of the first supported locale, such as `de-AT` or `fr;q=0.8`, or else English.
     pub(super) fn first_of<'l>(locales: impl Iterator<Item = &'l str>) -> &'static Self {
         let mut languages = locales.filter_map(|it| it.trim().split(['-', '_', ';']).next());
         let spoken = |language: &str| {

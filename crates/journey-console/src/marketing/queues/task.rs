@@ -6,11 +6,12 @@ use maud::{Html, html};
 use super::result_form;
 use crate::routes;
 use crate::shell::address::encoded;
+use crate::shell::visit::Visit;
 use crate::widgets::format::instant;
 use crate::widgets::links;
 
 /// `list` has the query fields of the page, starting with the workspace.
-pub(super) fn card(task: &Task, list: &[(&str, &str); 3], may_change: bool) -> Html {
+pub(super) fn card(task: &Task, list: &[(&str, &str); 3], visit: &Visit) -> Html {
     let [(_, workspace), ..] = *list;
     let name = match task.customer_name.as_str() {
         "" => task.customer_id.as_str(),
@@ -19,7 +20,7 @@ pub(super) fn card(task: &Task, list: &[(&str, &str); 3], may_change: bool) -> H
     let is_mine = task.claim.as_ref().is_some_and(|it| it.is_mine);
     html! { article.panel.task.mine[is_mine].overdue[task.overdue] id={ "task-" (encoded(&task.id)) } aria-label=(name) {
         div.about {
-            h3 { a href=(links::customer_address(workspace, &task.customer_id)) { (name) } }
+            h3 { a href=(routes::customer(workspace, &task.customer_id)) { (name) } }
             (contact(task))
             p {
                 b { (task.step) } " · " (links::titled_journey(&task.journey, &task.journey_title))
@@ -32,7 +33,7 @@ pub(super) fn card(task: &Task, list: &[(&str, &str); 3], may_change: bool) -> H
         }
         div.work {
             (tags(task))
-            @if may_change && !task.taken { (actions(task, list, is_mine)) }
+            @if !task.taken && visit.may_post(routes::TASK_COMPLETE) { (actions(task, list, is_mine)) }
         }
     } }
 }

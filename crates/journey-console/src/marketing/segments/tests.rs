@@ -5,7 +5,7 @@ use journey_client::wire::Segment;
 use super::{facts, table};
 
 #[test]
-fn a_segment_says_whether_it_is_still_counting() {
+fn a_segment_shows_whether_it_is_backfilling() {
     let mut segment = Segment {
         id: "vip/north".to_owned(),
         when: "customer.traits.plan == \"<gold>\"".to_owned(),

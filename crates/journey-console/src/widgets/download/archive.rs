@@ -1,29 +1,27 @@
-//! A ZIP archive of a few texts, packed: what every spreadsheet file is.
+//! Writes a compressed ZIP archive, the container of an `.xlsx` file.
 
 use std::io::Write as _;
 
 use flate2::Compression;
 use flate2::write::DeflateEncoder;
 
-/// An archive in the making.
 #[derive(Debug, Default)]
 pub(super) struct Archive {
     bytes: Vec<u8>,
-    /// What stands behind the files: each again, with its place.
+    /// The central directory, which follows the files and lists each file's offset.
     directory: Vec<u8>,
     n_files: u16,
 }
 
-/// Readers have to know deflated files, and nothing newer.
+/// The ZIP version that a reader needs: deflate, and no later feature.
 const VERSION: u16 = 20;
 /// Names are UTF-8.
 const FLAGS: u16 = 1 << 11;
 const DEFLATED: u16 = 8;
-/// 1980-01-01, the first day that the format knows: two files of one list are equal byte by byte.
+/// 1980-01-01, the earliest date of the format. A fixed date makes the output reproducible.
 const DAY: u16 = 1 << 5 | 1;
 
 impl Archive {
-    /// Adds a file.
     pub(super) fn add(&mut self, name: &str, text: &str) {
         let start = self.bytes.len();
         let packed = packed(text);
@@ -53,7 +51,6 @@ impl Archive {
         self.n_files += 1;
     }
 
-    /// The whole archive.
     pub(super) fn into_bytes(mut self) -> Vec<u8> {
         let start = self.bytes.len();
         self.bytes.extend(&self.directory);
@@ -76,5 +73,5 @@ fn packed(text: &str) -> Vec<u8> {
     let mut encoder = DeflateEncoder::new(Vec::new(), Compression::fast());
     let written = encoder.write_all(text.as_bytes());
     let packed = written.and_then(|()| encoder.finish());
-    packed.expect("memory takes all that is written to it")
+    packed.expect("writing to memory cannot fail")
 }

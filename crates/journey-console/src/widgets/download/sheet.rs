@@ -1,7 +1,7 @@
-//! A spreadsheet (`.xlsx`, ECMA-376) of one table. What is text in it is text to every program that
-//! opens it: never a formula, a date or a shortened number.
+//! A spreadsheet (`.xlsx`, ECMA-376) of one table. Text cells stay text in every program, and never
+//! become a formula, a date or a rounded number.
 //!
-//! Five small texts in a ZIP archive. Libraries that write all of the format take longer to build
+//! The file is five small XML parts in a ZIP archive. Libraries that write all of the format take longer to build
 //! than the rest of the console.
 
 use std::collections::BTreeMap;
@@ -10,10 +10,10 @@ use std::fmt::Write as _;
 use super::archive::Archive;
 use crate::shell::limits::{CELL_CHARACTERS_MAX, SHEET_COLUMNS_MAX};
 
-/// What stands in a cell.
+/// The value of a cell.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Cell {
-    /// Shown as it is.
+    /// Shown unchanged.
     Text(String),
     /// A number to calculate with.
     Count(u64),
@@ -34,7 +34,7 @@ impl Cell {
     }
 }
 
-/// A table whose columns are found as its rows come.
+/// A table whose columns are added as rows introduce them.
 #[derive(Debug, Default)]
 pub(super) struct Sheet {
     heads: Vec<String>,
@@ -42,11 +42,11 @@ pub(super) struct Sheet {
     rows: Vec<Vec<Option<Cell>>>,
 }
 
-/// The column of what has none of its own, because there are too many.
+/// The column that collects all cells beyond the column limit.
 const OTHERS: &str = "others";
 
 impl Sheet {
-    /// Adds a row: cells with the heads of their columns. Answers how much it is.
+    /// Adds a row: cells with the headings of their columns. Returns its size in bytes.
     pub(super) fn push(&mut self, cells: Vec<(String, Cell)>) -> usize {
         let mut row = Vec::with_capacity(self.heads.len());
         let mut others = String::new();
@@ -77,7 +77,7 @@ impl Sheet {
         Some(column)
     }
 
-    /// The file.
+    /// The `.xlsx` file.
     pub(super) fn into_bytes(self) -> Vec<u8> {
         let mut archive = Archive::default();
         for (name, text) in PARTS {
@@ -121,11 +121,11 @@ impl Sheet {
     }
 }
 
-/// Numbers of the styles below.
+/// Indexes of the cell styles.
 const HEAD_STYLE: u8 = 1;
 const TEXT_STYLE: u8 = 2;
 
-/// What is the same in every file. The format `@` keeps a text a text when somebody edits its cell.
+/// The parts that are the same in every file. The format `@` keeps a cell as text after an edit.
 const PARTS: [(&str, &str); 5] = [
     (
         "[Content_Types].xml",
@@ -140,10 +140,10 @@ const PARTS: [(&str, &str); 5] = [
     ("xl/styles.xml", include_str!("sheet/styles.xml")),
 ];
 
-/// The heads stay in sight.
+/// Freezes the header row.
 const BEGINNING: &str = r#"<?xml version="1.0" encoding="UTF-8" standalone="yes"?>
 <worksheet xmlns="http://schemas.openxmlformats.org/spreadsheetml/2006/main"><sheetViews><sheetView workbookViewId="0"><pane ySplit="1" topLeftCell="A2" activePane="bottomLeft" state="frozen"/></sheetView></sheetViews><sheetFormatPr defaultRowHeight="15"/><cols><col min="1" max="16384" width="24" customWidth="1"/></cols><sheetData>"#;
-/// Nobody is asked whether `007` was meant as a number.
+/// Disables the warning about numbers that are stored as text, such as `007`.
 const END: &str = r#"</sheetData><ignoredErrors><ignoredError sqref="A1:XFD1048576" numberStoredAsText="1"/></ignoredErrors></worksheet>"#;
 
 /// An apostrophe keeps a spreadsheet from running a customer's text as a formula.
@@ -185,8 +185,8 @@ fn write_row(xml: &mut String, style: u8, cells: &[Option<Cell>]) {
     xml.push_str("</row>");
 }
 
-/// Writes a text so that it is read as it is. XML has no control characters: the format writes them
-/// as `_x0007_`, and the `_` of a text that looks so as `_x005F_`.
+/// Escapes a text. XML has no control characters: the format writes them
+/// as `_x0007_`, and the `_` of a text in that form as `_x005F_`.
 fn write_text(xml: &mut String, text: &str) {
     let end = text.char_indices().nth(CELL_CHARACTERS_MAX);
     let text = end.map_or(text, |(end, _)| &text[..end]);

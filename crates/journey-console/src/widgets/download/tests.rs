@@ -1,4 +1,4 @@
-//! Files that people take into a spreadsheet, and what is typed in them.
+//! Exported files, and the escaping of user input in them.
 
 use std::io::Read as _;
 
@@ -20,7 +20,7 @@ impl Row for Typed {
     }
 }
 
-/// The sheet inside a file, read as the archive's own headers say.
+/// The sheet inside a file, located by the archive's headers.
 fn sheet(texts: &[&str]) -> String {
     let mut download = Download::new("xlsx");
     assert!(download.push(&Typed(
@@ -41,7 +41,7 @@ fn sheet(texts: &[&str]) -> String {
 }
 
 #[test]
-fn what_somebody_typed_is_text_in_a_spreadsheet() {
+fn user_input_stays_text_in_a_spreadsheet() {
     for typed in [
         "=1+1",
         "007",
@@ -68,7 +68,7 @@ fn what_somebody_typed_is_text_in_a_spreadsheet() {
 }
 
 #[test]
-fn columns_that_are_too_many_share_one() {
+fn columns_beyond_the_limit_share_one_column() {
     let texts: Vec<String> = (0..SHEET_COLUMNS_MAX + 2)
         .map(|n| format!("t{n}"))
         .collect();
@@ -78,7 +78,7 @@ fn columns_that_are_too_many_share_one() {
 }
 
 #[test]
-fn a_file_says_that_there_are_more() {
+fn a_truncated_file_is_marked() {
     let mut download = Download::new("jsonl").named("vip");
     let row = Typed(vec!["=1+1".to_owned()]);
     for _ in 0..DOWNLOAD_ROWS_MAX {
@@ -93,7 +93,7 @@ fn a_file_says_that_there_are_more() {
 }
 
 #[test]
-fn names_of_files_are_safe_whatever_they_say() {
+fn file_names_are_sanitized() {
     assert_eq!(
         disposition("timeline of Zoë\r\nX: \"1\"/..\\", "xlsx"),
         "attachment; filename=\"timeline of Zo___X_ _1__.._.xlsx\"; \
