@@ -24,6 +24,8 @@ pub(crate) struct Caller {
     pub(crate) defaults: LineDefaults,
     /// `None` on the console's port, where no restrictions apply.
     key: Option<Arc<WriteKey>>,
+    /// The key that the request names, which identifies the sender on the console's port too.
+    named_key: Option<Arc<WriteKey>>,
 }
 
 impl Caller {
@@ -42,7 +44,7 @@ impl Caller {
                 let (callers, now) = (access.anonymous_callers(), backend.node.now());
                 callers.record(client, &request.headers, "tracking API", now);
             }
-            return Ok(Self::of_console(key.as_deref()));
+            return Ok(Self::of_console(key));
         }
         let key_text = key_text.ok_or_else(|| {
             let message = "the request has no write key; send it as the user name of Basic \
@@ -55,19 +57,25 @@ impl Caller {
             workspace: key.workspace.clone(),
             source: key.source.clone(),
         };
-        let key = Some(key);
-        Ok(Self { defaults, key })
+        Ok(Self {
+            defaults,
+            key: Some(Arc::clone(&key)),
+            named_key: Some(key),
+        })
     }
 
     /// Every key counts as a server key. A key that exists still selects its workspace.
-    fn of_console(key: Option<&WriteKey>) -> Self {
+    fn of_console(named_key: Option<Arc<WriteKey>>) -> Self {
         let mut defaults = LineDefaults::of(WorkspaceId::default_workspace());
-        if let Some(key) = key {
+        if let Some(key) = &named_key {
             defaults.workspace = key.workspace.clone();
             defaults.source = SourceName::new(key.name()).unwrap_or(defaults.source);
         }
-        let key = None;
-        Self { defaults, key }
+        Self {
+            defaults,
+            key: None,
+            named_key,
+        }
     }
 
     /// The sender as the live view and the rejected events show it.
@@ -77,7 +85,7 @@ impl Caller {
             Some(_) if self.is_browser() => wire::SenderKind::BrowserKey,
             Some(_) => wire::SenderKind::ServerKey,
         };
-        let key = self.key.as_deref();
+        let key = self.named_key.as_deref();
         wire::Sender {
             kind: kind.into(),
             name: key.map(WriteKey::name).unwrap_or_default().to_owned(),
