@@ -1,4 +1,4 @@
-//! The range, the filter and the breakdown of a report, as an address and as a form.
+//! The range, the filter and the breakdown of a report, as a URL and as a form.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use maud::{Html, html};
 
 use super::customer_links::ALL;
 use crate::routes;
-use crate::shell::address::{path, with_query};
+use crate::shell::address::with_query;
 use crate::shell::fault::Fault;
 use crate::shell::visit::Visit;
 
@@ -134,23 +134,26 @@ impl Choice {
         }
     }
 
-    /// The address of the page with some parameters changed. An empty value removes a parameter.
-    pub(super) fn address(&self, changes: &[(&str, &str)]) -> String {
-        self.address_of("report", changes)
+    /// The URL of the page with some parameters changed. An empty value removes a parameter.
+    pub(super) fn url(&self, changes: &[(&str, &str)]) -> String {
+        let path = match self.journey.as_str() {
+            ALL => routes::REPORTS.to_owned(),
+            journey => routes::journey_report(journey),
+        };
+        self.url_at(path, changes)
     }
 
-    pub(super) fn csv_address(&self, is_broken_down: bool) -> String {
+    pub(super) fn csv_url(&self, is_broken_down: bool) -> String {
         let by = is_broken_down.then(|| self.dimension().as_str());
-        self.address_of("report.csv", &[("by", by.unwrap_or_default())])
+        self.url_at(
+            routes::journey_report_csv(&self.journey),
+            &[("by", by.unwrap_or_default())],
+        )
     }
 
-    fn address_of(&self, page: &str, changes: &[(&str, &str)]) -> String {
+    fn url_at(&self, path: String, changes: &[(&str, &str)]) -> String {
         let values = self.values.iter().map(|(name, it)| (*name, it.as_str()));
         let values: BTreeMap<&str, &str> = values.chain(changes.iter().copied()).collect();
-        let path = match page {
-            "report" if self.journey == ALL => routes::REPORTS.to_owned(),
-            _ => path(&["console", "journeys", &self.journey, page]),
-        };
         with_query(path, &Vec::from_iter(values))
     }
 
@@ -161,8 +164,8 @@ impl Choice {
             .date();
         let [from, to] = last_week(today).map(|day| day.to_string());
         let is_current = self.get("from") == from && self.get("to") == to;
-        let address = self.address(&[("from", &from), ("to", &to), ("interval", "")]);
-        Some(html! { a href=(address) aria-current=[is_current.then_some("page")] { "Last week" } })
+        let url = self.url(&[("from", &from), ("to", &to), ("interval", "")]);
+        Some(html! { a href=(url) aria-current=[is_current.then_some("page")] { "Last week" } })
     }
 
     /// The range picker. `days` are the first and the last day of the report that is shown.
@@ -171,7 +174,7 @@ impl Choice {
         html! {
             nav.tools aria-label="Date ranges" { @for (label, from, interval) in PRESETS {
                 @let is_current = self.get("from") == from && self.get("to").is_empty();
-                a href=(self.address(&[("from", from), ("to", ""), ("interval", interval)]))
+                a href=(self.url(&[("from", from), ("to", ""), ("interval", interval)]))
                     aria-current=[is_current.then_some("page")] { (label) }
                 @if from == "7d" { (self.last_week_link().unwrap_or_default()) }
             } }
@@ -195,7 +198,7 @@ impl Choice {
             @if self.is_filtered() { p.tools { @for (dimension, label) in self.filter() {
                 span.tag {
                     (dimension) ": " (label) " "
-                    a href=(self.address(&[(dimension.as_str(), "")]))
+                    a href=(self.url(&[(dimension.as_str(), "")]))
                         aria-label={ "Remove the filter by " (dimension) } { "×" }
                 }
             } } }

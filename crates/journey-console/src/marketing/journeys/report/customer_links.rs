@@ -12,20 +12,16 @@ use crate::widgets::format::share;
 /// Selects all journeys.
 pub(super) const ALL: &str = "*";
 
-/// The address of the customers behind a number. `customers::CustomerFilter` reads its parameters.
-pub(super) fn customers_address(
-    journey: &str,
-    metric: &str,
-    filter: &[(Dimension, &str)],
-) -> String {
-    let mut address = with_query(
+/// The URL of the customers behind a number. `customers::CustomerFilter` reads its parameters.
+pub(super) fn customers_url(journey: &str, metric: &str, filter: &[(Dimension, &str)]) -> String {
+    let mut url = with_query(
         routes::RECIPIENTS,
         &[("sent_by", journey), ("metric", metric)],
     );
     for (dimension, label) in filter {
-        address = with_query(address, &[(&format!("sent_{dimension}"), label)]);
+        url = with_query(url, &[(&format!("sent_{dimension}"), label)]);
     }
-    address
+    url
 }
 
 /// A total that links to its customers.
@@ -39,7 +35,7 @@ pub(crate) fn linked_total(journey: &str, metric: Metric, totals: &Totals) -> Ht
     };
     let text = total(metric, totals.get(metric));
     html! { @if totals.get(metric).values().all(|value| *value == 0) { (text) } @else {
-        a href=(customers_address(journey, listed.as_str(), &[])) { (text) }
+        a href=(customers_url(journey, listed.as_str(), &[])) { (text) }
     } }
 }
 
@@ -50,7 +46,7 @@ pub(super) fn conversion_rates(journey: &str, totals: &Totals) -> Html {
     html! { @for (idx, (goal, n_conversions)) in goals.enumerate() {
         @if idx > 0 { br; }
         @if totals.by_goal.len() > 1 {
-            a href=(customers_address(journey, Metric::Goals.as_str(), &[(Dimension::Goal, goal)])) { (goal) } ": "
+            a href=(customers_url(journey, Metric::Goals.as_str(), &[(Dimension::Goal, goal)])) { (goal) } ": "
         }
         (share(*n_conversions, n_entries)) " of entries"
     } }

@@ -1,14 +1,14 @@
 //! The Reports page: what all journeys and broadcasts sent and earned in a period, where customers
 //! drop off, how the list grows, and how mailbox providers treat the emails.
 
-use journey_client::overview::{COLUMNS, CausedRevenue, HEADLINES, JourneyRow, Overview, Totals};
+use journey_client::overview::{COLUMNS, HEADLINES, JourneyRow, Overview, Totals};
 use journey_client::report_table::bucket_name;
 use journey_types::report::{DROPPED, Dimension, Interval, Metric, Term};
 use maud::{Html, html};
 
 use super::chart;
 use super::choice::Choice;
-use super::customer_links::{ALL, conversion_rates, customers_address, linked_total};
+use super::customer_links::{ALL, conversion_rates, customers_url, linked_total};
 use super::rates::Rate;
 use super::tables::{definitions, metric_title, number, percent, title, total};
 use crate::operations::bulk::Names;
@@ -21,6 +21,7 @@ use crate::shell::page::{Page, Section};
 use crate::shell::visit::Visit;
 use crate::widgets::format::count;
 use crate::widgets::prose::prose;
+use crate::widgets::table::Table;
 use crate::widgets::ui::{empty, heading};
 
 pub(crate) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
@@ -85,7 +86,7 @@ impl View<'_> {
                 p.hint { "No orders in this range. To track revenue, give a goal a revenue value, or name your order event in a policy." }
             }
             @for (text, label) in overview.order_warnings() { p.callout.warn {
-                (prose(&text)) " " a href=(customers_address(ALL, Metric::Orders.as_str(), &[label])) { "Show customers" }
+                (prose(&text)) " " a href=(customers_url(ALL, Metric::Orders.as_str(), &[label])) { "Show customers" }
             } }
             (self.journeys())
             div.columns {
@@ -121,63 +122,44 @@ impl View<'_> {
         }
         let has_holdouts = rows.iter().any(|row| row.caused.is_some());
         let csv = with_query(
-            self.choice.csv_address(false),
+            self.choice.csv_url(false),
             &[("by", Dimension::Journey.as_str())],
         );
+        let range = ["from", "to", "time_zone"].map(|name| (name, self.choice.get(name)));
+        let mut table = Table::of(rows).class("overview").key("Name", |row| html! {
+            a href=(with_query(routes::journey_report(&row.journey), &range)) { (self.names.journey(&row.journey)) }
+        });
+        for metric in COLUMNS {
+            let sorted = self.choice.url(&[("sort", metric.as_str())]) + "#journeys";
+            table = table
+                .number(&metric_title(metric), |row| result(row, metric))
+                .sorted_by(sorted, metric == self.sort);
+        }
+        let table = table.when(has_holdouts, |table| {
+            table.number("Caused revenue, all time", caused)
+        });
         html! {
             h2 #journeys { "Journeys and broadcasts" }
-            div.scroll tabindex="0" { table.stacked.overview {
-                thead { tr {
-                    th scope="col" { "Name" }
-                    @for metric in COLUMNS {
-                        th.n scope="col" aria-sort=[(metric == self.sort).then_some("descending")] {
-                            a href={ (self.choice.address(&[("sort", metric.as_str())])) "#journeys" } { (metric_title(metric)) }
-                        }
-                    }
-                    @if has_holdouts { th.n scope="col" { "Caused revenue, all time" } }
-                } }
-                tbody { @for row in rows { (self.journey(row, has_holdouts)) } }
-            } }
+            (table)
             p { a href=(csv) download { "Download CSV" } }
         }
     }
 
-    fn journey(&self, row: &JourneyRow, has_holdouts: bool) -> Html {
-        let report = routes::journey_report(&row.journey);
-        let range = ["from", "to", "time_zone"].map(|name| (name, self.choice.get(name)));
-        html! { tr {
-            th scope="row" { a href=(with_query(report, &range)) { (self.names.journey(&row.journey)) } }
-            @for metric in COLUMNS { td.n data-label=(metric_title(metric)) {
-                (linked_total(&row.journey, metric, &row.current))
-                @if metric == Metric::Goals {
-                    small.quiet { (conversion_rates(&row.journey, &row.current)) }
-                } @else if matches!(metric, Metric::Sent | Metric::AttributedRevenue) {
-                    small { (change(&row.current, &row.previous, metric)) }
-                }
-            } }
-            @if has_holdouts { td.n data-label=[row.caused.map(|_| "Caused revenue, all time")] {
-                @if let Some(revenue) = row.caused { (caused(&row.journey, revenue)) }
-            } }
-        } }
-    }
-
     fn drop_offs(&self) -> Html {
         let drop_offs = &self.overview.drop_offs;
+        let table = Table::of(drop_offs)
+            .key("Step", |it| html! {
+                (self.names.journey(&it.journey)) br; span.quiet { (self.names.step(&it.journey, &it.step.step)) }
+            })
+            .number("Dropped", |it| html! {
+                a href=(customers_url(&it.journey, DROPPED, &[(Dimension::Step, &it.step.step)])) {
+                    (number(Metric::Exited, it.step.dropped.into()))
+                }
+            })
+            .number("Drop-off", |it| percent(it.step.drop_off()));
         html! { section.panel #drop-offs {
             h2 { "Drop-off" }
-            @if drop_offs.is_empty() { p.quiet { "No instance dropped off in this range." } } @else { table.stacked {
-                thead { tr { th scope="col" { "Step" } th.n scope="col" { "Dropped" } th.n scope="col" { "Drop-off" } } }
-                tbody { @for drop_off in drop_offs { tr {
-                    @let (journey, step) = (&drop_off.journey, &drop_off.step);
-                    th scope="row" { (self.names.journey(journey)) br; span.quiet { (self.names.step(journey, &step.step)) } }
-                    td.n data-label="Dropped" {
-                        a href=(customers_address(journey, DROPPED, &[(Dimension::Step, &step.step)])) {
-                            (number(Metric::Exited, step.dropped.into()))
-                        }
-                    }
-                    td.n data-label="Drop-off" { (percent(step.drop_off())) }
-                } } }
-            } }
+            @if drop_offs.is_empty() { p.quiet { "No instance dropped off in this range." } } @else { (table) }
         } }
     }
 
@@ -186,49 +168,51 @@ impl View<'_> {
         let net = daily.total(Metric::SubscribersGained) - daily.total(lost);
         let mut reasons = Vec::from_iter(daily.totals_by(lost, Dimension::Reason));
         reasons.sort_by_key(|(_, n)| -n);
+        let table = Table::of(reasons.iter().copied())
+            .key("Reason for leaving", |(reason, _)| title(if reason.is_empty() { "other" } else { reason }))
+            .number("Subscribers", |(reason, n)| html! {
+                // An erased or merged identifier is no longer a customer.
+                @if matches!(reason, "erased" | "merged") { (number(lost, n)) } @else {
+                    a href=(customers_url(ALL, lost.as_str(), &[(Dimension::Reason, reason)])) { (number(lost, n)) }
+                }
+            });
         html! { section.panel #list {
             h2 { "Email list" }
             p { "Net change: " b { @if net > 0 { "+" } (number(lost, net)) } " subscribers" }
-            @if !reasons.is_empty() { table {
-                thead { tr { th scope="col" { "Reason for leaving" } th.n scope="col" { "Subscribers" } } }
-                tbody { @for (reason, n) in reasons { tr {
-                    th scope="row" { @if reason.is_empty() { "Other" } @else { (title(reason)) } }
-                    // An erased or merged identifier is no customer any more.
-                    td.n { @if matches!(reason, "erased" | "merged") { (number(lost, n)) } @else {
-                        a href=(customers_address(ALL, lost.as_str(), &[(Dimension::Reason, reason)])) { (number(lost, n)) }
-                    } }
-                } } }
-            } }
+            @if !reasons.is_empty() { (table) }
         } }
     }
 
     fn providers(&self) -> Html {
         let providers = &self.overview.providers;
-        html! { @if !providers.is_empty() { section.panel #providers {
-            h2 { "Mailbox providers" }
-            table.stacked {
-                thead { tr {
-                    th scope="col" { "Provider" }
-                    @for metric in Metric::OF_PROVIDERS { th.n scope="col" { (metric_title(metric)) } }
-                } }
-                tbody { @for (provider, totals) in providers { tr {
-                    th scope="row" { (provider) }
-                    @for metric in Metric::OF_PROVIDERS { td.n data-label=(metric_title(metric)) {
-                        @let (n, n_sent) = (totals.count(metric), totals.count(Metric::Sent));
-                        @if n == 0 { "0" } @else {
-                            a href=(customers_address(ALL, metric.as_str(), &[(Dimension::Provider, provider)])) { (count(n)) }
-                            @if matches!(metric, Metric::Bounced | Metric::Complained) {
-                                " " small.quiet { (Rate::Measured { n, n_sent }.text()) }
-                            }
-                        }
-                    } }
-                } } }
-            }
-        } } }
+        let mut table = Table::of(providers).key("Provider", |(provider, _)| provider);
+        for metric in Metric::OF_PROVIDERS {
+            table = table.number(&metric_title(metric), |(provider, totals)| html! {
+                @let (n, n_sent) = (totals.count(metric), totals.count(Metric::Sent));
+                @if n == 0 { "0" } @else {
+                    a href=(customers_url(ALL, metric.as_str(), &[(Dimension::Provider, provider)])) { (count(n)) }
+                    @if matches!(metric, Metric::Bounced | Metric::Complained) {
+                        " " small.quiet { (Rate::Measured { n, n_sent }.text()) }
+                    }
+                }
+            });
+        }
+        html! { @if !providers.is_empty() { section.panel #providers { h2 { "Mailbox providers" } (table) } } }
     }
 }
 
-/// The change since the period before, colored by whether it is welcome.
+fn result(row: &JourneyRow, metric: Metric) -> Html {
+    html! {
+        (linked_total(&row.journey, metric, &row.current))
+        @if metric == Metric::Goals {
+            small.quiet { (conversion_rates(&row.journey, &row.current)) }
+        } @else if matches!(metric, Metric::Sent | Metric::AttributedRevenue) {
+            small { (change(&row.current, &row.previous, metric)) }
+        }
+    }
+}
+
+/// The change since the period before, colored by whether it is an improvement.
 fn change(current: &Totals, previous: &Totals, metric: Metric) -> Html {
     html! { @if let Some(percent) = current.change_since(previous, metric).map(f64::round) {
         @let is_judged = percent != 0.0 && metric != Metric::Sent;
@@ -237,7 +221,10 @@ fn change(current: &Totals, previous: &Totals, metric: Metric) -> Html {
     } }
 }
 
-fn caused(journey: &str, revenue: CausedRevenue) -> Html {
+fn caused(row: &JourneyRow) -> Html {
+    let Some(revenue) = row.caused else {
+        return html! {};
+    };
     #[expect(
         clippy::cast_possible_truncation,
         reason = "a person's revenue is limited"
@@ -245,7 +232,7 @@ fn caused(journey: &str, revenue: CausedRevenue) -> Html {
     let amount = |value: f64| number(Metric::Revenue, (value * 1e6) as i128);
     html! { @match revenue.interval {
         Some((low, high)) => {
-            a href=(routes::journey(journey)) { (amount(revenue.value)) }
+            a href=(routes::journey(&row.journey)) { (amount(revenue.value)) }
             small.quiet { (amount(low)) " to " (amount(high)) }
         }
         None => { span.quiet { "Too few customers" } }

@@ -4,21 +4,21 @@ use journey_client::overview::Totals;
 use journey_types::report::{Dimension, Metric, OTHER_LINKS};
 use maud::{Html, html};
 
-use super::customer_links::{conversion_rates, customers_address, linked_total};
+use super::customer_links::{conversion_rates, customers_url, linked_total};
 use super::rates::{RATES, Rate, Rates};
 use super::tables::{title, total};
 use crate::widgets::format::{channel_label, count, counted};
+use crate::widgets::table::Table;
 use crate::widgets::ui::stat;
 
 impl Rates {
     /// The sent messages and the six rates. `unsent` is the note on the first card.
     pub(crate) fn cards(&self, unsent: &Html) -> Html {
-        let n_sent = self.total(Metric::Sent);
         html! {
             div.cards.rates #results {
                 div.card {
                     span.label { "Sent" }
-                    b { (self.link(Metric::Sent, n_sent, &html! { (count(n_sent)) })) }
+                    b { (self.sent_link()) }
                     div.note { (unsent) }
                 }
                 @for metric in RATES { (self.card(metric)) }
@@ -49,17 +49,17 @@ impl Rates {
     }
 
     fn link(&self, metric: Metric, n: u64, text: &Html) -> Html {
-        html! { @if n == 0 { (text) } @else { a href=(self.address(metric, "")) { (text) } } }
+        html! { @if n == 0 { (text) } @else { a href=(self.url(metric, "")) { (text) } } }
     }
 
-    /// The list of the customers.
-    fn address(&self, metric: Metric, link: &str) -> String {
+    /// The URL of the list of customers.
+    fn url(&self, metric: Metric, link: &str) -> String {
         let labels = self
             .filter
             .iter()
             .map(|(dimension, label)| (*dimension, label.as_str()));
         let filter = Vec::from_iter([(Dimension::Link, link)].into_iter().chain(labels));
-        customers_address(&self.journey, metric.as_str(), &filter)
+        customers_url(&self.journey, metric.as_str(), &filter)
     }
 
     /// One row for each label of a dimension and channel. Empty without messages.
@@ -76,37 +76,34 @@ impl Rates {
             // Earlier steps send more messages.
             rows.sort_by_key(|(_, it)| std::cmp::Reverse(it.total(Metric::Sent)));
         }
-        html! { @if !self.is_empty() { div.scroll tabindex="0" { table.stacked.rates {
-            thead { tr {
-                th scope="col" { (heading) }
-                th.n scope="col" { "Sent" }
-                @for metric in RATES { th.n scope="col" { (title(metric.as_str())) } }
-            } }
-            tbody { @for (label, rates) in &rows {
-                @for channel in rates.labels(Dimension::Channel) { tr {
-                    th scope="row" {
-                        (name_of(label))
-                        @if has_channels { " " span.quiet { (channel_label(channel)) } }
-                    }
-                    (rates.select(Dimension::Channel, channel).cells())
-                } }
-            } }
-        } } } }
+        let rows = Vec::from_iter(rows.iter().flat_map(|(label, rates)| {
+            let channels = rates.labels(Dimension::Channel).into_iter();
+            channels.map(move |channel| (label, channel, rates.select(Dimension::Channel, channel)))
+        }));
+        let mut table = Table::of(&rows)
+            .class("rates")
+            .key(heading, |(label, channel, _)| html! {
+                (name_of(label)) @if has_channels { " " span.quiet { (channel_label(channel)) } }
+            })
+            .number("Sent", |(.., rates)| rates.sent_link());
+        for metric in RATES {
+            table = table.number(&title(metric.as_str()), |(.., rates)| rates.cell(metric));
+        }
+        html! { @if !self.is_empty() { (table) } }
     }
 
-    fn cells(&self) -> Html {
+    fn sent_link(&self) -> Html {
         let n_sent = self.total(Metric::Sent);
-        html! {
-            td.n data-label="Sent" { (self.link(Metric::Sent, n_sent, &html! { (count(n_sent)) })) }
-            @for metric in RATES { td.n data-label=(title(metric.as_str())) {
-                @match self.rate(metric) {
-                    Rate::Unknown(reason) => { span.quiet { (reason) } }
-                    rate @ Rate::Measured { n, .. } => {
-                        (rate.text()) " " small { (self.link(metric, n, &html! { "(" (count(n)) ")" })) }
-                    }
-                }
-            } }
-        }
+        self.link(Metric::Sent, n_sent, &html! { (count(n_sent)) })
+    }
+
+    fn cell(&self, metric: Metric) -> Html {
+        html! { @match self.rate(metric) {
+            Rate::Unknown(reason) => { span.quiet { (reason) } }
+            rate @ Rate::Measured { n, .. } => {
+                (rate.text()) " " small { (self.link(metric, n, &html! { "(" (count(n)) ")" })) }
+            }
+        } }
     }
 
     /// The clicks per link. Empty if no link was clicked.
@@ -117,16 +114,10 @@ impl Rates {
         };
         html! { section.panel #links aria-label="Clicks per link" {
             h2 { "Clicks per link" }
-            table.stacked {
-                thead { tr {
-                    th scope="col" { "Link" } th.n scope="col" { "Unique clicks" } th.n scope="col" { "Of sent" }
-                } }
-                tbody { @for (link, n) in links { tr {
-                    th scope="row" { @if link == OTHER_LINKS { "Other links" } @else { (link) } }
-                    td.n data-label="Unique clicks" { a href=(self.address(Metric::LinkClicked, link)) { (count(n)) } }
-                    td.n data-label="Of sent" { (Rate::Measured { n, n_sent }.text()) }
-                } } }
-            }
+            (Table::of(links)
+                .key("Link", |(link, _)| if link == OTHER_LINKS { "Other links" } else { link })
+                .number("Unique clicks", |(link, n)| html! { a href=(self.url(Metric::LinkClicked, link)) { (count(n)) } })
+                .number("Of sent", |(_, n)| Rate::Measured { n, n_sent }.text()))
         } }
     }
 
@@ -143,7 +134,7 @@ impl Rates {
 pub(crate) fn outcome_cards(journey: &str, totals: &Totals, has_goal: bool) -> Html {
     let amount = |metric| total(metric, totals.get(metric));
     let link = |metric: Metric, text: &str| {
-        html! { a href=(customers_address(journey, metric.as_str(), &[])) { (text) } }
+        html! { a href=(customers_url(journey, metric.as_str(), &[])) { (text) } }
     };
     let [n_conversions, n_before, n_orders] = [
         Metric::Goals,

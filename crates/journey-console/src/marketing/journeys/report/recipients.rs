@@ -19,17 +19,17 @@ use crate::widgets::ui::{field, heading};
 
 pub(crate) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     let mut choice = CustomerFilter::from_query(&visit);
-    let asked = choice.message.clone().unwrap_or_default();
-    if asked.metric.is_empty() {
-        let text = "The address names no metric. Select a number in a report.";
+    let message = choice.message.clone().unwrap_or_default();
+    if message.metric.is_empty() {
+        let text = "The link names no metric. Select a number in a report.";
         return Err(Fault::bad_request(text));
     }
-    let metric = asked.metric.parse::<Metric>().ok();
+    let metric = message.metric.parse::<Metric>().ok();
     let of_message = metric.filter(|metric| Metric::OF_RECIPIENTS.contains(metric));
-    let labels = asked.filter.iter();
+    let labels = message.filter.iter();
     let filter: Labels =
         (labels.filter_map(|it| Some((it.0.parse().ok()?, it.1.clone())))).collect();
-    let journey = asked.journey.as_str();
+    let journey = message.journey.as_str();
     let subtitle = match of_message.filter(|_| journey != ALL) {
         Some(metric) => {
             let rates = Rates::read(&app, journey, filter.clone()).await?;
@@ -42,35 +42,21 @@ pub(crate) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     if choice.workspace.is_empty() {
         names.workspace(journey).clone_into(&mut choice.workspace);
     }
-    let address = choice.with_query(routes::RECIPIENTS);
+    let url = choice.with_query(routes::RECIPIENTS);
     let table = table_if_available(&app, &choice, &visit, |page| {
         html! { @if page.customers.is_empty() && page.next_page_token.is_empty() {
             p { "No customers found in workspace " (choice.workspace_name()) "." }
-        } @else { (customers::table(page, &address, &names)) } }
+        } @else { (customers::table(page, &url, &names)) } }
     });
     // An author may save the segment without the right to read customers.
-    let table =
-        (table.await).unwrap_or_else(|it| html! { p.callout.warn { (Fault::from(it).text()) } });
-    let label = metric.map_or_else(|| "Dropped off".to_owned(), metric_title);
-    let (name, section, links) = if journey == ALL {
-        (
-            label,
-            Section::Reports,
-            html! { a href=(routes::REPORTS) { "Back to Reports" } },
-        )
+    let table = if visit.may_get(routes::CUSTOMERS) {
+        (table.await).unwrap_or_else(|it| html! { p.callout.warn { (Fault::from(it).text()) } })
     } else {
-        let (section, back) = super::home_of(journey);
-        let links = html! {
-            a href=(back) { "Back to " (names.journey(journey)) }
-            a href=(routes::journey_report(journey)) { "Report" }
-        };
-        (
-            format!("{label}: {}", names.journey(journey)),
-            section,
-            links,
-        )
+        html! { p.callout { "The list has personal data, so only the support team can see it." } }
     };
-    let segment = of_message.filter(|_| journey != ALL && visit.may_change());
+    let label = metric.map_or_else(|| "Dropped off".to_owned(), metric_title);
+    let (name, section, links) = context(journey, label, &names);
+    let segment = of_message.filter(|_| journey != ALL);
     let main = html! {
         p.tools { (links) }
         (heading(&name, &subtitle, &html! {}))
@@ -85,6 +71,20 @@ pub(crate) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
         }
     };
     Ok(Page::new(section, name, main).help("docs/journeys/reports.md#email-report"))
+}
+
+/// The title, the section and the links that lead back to the number.
+fn context(journey: &str, label: String, names: &Names) -> (String, Section, Html) {
+    if journey == ALL {
+        let link = html! { a href=(routes::REPORTS) { "Back to Reports" } };
+        return (label, Section::Reports, link);
+    }
+    let ((section, back), name) = (super::home_of(journey), names.journey(journey));
+    let links = html! {
+        a href=(back) { "Back to " (name) }
+        a href=(routes::journey_report(journey)) { "Report" }
+    };
+    (format!("{label}: {name}"), section, links)
 }
 
 fn forms(choice: &CustomerFilter, name: &str, condition: Option<String>) -> Html {

@@ -7,9 +7,10 @@ use journey_types::{Amount, DurationStyle, PercentStyle, TimeSpan, duration_text
 use maud::{Html, html};
 
 use super::choice::Choice;
-use super::customer_links::customers_address;
+use super::customer_links::customers_url;
 use crate::widgets::format::count;
 use crate::widgets::prose::prose;
+use crate::widgets::table::Table;
 
 /// Maximum number of rows of the data table: a year of days. The CSV file has all rows.
 const ROWS_MAX: usize = 400;
@@ -86,33 +87,28 @@ pub(super) fn short_time(name: &str) -> String {
     short.unwrap_or(name).replace('T', " ")
 }
 
-fn metric_headings(table: &ReportTable) -> Html {
-    html! { @for column in &table.columns {
-        th.n scope="col" { (metric_title(column.metric)) @if !column.currency.is_empty() { " (" (column.currency) ")" } }
-    } }
-}
-
-fn values(table: &ReportTable, row: &ReportRow) -> Html {
-    html! { @for (column, value) in table.columns.iter().zip(&row.values) {
-        td.n { (number(column.metric, *value)) }
-    } }
+/// Adds a column for each metric of the report.
+fn with_metrics<'r>(mut table: Table<&'r ReportRow>, report: &ReportTable) -> Table<&'r ReportRow> {
+    for (idx, column) in report.columns.iter().enumerate() {
+        let mut label = metric_title(column.metric);
+        if !column.currency.is_empty() {
+            label = format!("{label} ({})", column.currency);
+        }
+        table = table.number(&label, |row| number(column.metric, row.values[idx]));
+    }
+    table.class("report")
 }
 
 /// The numbers of the charts, newest first.
-pub(super) fn over_time(table: &ReportTable) -> Html {
-    html! { details {
-        summary { "Data table" }
-        div.scroll tabindex="0" { table.report {
-            @if table.rows.len() > ROWS_MAX {
-                caption { "The newest " (ROWS_MAX) " rows. The CSV file has all rows." }
-            }
-            thead { tr { th scope="col" { "Time" } (metric_headings(table)) } }
-            tbody { @for row in table.rows.iter().rev().take(ROWS_MAX) { tr {
-                th scope="row" { (short_time(row.time.as_deref().unwrap_or_default())) }
-                (values(table, row))
-            } } }
-        } }
-    } }
+pub(super) fn over_time(report: &ReportTable) -> Html {
+    let table = Table::of(report.rows.iter().rev().take(ROWS_MAX))
+        .caption(html! { @if report.rows.len() > ROWS_MAX {
+            "The newest " (ROWS_MAX) " rows. The CSV file has all rows."
+        } })
+        .key("Time", |row| {
+            short_time(row.time.as_deref().unwrap_or_default())
+        });
+    html! { details { summary { "Data table" } (with_metrics(table, report)) } }
 }
 
 /// The totals by label. Each label links to the report that is filtered by it.
@@ -121,72 +117,61 @@ pub(super) fn breakdown(mut table: ReportTable, choice: &Choice) -> Html {
     let filtered = |row: &ReportRow| {
         let names = table.dimensions.iter().map(|it| it.as_str());
         let labels = names.zip(row.labels.iter().map(String::as_str));
-        choice.address(&labels.collect::<Vec<_>>())
+        choice.url(&labels.collect::<Vec<_>>())
     };
     let current = choice.dimension();
+    let mut by_label = Table::of(&table.totals);
+    for (idx, dimension) in table.dimensions.iter().enumerate() {
+        by_label = by_label.key(&title(dimension.as_str()), |row| {
+            html! {
+                @if row.labels[idx].is_empty() { span.quiet { "(none)" } }
+                @else { a href=(filtered(row)) { (row.labels[idx]) } }
+            }
+        });
+    }
     html! {
         h2 #breakdown { "Breakdown" }
         nav.tools aria-label="Breakdown" { @for (dimension, label) in BREAKDOWNS {
-            a href={ (choice.address(&[("by", dimension.as_str())])) "#breakdown" }
+            a href={ (choice.url(&[("by", dimension.as_str())])) "#breakdown" }
                 aria-current=[(dimension == current).then_some("page")] { (label) }
         } }
         @if table.totals.is_empty() {
             p.quiet { "No results for this breakdown." }
         } @else {
-            div.scroll tabindex="0" { table.report {
-                thead { tr {
-                    @for it in &table.dimensions { th scope="col" { (title(it.as_str())) } }
-                    (metric_headings(&table))
-                } }
-                tbody { @for row in &table.totals { tr {
-                    @for label in &row.labels { th scope="row" {
-                        @if label.is_empty() { span.quiet { "(none)" } }
-                        @else { a href=(filtered(row)) { (label) } }
-                    } }
-                    (values(&table, row))
-                } } }
-            } }
-            p { a href=(choice.csv_address(true)) download { "Download breakdown as CSV" } }
+            (with_metrics(by_label, &table))
+            p { a href=(choice.csv_url(true)) download { "Download breakdown as CSV" } }
         }
     }
 }
 
 pub(super) fn funnel(funnel: &Funnel, choice: &Choice, name_of: impl Fn(&str) -> String) -> Html {
     let most = funnel.steps.iter().map(|it| it.entered).fold(1, i64::max);
-    html! {
-        h2 { "Funnel" }
-        div.scroll tabindex="0" { table.report.funnel {
-            thead { tr {
-                th scope="col" { "Step" }
-                td.bars {}
-                @for name in ["Entered", "Reach", "Moved on", "Ended by goal", "Exited", "Drop-off", "Mean time"] {
-                    th.n scope="col" { (name) }
+    let instances = |n: i64| number(Metric::Entered, n.into());
+    let table = Table::of(&funnel.steps)
+        .class("report funnel")
+        .key("Step", |it| html! {
+            a href=(choice.url(&[("step", &it.step)])) title=(it.step) { (name_of(&it.step)) }
+        })
+        .plain("Volume", |it| html! {
+            svg.plot viewBox={ "0 0 " (most) " 1" } preserveAspectRatio="none" aria-hidden="true" {
+                rect.bar width=(it.entered) height="1" {}
+            }
+        })
+        .number("Entered", |it| instances(it.entered))
+        .number("Reach", |it| percent(reach(funnel, it)))
+        .number("Moved on", |it| instances(it.completed))
+        .number("Ended by goal", |it| instances(it.converted))
+        .number("Exited", |it| instances(it.exited))
+        .number("Drop-off", |it| html! {
+            (percent(it.drop_off()))
+            @if it.dropped > 0 { " " small {
+                a href=(customers_url(choice.journey(), DROPPED, &[(Dimension::Step, &it.step)])) {
+                    "(" (instances(it.dropped)) ")"
                 }
             } }
-            tbody { @for step in &funnel.steps { tr {
-                th scope="row" { a href=(choice.address(&[("step", &step.step)])) title=(step.step) { (name_of(&step.step)) } }
-                td.bars {
-                    svg.plot viewBox={ "0 0 " (most) " 1" } preserveAspectRatio="none" aria-hidden="true" {
-                        rect.bar width=(step.entered) height="1" {}
-                    }
-                }
-                td.n { (number(Metric::Entered, step.entered.into())) }
-                td.n { (percent(reach(funnel, step))) }
-                @for n in [step.completed, step.converted, step.exited] {
-                    td.n { (number(Metric::Entered, n.into())) }
-                }
-                td.n {
-                    (percent(step.drop_off()))
-                    @if step.dropped > 0 { " " small {
-                        a href=(customers_address(choice.journey(), DROPPED, &[(Dimension::Step, &step.step)])) {
-                            "(" (number(Metric::Exited, step.dropped.into())) ")"
-                        }
-                    } }
-                }
-                td.n { @if let Some(it) = step.mean_time { (duration(it)) } }
-            } } }
-        } }
-    }
+        })
+        .number("Mean time", |it| it.mean_time.map(duration).unwrap_or_default());
+    html! { h2 { "Funnel" } (table) }
 }
 
 pub(super) fn percent(share: Option<f64>) -> String {
