@@ -1,6 +1,6 @@
 //! The canvas editor: a draft's journey as a diagram, with a side panel for the selected part.
 //!
-//! The selection is in the address, and each gesture is a form that changes the draft's YAML. So the
+//! The selection is in the URL, and each gesture is a form that changes the draft's YAML. So the
 //! editor works without JavaScript, and the YAML view always agrees with it.
 
 mod aside;
@@ -31,14 +31,13 @@ use crate::widgets::graph::{Diagram, EdgeMark, Mark, Marks, Subjects};
 use crate::widgets::ui::{self, Icon, icon};
 
 pub(crate) fn routes() -> Router<App> {
-    let at = |gesture: &str| format!("/console/drafts/{{draft}}/canvas{gesture}");
     Router::new()
-        .route(&at(""), view(page))
-        .route(&at("/add"), change(gestures::add))
-        .route(&at("/connect"), change(gestures::connect))
-        .route(&at("/delete"), change(gestures::delete))
-        .route(&at("/remove-test"), change(gestures::remove_test))
-        .route(&at("/save"), change(gestures::save))
+        .route(routes::CANVAS, view(page))
+        .route(routes::CANVAS_ADD, change(gestures::add))
+        .route(routes::CANVAS_CONNECT, change(gestures::connect))
+        .route(routes::CANVAS_DELETE, change(gestures::delete))
+        .route(routes::CANVAS_REMOVE_TEST, change(gestures::remove_test))
+        .route(routes::CANVAS_SAVE, change(gestures::save))
 }
 
 async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
@@ -48,7 +47,7 @@ async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
         Err(error) => no_journey(&draft, "The draft cannot be drawn", &error.to_string()),
     };
     let main = html! {
-        (drafts::toolbar(&draft, Editor::Canvas, visit.may_change()))
+        (drafts::toolbar(&draft, Editor::Canvas, visit.may_post(routes::DRAFT_PUBLISH)))
         (editor)
         script src=(assets::CANVAS.address()) type="module" {}
     };
@@ -67,8 +66,8 @@ fn no_journey(draft: &OpenDraft, title: &str, text: &str) -> Html {
 
 async fn editor(app: &App, visit: &Visit, draft: &OpenDraft, documents: &[Document]) -> Html {
     let journeys: Vec<&Document> = documents.iter().filter(|it| it.kind == "journey").collect();
-    let asked = journeys.iter().find(|it| it.id == visit.query("journey"));
-    let Some(&journey) = asked.or(journeys.first()) else {
+    let requested = journeys.iter().find(|it| it.id == visit.query("journey"));
+    let Some(&journey) = requested.or(journeys.first()) else {
         let text = "The canvas shows journeys. Use the tabs above to edit this draft's documents.";
         return no_journey(draft, "No journey in this draft", text);
     };
@@ -100,7 +99,7 @@ async fn editor(app: &App, visit: &Visit, draft: &OpenDraft, documents: &[Docume
         problems: &problems,
         suggestions: &suggestions,
         rates: &rates,
-        may_change: visit.may_change(),
+        may_edit: visit.may_post(routes::CANVAS_SAVE),
     };
     // A journey that was never published has no counts.
     let counts = counts.ok().and_then(|it| it.counts);
@@ -111,17 +110,17 @@ async fn editor(app: &App, visit: &Visit, draft: &OpenDraft, documents: &[Docume
         div.canvas.has-selection[selection != Selection::None] {
             div.board {
                 div.actions {
-                    a.button href=(canvas.address(&Selection::Settings)) data-enhance {
+                    a.button href=(canvas.url(&Selection::Settings)) data-enhance {
                         (icon(Icon::Sliders)) "Journey settings"
                     }
-                    a href=(canvas.address(&Selection::None)) data-enhance { (problems.summary()) }
+                    a href=(canvas.url(&Selection::None)) data-enhance { (problems.summary()) }
                 }
                 (picture)
             }
             (aside.render(&selection))
         }
         (condition::datalists(&suggestions))
-        @if visit.may_change() { (aside.drag_form()) }
+        (aside.drag_form())
     }
 }
 
@@ -130,8 +129,8 @@ fn journey_tabs(canvas: Canvas<'_>, journeys: &[&Document]) -> Html {
     for it in journeys {
         let title = it.value.get("title").and_then(|title| title.as_text());
         let journey = it.id.as_str();
-        let address = Canvas { journey, ..canvas }.address(&Selection::None);
-        tabs.push((title.unwrap_or(journey), address, journey == canvas.journey));
+        let url = Canvas { journey, ..canvas }.url(&Selection::None);
+        tabs.push((title.unwrap_or(journey), url, journey == canvas.journey));
     }
     ui::tabs("Journeys in this draft", &tabs)
 }
@@ -144,7 +143,7 @@ fn marks(
     focus: &str,
 ) -> Marks {
     let mark = |part: Selection| Mark {
-        address: Some(aside.canvas.address(&part)),
+        url: Some(aside.canvas.url(&part)),
         trouble: aside.problems.trouble_of(&part),
         has_focus: part.focus() == focus,
         is_selected: part == *selection,
@@ -159,9 +158,9 @@ fn marks(
         };
         (step.id.clone(), mark)
     });
-    let edges = aside.diagram.edges.iter().filter(|_| aside.may_change);
+    let edges = aside.diagram.edges.iter().filter(|_| aside.may_edit);
     let edges = edges.map(Selection::of_edge).map(|edge| EdgeMark {
-        address: Some(aside.canvas.address(&edge)),
+        url: Some(aside.canvas.url(&edge)),
         is_selected: edge == *selection,
         ..EdgeMark::default()
     });

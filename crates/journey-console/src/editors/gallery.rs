@@ -24,7 +24,7 @@ pub(crate) fn routes() -> Router<App> {
     Router::new().route(routes::GALLERY, view(page).merge(change(create)))
 }
 
-async fn page(_: App, visit: Visit) -> Result<Page, Fault> {
+async fn page(_: App, _: Visit) -> Result<Page, Fault> {
     let subtitle = "Start with an empty canvas, or with a template that you can change freely.";
     let yaml = html! { a.button href=(routes::YAML) { "Write YAML" } };
     let name = html! {
@@ -38,13 +38,9 @@ async fn page(_: App, visit: Visit) -> Result<Page, Fault> {
                 legend.visually-hidden { "Template" }
                 div.tiles { @for (idx, it) in TEMPLATES.iter().enumerate() { (tile(it, idx == 0)) } }
             }
-            @if visit.may_change() {
-                div.panel.create {
-                    (ui::field("Journey name", "", &name))
-                    button.first { "Create journey" }
-                }
-            } @else {
-                p.callout { "You have read-only access, so you cannot create a journey." }
+            div.panel.create {
+                (ui::field("Journey name", "", &name))
+                button.first { "Create journey" }
             }
         }
     };

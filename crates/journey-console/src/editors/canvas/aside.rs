@@ -10,6 +10,7 @@ use super::selection::{Canvas, Selection};
 use crate::editors::drafts::{OpenDraft, revision_field};
 use crate::editors::panel::{self, PanelContext, Subject};
 use crate::marketing::journeys::report::Rates;
+use crate::routes;
 use crate::widgets::condition::Suggestions;
 use crate::widgets::graph::{Diagram, badge};
 use crate::widgets::ui::{self, Icon, icon};
@@ -34,26 +35,26 @@ pub(super) struct Aside<'a> {
     pub(super) suggestions: &'a Suggestions,
     /// The message rates of the published journey.
     pub(super) rates: &'a Rates,
-    pub(super) may_change: bool,
+    pub(super) may_edit: bool,
 }
 
 impl Aside<'_> {
     pub(super) fn render(&self, selection: &Selection) -> Html {
         let mut edges = self.diagram.edges.iter();
-        let edge = edges.find(|it| self.may_change && Selection::of_edge(it) == *selection);
+        let edge = edges.find(|it| self.may_edit && Selection::of_edge(it) == *selection);
         let content = match (edge, subject_of(selection)) {
             (Some(edge), _) => self.of_edge(edge, selection),
             (None, Some(subject)) => self.of_subject(&subject, selection),
             (None, None) => self.overview(),
         };
         // The page's script replaces an element whose id changes, so no input is carried over.
-        let id = self.canvas.address(selection);
+        let id = self.canvas.url(selection);
         html! { section.panel.side id=(id) aria-label="Side panel" { (content) } }
     }
 
     /// The form that the script submits when a "+" is dragged onto a step.
     pub(super) fn drag_form(&self) -> Html {
-        let action = self.canvas.action("/connect", &Selection::None);
+        let action = self.canvas.action(routes::canvas_connect, &Selection::None);
         html! { form #drag method="post" action=(action) data-enhance hidden {
             (revision_field(self.draft))
             @for name in ["from", "port", "to"] { input type="hidden" name=(name); }
@@ -75,14 +76,14 @@ impl Aside<'_> {
         html! {
             h2 { "Overview" }
             (self.problems.list(&Selection::None))
-            @if self.may_change { (self.test_removal()) }
+            (self.test_removal())
             @for (title, rules) in [("Goals", goals), ("Exit rules", exits)] {
                 @if !rules.is_empty() {
                     h3 { (title) }
                     ul.plain { @for rule in rules { li { (rule) } } }
                 }
             }
-            @if self.may_change {
+            @if self.may_edit {
                 h3 { "How to edit" }
                 ul.tips {
                     li { "Select the trigger or a step to change it." }
@@ -97,7 +98,9 @@ impl Aside<'_> {
     /// A button for each test that blocks publishing.
     fn test_removal(&self) -> Html {
         let tests = self.problems.invalid_tests();
-        let action = self.canvas.action("/remove-test", &Selection::None);
+        let action = self
+            .canvas
+            .action(routes::canvas_remove_test, &Selection::None);
         html! { @if !tests.is_empty() {
             form.actions method="post" action=(action) data-enhance {
                 (revision_field(self.draft))
@@ -128,7 +131,7 @@ impl Aside<'_> {
         };
         html! {
             (self.head("", "Add a step", &note, selection))
-            form.step-types method="post" action=(self.canvas.action("/add", selection))
+            form.step-types method="post" action=(self.canvas.action(routes::canvas_add, selection))
                 data-enhance {
                 (revision_field(self.draft))
                 (kinds(true))
@@ -153,30 +156,29 @@ impl Aside<'_> {
         let (draft, journey) = (self.draft, self.canvas.journey);
         let is_locked =
             step.is_some_and(|it| locked_reason(&draft.text, journey, &it.id).is_some());
-        let is_editable = self.may_change && !is_locked;
+        let is_editable = self.may_edit && !is_locked;
         let context = PanelContext {
             draft,
             journey,
             suggestions: self.suggestions,
         };
         let fields = panel::fields(&context, subject);
-        let action = |gesture| self.canvas.action(gesture, selection);
         html! {
             (self.head(kind, title, note, selection))
             (self.problems.list(selection))
             @if let Some(step) = step { (self.results(&step.id)) }
-            form method="post" action=(action("/save")) data-autosave {
+            form method="post" action=(self.canvas.action(routes::canvas_save, selection)) data-autosave {
                 (revision_field(draft))
                 // Enter submits the first button, which would otherwise add or remove a row.
                 @if is_editable { button.visually-hidden tabindex="-1" aria-hidden="true" {} }
                 @match &fields {
-                    Ok(fields) => { fieldset.fields disabled[!self.may_change] { (fields) } }
+                    Ok(fields) => { fieldset.fields { (fields) } }
                     Err(fault) => { p.callout.warn { (fault.text()) } }
                 }
                 @if is_editable { div.actions.side-actions {
                     @if fields.is_ok() { button.first { "Save" } }
                     @if step.is_some() {
-                        button.danger formaction=(action("/delete")) formnovalidate {
+                        button.danger formaction=(self.canvas.action(routes::canvas_delete, selection)) formnovalidate {
                             (icon(Icon::Trash)) "Delete step"
                         }
                     }
@@ -210,7 +212,7 @@ impl Aside<'_> {
         }
         let target = ui::select("to", &options, edge.to.as_deref().unwrap_or(""));
         html! {
-            form.connection method="post" action=(self.canvas.action("/connect", selection))
+            form.connection method="post" action=(self.canvas.action(routes::canvas_connect, selection))
                 data-autosave {
                 (revision_field(self.draft))
                 input type="hidden" name="from" value=[&edge.from];

@@ -31,7 +31,7 @@ pub(super) async fn add(app: App, sent: Sent) -> Result<Done, Fault> {
     })
     .await?;
     let selection = added.map_or(Selection::None, Selection::Step);
-    Ok(Done::quiet(canvas.address(&selection)))
+    Ok(Done::quiet(canvas.url(&selection)))
 }
 
 /// Makes a new message in one arm of an A/B test an alternative to the message of another arm. If it
@@ -85,7 +85,7 @@ pub(super) async fn connect(app: App, sent: Sent) -> Result<Done, Fault> {
     Ok(Done::quiet(match selection {
         Selection::Edge { .. } => canvas.closed(&selection),
         Selection::None | Selection::Trigger | Selection::Settings | Selection::Step(_) => {
-            canvas.address(&selection)
+            canvas.url(&selection)
         }
     }))
 }
@@ -131,7 +131,7 @@ pub(super) async fn save(app: App, sent: Sent) -> Result<Done, Fault> {
     let subject = subject_of(&selection).ok_or_else(nothing_selected)?;
     let edit = |text: &str| panel::apply(text, canvas.journey, &subject, &sent);
     drafts::change(&app, &sent, edit).await?;
-    Ok(Done::quiet(canvas.address(&selection)))
+    Ok(Done::quiet(canvas.url(&selection)))
 }
 
 /// The part that has controls in the side panel.

@@ -11,15 +11,20 @@ use maud::{Html, html};
 use super::selection::{Canvas, Selection};
 use crate::editors::advice;
 use crate::editors::drafts::{self, Editor};
+use crate::shell::fault::Fault;
 use crate::shell::limits::FINDINGS_SHOWN_MAX;
 use crate::widgets::condition::Warning;
 use crate::widgets::format::counted;
 use crate::widgets::graph::{Diagram, Trouble};
 use crate::widgets::prose::prose;
 
-/// Errors first.
 #[derive(Debug)]
-pub(super) struct Problems(Vec<Problem>);
+pub(super) struct Problems {
+    /// Errors first.
+    all: Vec<Problem>,
+    /// False if the node did not check the draft, for example because the user is not an author.
+    is_checked: bool,
+}
 
 #[derive(Debug)]
 struct Problem {
@@ -52,11 +57,15 @@ impl Problems {
     ) -> Self {
         let mut problems = of_structure(canvas, diagram);
         let n_own = problems.len();
+        let is_checked = checked.is_ok();
         let mut diagnostics = checked.unwrap_or_else(|error| {
-            let message = format!("The draft could not be checked: {error}");
-            let mut problem = Problem::at(canvas, diagram, Selection::None, &message, "");
-            problem.is_error = false;
-            problems.push(problem);
+            if !error.is_permission_denied() {
+                let (message, fault) = ("The draft could not be checked.", Fault::from(error));
+                let mut problem =
+                    Problem::at(canvas, diagram, Selection::None, message, fault.text());
+                problem.is_error = false;
+                problems.push(problem);
+            }
             Vec::new()
         });
         advice::reword(text, &mut diagnostics);
@@ -93,7 +102,10 @@ impl Problems {
             problems.push(problem);
         }
         problems.sort_by_key(|problem| !problem.is_error);
-        Self(problems)
+        Self {
+            all: problems,
+            is_checked,
+        }
     }
 
     /// Adds the console's own warnings.
@@ -111,31 +123,33 @@ impl Problems {
             if at.kind == "content" {
                 problem.link.1 = drafts::address(canvas.draft, Editor::Message(&at.id));
             }
-            self.0.push(problem);
+            self.all.push(problem);
         }
         self
     }
 
     /// The indexes of the journey's tests that have errors, for example after a step was deleted.
     pub(super) fn invalid_tests(&self) -> BTreeSet<usize> {
-        self.0.iter().filter_map(|it| it.test).collect()
+        self.all.iter().filter_map(|it| it.test).collect()
     }
 
     /// The badge of a part that has problems.
     pub(super) fn trouble_of(&self, part: &Selection) -> Option<Trouble> {
-        let is_error = self.0.iter().find(|it| it.part == *part)?.is_error;
+        let is_error = self.all.iter().find(|it| it.part == *part)?.is_error;
         let text = if is_error { "Error" } else { "Warning" }.to_owned();
         Some(Trouble { text, is_error })
     }
 
     pub(super) fn summary(&self) -> Html {
-        let n_errors = self.0.iter().filter(|it| it.is_error).count() as u64;
-        let n_warnings = self.0.len() as u64 - n_errors;
+        let n_errors = self.all.iter().filter(|it| it.is_error).count() as u64;
+        let n_warnings = self.all.len() as u64 - n_errors;
         html! {
             @if n_errors > 0 {
                 span.tag.bad { (counted(n_errors, "error")) }
-            } @else {
+            } @else if self.is_checked {
                 span.tag.good { "No errors" }
+            } @else {
+                span.tag { "Not checked" }
             }
             @if n_warnings > 0 { " " span.tag.warn { (counted(n_warnings, "warning")) } }
         }
@@ -144,7 +158,7 @@ impl Problems {
     /// The problems of a part, or all of them with links for `Selection::None`.
     pub(super) fn list(&self, part: &Selection) -> Html {
         let is_all = *part == Selection::None;
-        let problems = self.0.iter().filter(|it| is_all || it.part == *part);
+        let problems = self.all.iter().filter(|it| is_all || it.part == *part);
         let problems: Vec<&Problem> = problems.take(FINDINGS_SHOWN_MAX).collect();
         html! { @if !problems.is_empty() {
             ul.problems aria-label="Problems" { @for it in problems {
@@ -174,14 +188,14 @@ impl Problem {
             Selection::Step(step) => diagram.name_of(step),
             Selection::Edge { .. } => "Add the first step".to_owned(),
         };
-        let address = if part == Selection::None {
+        let url = if part == Selection::None {
             drafts::address(canvas.draft, Editor::Yaml)
         } else {
-            canvas.address(&part)
+            canvas.url(&part)
         };
         Self {
             part,
-            link: (name, address),
+            link: (name, url),
             is_error: true,
             test: None,
             message: message.to_owned(),

@@ -1,4 +1,4 @@
-//! The selected part of a journey, and the addresses that carry it.
+//! The selected part of a journey, and the URLs that carry it.
 
 use journey_edit::journey::Edge;
 
@@ -97,22 +97,18 @@ impl<'c> Canvas<'c> {
     }
 
     /// The page with this selection.
-    pub(super) fn address(self, selection: &Selection) -> String {
-        self.action("", selection)
+    pub(super) fn url(self, selection: &Selection) -> String {
+        self.action(routes::canvas, selection)
     }
 
     /// The page after the panel of this selection is closed.
     pub(super) fn closed(self, selection: &Selection) -> String {
-        with_query(
-            self.address(&Selection::None),
-            &[("focus", selection.focus())],
-        )
+        with_query(self.url(&Selection::None), &[("focus", selection.focus())])
     }
 
-    /// The target of a form, such as `/save`, that is sent with this selection.
-    pub(super) fn action(self, gesture: &str, selection: &Selection) -> String {
-        let address = routes::canvas(self.draft) + gesture;
-        let address = with_query(address, &[("journey", self.journey)]);
-        with_query(address, &selection.query())
+    /// The URL of a route of the canvas, with this selection.
+    pub(super) fn action(self, route: fn(&str) -> String, selection: &Selection) -> String {
+        let url = with_query(route(self.draft), &[("journey", self.journey)]);
+        with_query(url, &selection.query())
     }
 }

@@ -1,9 +1,10 @@
-//! The editors of a draft, their addresses, and the names of the documents that they show.
+//! The editors of a draft, their URLs, and the names of the documents that they show.
 
 use journey_edit::{Document, Value};
 
 use super::OpenDraft;
-use crate::shell::address::{path, with_query};
+use crate::routes;
+use crate::shell::address::with_query;
 use crate::widgets::graph::{Diagram, Subjects};
 
 /// A view of a draft.
@@ -27,7 +28,7 @@ impl<'a> Editor<'a> {
         }
     }
 
-    /// The last part of the editor's path, and the id of the document that it shows.
+    /// The editor's name in forms, and the id of the document that it shows.
     pub(super) const fn parts(self) -> (&'static str, &'a str) {
         match self {
             Self::Canvas => ("canvas", ""),
@@ -39,10 +40,16 @@ impl<'a> Editor<'a> {
     }
 }
 
-/// The address of an editor.
+/// The URL of an editor.
 pub(crate) fn address(draft_id: &str, editor: Editor<'_>) -> String {
-    let (page, id) = editor.parts();
-    with_query(path(&["console", "drafts", draft_id, page]), &[("id", id)])
+    let route = match editor {
+        Editor::Canvas => routes::canvas,
+        Editor::Message(_) => routes::message_editor,
+        Editor::Segment(_) => routes::segment_builder,
+        Editor::Yaml => routes::draft_yaml,
+        Editor::Review => routes::draft_review,
+    };
+    with_query(route(draft_id), &[("id", editor.parts().1)])
 }
 
 /// The document that a draft is about: its first journey, or else its first document.

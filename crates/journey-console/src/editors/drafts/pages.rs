@@ -23,7 +23,7 @@ use crate::shell::visit::{Sent, Visit};
 pub(crate) fn routes() -> Router<App> {
     let first_editor = async |State(app): State<App>, visit: Visit| {
         let draft = open(&app, &visit).await;
-        draft.map(|draft| Redirect::to(&list::first_address(&draft)))
+        draft.map(|draft| Redirect::to(&list::first_url(&draft)))
     };
     Router::new()
         .route(routes::DRAFTS, view(list::page))
@@ -57,21 +57,22 @@ async fn edit(app: App, sent: Sent) -> Result<Done, Fault> {
         bases,
         request_id: String::new(),
     };
-    let answer = match app.client.create_draft(request).await {
+    let response = match app.client.create_draft(request).await {
         Err(error) if error.is_failed_precondition() => {
             let text = format!(
-                "A draft could not be created, so this editor saves in your browser: {error}"
+                "A draft could not be created, so this editor saves in your browser. {}",
+                Fault::from(error).text()
             );
             return Ok(Done::failure(
                 crate::editors::yaml::address_of(kind, id),
                 text,
             ));
         }
-        answer => answer?,
+        response => response?,
     };
-    let draft = answer.draft.unwrap_or_default();
+    let draft = response.draft.unwrap_or_default();
     let next = address(&draft.id, Editor::of(kind, id));
-    if answer.created {
+    if response.created {
         return Ok(Done::quiet(next));
     }
     if journey_edit::documents(&draft.text).is_err() {
@@ -129,7 +130,7 @@ fn back(draft: &OpenDraft, sent: &Sent) -> Done {
     let editors = documents.iter().map(|it| Editor::of(&it.kind, &it.id));
     let mut editors = editors.chain([Editor::Yaml, Editor::Review]);
     let found = editors.find(|it| it.parts() == (sent.field("editor"), sent.field("document")));
-    Done::quiet(found.map_or_else(|| list::first_address(draft), |it| address(&draft.id, it)))
+    Done::quiet(found.map_or_else(|| list::first_url(draft), |it| address(&draft.id, it)))
 }
 
 async fn confirm_discard(app: App, visit: Visit) -> Result<Page, Fault> {
@@ -145,8 +146,8 @@ async fn confirm_discard(app: App, visit: Visit) -> Result<Page, Fault> {
             }
             @if !draft.updated_by.is_empty() { p.quiet { (last_change(&draft)) "." } }
             div.actions {
-                @if visit.may_change() { button.danger { "Discard draft" } }
-                a.button href=(list::first_address(&draft)) { "Keep editing" }
+                button.danger { "Discard draft" }
+                a.button href=(list::first_url(&draft)) { "Keep editing" }
             }
         }
     };

@@ -21,8 +21,8 @@ pub(crate) async fn read(
         id: id.to_owned(),
         version,
     };
-    let answer = client.get_document(request).await?;
-    let mut document = answer.document.unwrap_or_default();
+    let response = client.get_document(request).await?;
+    let mut document = response.document.unwrap_or_default();
     // A text always ends its last line, and that can change the value of a block scalar.
     if !document.source.ends_with('\n') {
         document.source.push('\n');

@@ -7,7 +7,7 @@ use super::editor::{
     Editor, address, document_names, is_broadcast, kind_name, main_document, name_of,
 };
 use crate::routes;
-use crate::shell::address::{path, with_query};
+use crate::shell::address::with_query;
 use crate::widgets::format::instant;
 use crate::widgets::links::form_address;
 use crate::widgets::ui::{Icon, icon, tabs};
@@ -23,7 +23,7 @@ pub(crate) fn revision_field(draft: &OpenDraft) -> Html {
 }
 
 /// The draft's name and state, its actions, and a tab for each editor.
-pub(crate) fn toolbar(draft: &OpenDraft, current: Editor<'_>, may_change: bool) -> Html {
+pub(crate) fn toolbar(draft: &OpenDraft, current: Editor<'_>, may_publish: bool) -> Html {
     let documents = journey_edit::documents(&draft.text).unwrap_or_default();
     let mut editors = Vec::new();
     if documents.iter().any(|it| it.kind == "journey") {
@@ -57,12 +57,12 @@ pub(crate) fn toolbar(draft: &OpenDraft, current: Editor<'_>, may_change: bool) 
                 }
             }
             div.actions {
-                @if may_change { (actions(draft, current)) }
+                (actions(draft, current))
                 @if documents.iter().any(|it| is_broadcast(draft, it)) {
                     a.button.first href=(routes::draft(&draft.id)) { "Continue broadcast" }
                 } @else if current != Editor::Review {
                     a.button.first href=(address(&draft.id, Editor::Review)) {
-                        @if may_change { "Review and publish" } @else { "Review" }
+                        @if may_publish { "Review and publish" } @else { "Review" }
                     }
                 }
             }
@@ -72,20 +72,19 @@ pub(crate) fn toolbar(draft: &OpenDraft, current: Editor<'_>, may_change: bool) 
 }
 
 fn actions(draft: &OpenDraft, current: Editor<'_>) -> Html {
-    let action = |name| path(&["console", "drafts", &draft.id, name]);
     let (page, id) = current.parts();
     html! {
         // The YAML editor has its own script, which does not survive a patch of the page.
-        form id=(FORM) method="post" action=(action("undo")) data-enhance[current != Editor::Yaml] {
+        form id=(FORM) method="post" action=(routes::draft_undo(&draft.id)) data-enhance[current != Editor::Yaml] {
             (revision_field(draft))
             input type="hidden" name="editor" value=(page);
             input type="hidden" name="document" value=(id);
             button data-undo disabled[!draft.can_undo] { (icon(Icon::Undo)) "Undo" }
-            button data-redo formaction=(action("redo")) disabled[!draft.can_redo] {
+            button data-redo formaction=(routes::draft_redo(&draft.id)) disabled[!draft.can_redo] {
                 (icon(Icon::Redo)) "Redo"
             }
         }
-        a.button href=(action("discard")) { (icon(Icon::Trash)) "Discard" }
+        a.button href=(routes::draft_discard(&draft.id)) { (icon(Icon::Trash)) "Discard" }
     }
 }
 

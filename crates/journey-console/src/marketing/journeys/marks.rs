@@ -28,7 +28,7 @@ pub(super) fn marks(
         let of_step = counts.steps.get(id).copied().unwrap_or_default();
         let trouble = trouble_at(id, of_step.now, counts);
         let mark = Mark {
-            address: Some(routes::step(journey, id)),
+            url: Some(routes::step(journey, id)),
             now: Some(of_step.now),
             entered: Some(of_step.entered),
             trouble: trouble.map(|text| Trouble {
@@ -68,11 +68,11 @@ fn edge_marks(diagram: &Diagram, counts: &JourneyCounts) -> Vec<EdgeMark> {
 
 /// The problem of a step at which customers are parked, or that failed today.
 fn trouble_at(step: &str, now: u64, counts: &JourneyCounts) -> Option<String> {
-    let met = counts.obstacles.iter();
-    let met = met.filter(|met| met.place == "step" && met.name == step && is_failure(met));
-    let met: Vec<&ObstacleCount> = met.collect();
-    let was_parked = met.iter().any(|met| met.code == PARKED);
-    let failed_today: u64 = met.iter().map(|met| met.today).sum();
+    let skips = counts.obstacles.iter();
+    let skips = skips.filter(|it| it.place == "step" && it.name == step && is_failure(it));
+    let skips: Vec<&ObstacleCount> = skips.collect();
+    let was_parked = skips.iter().any(|it| it.code == PARKED);
+    let failed_today: u64 = skips.iter().map(|it| it.today).sum();
     if was_parked && counts.parked > 0 && now > 0 {
         Some("Customers parked".to_owned())
     } else if failed_today > 0 {

@@ -1,4 +1,4 @@
-//! Layouts that were made, so that a picture whose counts change is laid out once.
+//! A cache of layouts, so that a diagram whose counts change is laid out only once.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -10,29 +10,29 @@ use tokio::task::spawn_blocking;
 use super::layout::{Layout, Shape};
 use crate::shell::limits::LAYOUTS_KEPT_MAX;
 
-/// The latest layouts, by what was laid out.
+/// The latest layouts, by shape.
 #[derive(Debug, Default)]
 pub(crate) struct Layouts {
-    kept: Mutex<VecDeque<(Shape, Making)>>,
+    cache: Mutex<VecDeque<(Shape, PendingLayout)>>,
 }
 
-/// A layout that is made, or is being made; `None`: it failed.
-type Making = Shared<BoxFuture<'static, Option<Arc<Layout>>>>;
+/// A finished or running layout. Its result is `None` if it failed.
+type PendingLayout = Shared<BoxFuture<'static, Option<Arc<Layout>>>>;
 
 impl Layouts {
-    /// Made by a task of its own, whether anybody waits for it or not.
-    pub(super) fn layout_of(&self, shape: Shape) -> Making {
-        let mut kept = self.kept.lock();
-        if let Some((_, making)) = kept.iter().find(|(known, _)| *known == shape) {
-            return making.clone();
+    /// The layout runs in its own task, which continues if the caller stops waiting.
+    pub(super) fn layout_of(&self, shape: Shape) -> PendingLayout {
+        let mut cache = self.cache.lock();
+        if let Some((_, layout)) = cache.iter().find(|(known, _)| *known == shape) {
+            return layout.clone();
         }
-        if kept.len() == LAYOUTS_KEPT_MAX {
-            kept.pop_front();
+        if cache.len() == LAYOUTS_KEPT_MAX {
+            cache.pop_front();
         }
         let laid_out = shape.clone();
         let task = spawn_blocking(move || Arc::new(Layout::of(&laid_out)));
-        let making = task.map(Result::ok).boxed().shared();
-        kept.push_back((shape, making.clone()));
-        making
+        let layout = task.map(Result::ok).boxed().shared();
+        cache.push_back((shape, layout.clone()));
+        layout
     }
 }

@@ -18,7 +18,7 @@ pub(crate) struct Marks {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Mark {
     /// The page that it links to.
-    pub(crate) address: Option<String>,
+    pub(crate) url: Option<String>,
     /// The number of instances that are there now.
     pub(crate) now: Option<u64>,
     /// The number of arrivals so far.
@@ -47,7 +47,7 @@ pub(crate) struct EdgeMark {
     /// The flow as a share of the customers who left the step. Empty if it is not shown.
     pub(crate) share: String,
     /// The page that adds a step on it.
-    pub(crate) address: Option<String>,
+    pub(crate) url: Option<String>,
     pub(crate) is_selected: bool,
 }
 

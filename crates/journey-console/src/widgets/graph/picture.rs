@@ -92,8 +92,8 @@ fn label(diagram: &Diagram, edge: &Edge, mark: &EdgeMark) -> Html {
 
 /// The "+" of an edge, if it has one.
 pub(super) fn add_link(diagram: &Diagram, edge: &Edge, mark: &EdgeMark) -> Html {
-    html! { @if let Some(address) = &mark.address {
-        a.add-step href=(address) data-enhance data-from=[&edge.from] data-port=(edge.port)
+    html! { @if let Some(url) = &mark.url {
+        a.add-step href=(url) data-enhance data-from=[&edge.from] data-port=(edge.port)
             aria-current=[mark.is_selected.then_some("true")]
             aria-label={ "Add step after " (diagram.origin_of(edge)) } { (icon(Icon::Plus)) }
     } }
@@ -180,8 +180,8 @@ fn node(card: &Card<'_>, mark: &Mark, is_canvas: bool) -> Html {
             } } }
         }
         // The link covers the card, and has a shorter name than the card's text.
-        @if let Some(address) = &mark.address {
-            a href=(address) aria-label=(card.name) autofocus[mark.has_focus]
+        @if let Some(url) = &mark.url {
+            a href=(url) aria-label=(card.name) autofocus[mark.has_focus]
                 aria-current=[mark.is_selected.then_some("true")]
                 data-enhance[is_canvas] data-step=[card.step] {}
         }

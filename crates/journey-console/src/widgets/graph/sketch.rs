@@ -122,7 +122,7 @@ fn label_size(text: &str, marks: &Marks, edge_idx: usize) -> Size {
     let mark = marks.edges.get(edge_idx);
     let mark_width = match mark {
         None => 1,
-        Some(mark) if mark.address.is_some() => EDGE_MARK_HEIGHT,
+        Some(mark) if mark.url.is_some() => EDGE_MARK_HEIGHT,
         Some(_) => FLOW_WIDTH,
     };
     let text_width = (width_of(text) * LETTER_WIDTH + PADDING).min(LABEL_WIDTH_MAX);

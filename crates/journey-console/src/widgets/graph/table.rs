@@ -6,6 +6,7 @@ use super::diagram::Diagram;
 use super::marks::{Mark, Marks};
 use super::picture::add_link;
 use crate::widgets::format::count;
+use crate::widgets::table::Table;
 
 /// The texts of a row. The trigger has no id.
 struct Row<'d> {
@@ -32,33 +33,32 @@ pub(super) fn steps(diagram: &Diagram, marks: &Marks) -> Html {
     let has_now = marks.steps.values().any(|mark| mark.now.is_some());
     let has_entered = marks.steps.values().any(|mark| mark.entered.is_some());
     let number = |n: Option<u64>| n.map(count).unwrap_or_default();
-    html! { div.scroll tabindex="0" { table.steps.stacked {
-        thead { tr {
-            th scope="col" { "Step" }
-            th scope="col" { "Details" }
-            @if has_entered { th.n scope="col" { "Entered" } }
-            @if has_now { th.n scope="col" { "Here now" } }
-            th scope="col" { "Next" }
-        } }
-        tbody { @for row in [trigger].into_iter().chain(steps) { tr {
-            @let mark = marks.of(row.id);
-            th scope="row" { (name(&row, &mark)) }
-            td {
+    let rows = [trigger].into_iter().chain(steps);
+    let rows = Vec::from_iter(rows.map(|row| (marks.of(row.id), row)));
+    let table = Table::of(&rows)
+        .class("steps")
+        .key("Step", |(mark, row)| name(row, mark))
+        .plain("Details", |(mark, row)| {
+            html! {
                 @if !row.kind_label.is_empty() { span.tag { (row.kind_label) } " " }
                 (row.detail)
                 @for (name, rate) in &mark.rates { " " span.tag { (name) ": " (rate) } }
             }
-            @if has_entered { td.n data-label="Entered" { (number(mark.entered)) } }
-            @if has_now { td.n data-label="Here now" { (number(mark.now)) } }
-            td { (next(diagram, marks, row.id)) }
-        } } }
-    } } }
+        })
+        .when(has_entered, |table| {
+            table.number("Entered", |(mark, _)| number(mark.entered))
+        })
+        .when(has_now, |table| {
+            table.number("Here now", |(mark, _)| number(mark.now))
+        })
+        .plain("Next", |(_, row)| next(diagram, marks, row.id));
+    html! { (table) }
 }
 
 fn name(row: &Row<'_>, mark: &Mark) -> Html {
     html! {
-        @match &mark.address {
-            Some(address) => a href=(address) { (row.name) },
+        @match &mark.url {
+            Some(url) => a href=(url) { (row.name) },
             None => (row.name),
         }
         @if let Some(id) = row.id { br; span.quiet { (id) } }

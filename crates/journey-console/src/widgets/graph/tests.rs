@@ -1,9 +1,9 @@
-//! Diagrams and tables of made-up journeys.
+//! Diagrams and tables of sample journeys.
 
 use super::{Diagram, EdgeMark, Layouts, Mark, Marks, Subjects, Trouble, draw, draw_all};
 use crate::shell::limits::STEPS_DRAWN_MAX;
 
-/// Asks, waits, and asks again while nobody answers.
+/// Sends a question, waits, and repeats it until the customer answers.
 const SURVEY: &str = r#"
 journey: survey
 entry: [ { event: delivered } ]
@@ -29,7 +29,7 @@ fn diagram(text: &str) -> Diagram {
 fn marks() -> Marks {
     let mark = |(id, now, entered): (&str, u64, u64)| {
         let mark = Mark {
-            address: Some(format!("/console/journeys/survey/steps/{id}")),
+            url: Some(format!("/console/journeys/survey/steps/{id}")),
             now: Some(now),
             entered: Some(entered),
             trouble: (id == "call").then(|| Trouble {
@@ -170,7 +170,7 @@ fn a_diagram_without_marks_has_no_counts_and_no_links() {
 }
 
 #[test]
-fn what_authors_typed_stays_text() {
+fn titles_and_conditions_are_escaped() {
     let evil = "<script>alert(1)</script>\"><img src=x>";
     let mut survey = diagram(SURVEY);
     evil.clone_into(&mut survey.triggers[0]);

@@ -1,4 +1,4 @@
-//! Flows on the edges, from made-up counts.
+//! Flows on the edges, from sample counts.
 
 use journey_client::wire::{JourneyCounts, StepCounts};
 

@@ -1,39 +1,38 @@
-//! Which lines lead down: a journey with loops has to be read from somewhere.
+//! Finds the lines that must lead upward because they close a loop.
 
 use super::Shape;
 
-/// Every line by its index, with whether it leads back up; those that leave the uppermost boxes
-/// first.
+/// The index of each line, and whether it leads upward. The lines from the top boxes come first.
 ///
-/// Boxes are taken in the order in which somebody comes by who follows the lines from the first box
-/// on, and at a fork goes the last way to its end first: then only loops lead up.
+/// The boxes are in reverse post-order of a depth-first search that starts at the first box and takes
+/// the last branch of a fork first. In that order, only loops lead upward.
 pub(super) fn downward(shape: &Shape) -> Vec<(usize, bool)> {
-    let mut ways_out = vec![Vec::new(); shape.boxes.len()];
+    let mut outgoing = vec![Vec::new(); shape.boxes.len()];
     for (i, line) in shape.lines.iter().enumerate() {
-        ways_out[line.from].push(i);
+        outgoing[line.from].push(i);
     }
-    // Whoever was left for good comes before those that were left earlier.
-    let (mut left, mut was_seen) = (Vec::new(), vec![false; shape.boxes.len()]);
+    // The boxes in post-order.
+    let (mut finished, mut was_seen) = (Vec::new(), vec![false; shape.boxes.len()]);
     for first in 0..shape.boxes.len() {
-        let mut way = Vec::new();
+        let mut stack = Vec::new();
         if !was_seen[first] {
             was_seen[first] = true;
-            way.push(first);
+            stack.push(first);
         }
-        while let Some(&at) = way.last() {
-            let next = ways_out[at].pop().map(|line: usize| shape.lines[line].to);
+        while let Some(&at) = stack.last() {
+            let next = outgoing[at].pop().map(|line: usize| shape.lines[line].to);
             match next {
-                None => left.extend(way.pop()),
+                None => finished.extend(stack.pop()),
                 Some(next) if was_seen[next] => {}
                 Some(next) => {
                     was_seen[next] = true;
-                    way.push(next);
+                    stack.push(next);
                 }
             }
         }
     }
     let mut heights = vec![0; shape.boxes.len()];
-    for (height, at) in left.into_iter().enumerate() {
+    for (height, at) in finished.into_iter().enumerate() {
         heights[at] = height;
     }
     let lines = shape.lines.iter().enumerate();

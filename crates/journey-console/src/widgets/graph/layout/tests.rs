@@ -1,4 +1,4 @@
-//! Layouts of journeys as they come: with forks that join again, loops and jumps.
+//! Layouts with forks, joins, loops and jumps.
 
 use super::{Layout, Line, Shape, Size};
 
@@ -28,7 +28,7 @@ fn shape(n_boxes: usize, lines: Vec<(usize, usize)>) -> Shape {
 }
 
 #[test]
-fn loops_alone_lead_up() {
+fn only_loops_lead_upward() {
     let layout = Layout::of(&shape(4, vec![(0, 2), (2, 1), (1, 3), (1, 2)]));
     let heights: Vec<i32> = layout.boxes.iter().map(|corner| corner.y).collect();
     assert!(heights[0] < heights[2] && heights[2] < heights[1] && heights[1] < heights[3]);
@@ -53,7 +53,7 @@ fn a_join_is_centered_below_its_branches() {
     assert_eq!(join.x, next.x);
 }
 
-/// There are more paths through them than anybody can walk.
+/// The number of paths grows exponentially with the forks.
 #[test]
 fn forks_that_join_again_are_laid_out_in_time() {
     let forks = (0..60).flat_map(|i| [(i, i + 1), (i, i + 1), (i, i + 2)]);
@@ -62,7 +62,7 @@ fn forks_that_join_again_are_laid_out_in_time() {
 }
 
 #[test]
-fn boxes_and_labels_never_lie_on_one_another() {
+fn boxes_and_labels_never_overlap() {
     let mut seed = 1_u64;
     let mut below = |n: usize| {
         seed = seed.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);

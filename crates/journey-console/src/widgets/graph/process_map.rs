@@ -1,4 +1,4 @@
-//! A discovered map as SVG: its most frequent events, each with its strongest way in and out.
+//! A process map as SVG: the most frequent events, each with its most frequent transition in and out.
 
 use std::cmp::Reverse;
 
@@ -33,11 +33,11 @@ const LINE_WIDTH_MAX: u64 = 8;
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Detail {
     pub(crate) n_events: usize,
-    /// Transitions beside the strongest of each event.
+    /// The number of transitions in addition to the most frequent ones of each event.
     pub(crate) n_further: usize,
 }
 
-/// Between two boxes; the first box is where cases begin.
+/// A transition between two boxes. Box 0 is the start of all cases.
 #[derive(Debug, Clone, Copy)]
 struct Flow {
     from: usize,
@@ -74,7 +74,7 @@ impl Layouts {
     }
 }
 
-/// Those that most cases come by, or most that reach the goal; and the goal.
+/// The events that occur in most cases, or in most cases that reach the goal, followed by the goal.
 fn steps(map: &Map, n_events: usize) -> Vec<&Step> {
     let mut steps: Vec<&Step> = map.steps.iter().collect();
     let thousandths = |part: u64, whole: u64| 1_000 * part / whole.max(1);
@@ -90,7 +90,7 @@ fn steps(map: &Map, n_events: usize) -> Vec<&Step> {
     steps
 }
 
-/// The strongest come last: the layout follows those first.
+/// The most frequent transitions come last, because the layout follows those first.
 fn flows(map: &Map, steps: &[&Step], n_further: usize) -> Vec<Flow> {
     let place = |name: &str| Some(1 + steps.iter().position(|it| it.name == name)?);
     let beginnings = (1..).zip(steps).map(|(to, step)| Flow {
