@@ -81,8 +81,8 @@ async fn expect_customers(
     name: &str,
     expected: &[&str],
 ) -> anyhow::Result<()> {
-    let address = format!("http://{}/console/journeys/{page}", world.node.http());
-    tab.visit(&address).await?;
+    let url = format!("http://{}/console/journeys/{page}", world.node.http());
+    tab.visit(&url).await?;
     let href = tab.evaluate(&format!("document.querySelector('{link}').href"))?;
     tab.visit(href.as_str().unwrap()).await?;
     let export = tab.evaluate("document.querySelector('a[download]').getAttribute('href')")?;

@@ -1,4 +1,4 @@
-//! What holds whatever is shown: pages go on when nodes do not, and what people typed is text.
+//! Properties of every page: it reconnects after a node fails, and it escapes customers' data.
 
 use journey_client::{Client, wire};
 use journey_types::Value;
@@ -10,7 +10,7 @@ use crate::world::{World, accept, event, event_with, programs, publish};
 
 const TABS: usize = 10;
 
-/// Waits until every tab shows that so many have entered.
+/// Waits until every tab shows this number of entries.
 async fn expect_entered(tabs: &[Tab<'_>], n_entered: usize) -> anyhow::Result<()> {
     let shown = format!("document.querySelector('.card b')?.innerText === '{n_entered}'");
     for tab in tabs {
@@ -20,7 +20,7 @@ async fn expect_entered(tabs: &[Tab<'_>], n_entered: usize) -> anyhow::Result<()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn ten_tabs_go_on_when_nodes_are_killed() -> anyhow::Result<()> {
+async fn ten_tabs_keep_updating_when_nodes_are_killed() -> anyhow::Result<()> {
     if !tests::long_tests_wanted() {
         return Ok(());
     }
@@ -45,24 +45,24 @@ async fn ten_tabs_go_on_when_nodes_are_killed() -> anyhow::Result<()> {
     }
     accept_in_time(&client, event("ann", "1", "signed_up")).await?;
     expect_entered(&tabs, 1).await?;
-    // One behind them.
+    // A node that the tabs are not connected to.
     cluster.node(2).kill()?;
     accept_in_time(&client, event("bob", "1", "signed_up")).await?;
     expect_entered(&tabs, 2).await?;
     cluster.restart(&[2])?;
     cluster.wait_whole().await?;
-    // The one that writes them.
+    // The node that serves the tabs.
     cluster.node(0).kill()?;
     cluster.restart(&[0])?;
     let client = Client::connect(cluster.nodes()[0].address()).await?;
     accept_in_time(&client, event("eve", "1", "signed_up")).await?;
     expect_entered(&tabs, 3).await?;
-    // Whoever could change things still can.
+    // The session survives the restart.
     tabs[0].wait_for_text("More operations").await
 }
 
 #[tokio::test]
-async fn what_customers_type_is_shown_as_typed() -> anyhow::Result<()> {
+async fn customer_data_is_shown_as_text() -> anyhow::Result<()> {
     let Some(browser) = Browser::start() else {
         return Ok(());
     };
@@ -92,10 +92,10 @@ async fn what_customers_type_is_shown_as_typed() -> anyhow::Result<()> {
 }
 
 #[tokio::test]
-async fn nobody_elsewhere_uses_the_console() -> anyhow::Result<()> {
+async fn a_sign_in_link_works_only_once() -> anyhow::Result<()> {
     let world = World::start().await?;
-    let answer = http_get(world.node.http(), "/console/journeys")?;
-    assert_eq!(answer.code, 200);
+    let response = http_get(world.node.http(), "/console/journeys")?;
+    assert_eq!(response.code, 200);
     let opened = world
         .client
         .open_console(wire::OpenConsoleRequest {})
@@ -104,6 +104,6 @@ async fn nobody_elsewhere_uses_the_console() -> anyhow::Result<()> {
     let first = http_get(world.node.http(), &format!("/console{path}"))?;
     assert_eq!(first.code, 303);
     let second = http_get(world.node.http(), &format!("/console{path}"))?;
-    assert_eq!(second.code, 400, "an address opens once");
+    assert_eq!(second.code, 400, "a link works only once");
     Ok(())
 }

@@ -1,10 +1,8 @@
 //! The archived journeys, segments and contents, and the forms that archive, restore and delete one.
 
 use axum::Router;
-use journey_client::wire::{
-    ChangeDocumentsRequest, Document, GetDocumentRequest, ListDocumentsRequest,
-};
-use maud::{Html, html};
+use journey_client::wire::{ChangeDocumentsRequest, GetDocumentRequest, ListDocumentsRequest};
+use maud::html;
 
 use crate::routes;
 use crate::shell::address::with_query;
@@ -15,12 +13,12 @@ use crate::shell::page::{Page, Section};
 use crate::shell::visit::{Sent, Visit};
 use crate::widgets::format::instant;
 use crate::widgets::links;
+use crate::widgets::table::Table;
 
 pub(crate) fn routes() -> Router<App> {
-    Router::new().route(routes::ARCHIVED, view(list)).route(
-        routes::ARCHIVE_DOCUMENT,
-        view(choices).merge(change(carry_out)),
-    )
+    Router::new()
+        .route(routes::ARCHIVED, view(list))
+        .route(routes::ARCHIVE_DOCUMENT, view(choices).merge(change(apply)))
 }
 
 /// The page on which a document is archived, restored or deleted.
@@ -33,38 +31,36 @@ async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
         page_token: visit.query("from").to_owned(),
         ..Default::default()
     };
-    let answer = app.client.list_archived_documents(request).await?;
-    let next = with_query(routes::ARCHIVED, &[("from", &answer.next_page_token)]);
+    let response = app.client.list_archived_documents(request).await?;
+    let next = with_query(routes::ARCHIVED, &[("from", &response.next_page_token)]);
+    let table = Table::of(&response.documents)
+        .key(
+            "Document",
+            |it| html! { @if it.kind == "journey" { (links::journey(&it.id)) } @else { (it.id) } },
+        )
+        .text("Kind", |it| &it.kind)
+        .text("Archived", |it| instant(it.published_at.as_ref()))
+        .when(visit.may_post(routes::ARCHIVE_DOCUMENT), |table| {
+            table.plain("Actions", |it| {
+                html! {
+                    a href=(routes::archive_document(&it.kind, &it.id)) { "Restore · Delete" }
+                }
+            })
+        });
     let main = html! {
         h1 { "Archived" }
-        @if answer.documents.is_empty() {
+        @if response.documents.is_empty() {
             p { "No journey, segment or content is archived." }
         } @else {
-            div.scroll tabindex="0" { table.stacked {
-                thead { tr { th { "Document" } th { "Kind" } th { "Archived" } th { "Actions" } } }
-                tbody { @for document in &answer.documents { (row(document, visit.may_change())) } }
-            } }
+            (table)
         }
-        @if !answer.next_page_token.is_empty() { p { a href=(next) { "Next page" } } }
+        @if !response.next_page_token.is_empty() { p { a href=(next) { "Next page" } } }
     };
     Ok(Page::new(Section::Journeys, "Archived", main)
         .help("docs/journeys/live-journeys.md#archive-and-delete"))
 }
 
-fn row(document: &Document, may_change: bool) -> Html {
-    let Document { kind, id, .. } = document;
-    html! { tr {
-        th scope="row" { @if kind == "journey" { (links::journey(id)) } @else { (id) } }
-        td data-label="Kind" { (kind) }
-        td data-label="Archived" { (instant(document.published_at.as_ref())) }
-        td { @if may_change { a href=(address_of(kind, id)) { "Restore · Delete" } } }
-    } }
-}
-
 async fn choices(app: App, visit: Visit) -> Result<Page, Fault> {
-    if !visit.may_change() {
-        return Err(Fault::not_allowed());
-    }
     let (kind, id) = (visit.param("kind"), visit.param("id"));
     let request = GetDocumentRequest {
         kind: kind.to_owned(),
@@ -118,14 +114,14 @@ async fn choices(app: App, visit: Visit) -> Result<Page, Fault> {
     )
 }
 
-async fn carry_out(app: App, sent: Sent) -> Result<Done, Fault> {
+async fn apply(app: App, sent: Sent) -> Result<Done, Fault> {
     let (kind, id) = (sent.visit.param("kind"), sent.visit.param("id"));
     let request = ChangeDocumentsRequest {
         kind: kind.to_owned(),
         ids: vec![id.to_owned()],
         approve: false,
     };
-    let (answer, done) = match sent.field("choice") {
+    let (response, done) = match sent.field("choice") {
         "archive" => (app.client.archive_documents(request).await, "archived"),
         "restore" => (app.client.restore_documents(request).await, "restored"),
         "delete" => (app.client.delete_documents(request).await, "deleted"),
@@ -135,8 +131,11 @@ async fn carry_out(app: App, sent: Sent) -> Result<Done, Fault> {
             ));
         }
     };
-    Ok(match answer {
+    Ok(match response {
         Ok(_) => Done::success(routes::ARCHIVED, format!("The {kind} {id} is {done}.")),
-        Err(error) => Done::failure(address_of(kind, id), error.to_string()),
+        Err(error) => Done::failure(
+            routes::archive_document(kind, id),
+            Fault::from(error).text(),
+        ),
     })
 }

@@ -1,5 +1,5 @@
-//! Journeys: the list, each as a picture with its people, versions side by side, what works better,
-//! and pausing or closing them.
+//! The pages of journeys: the list, the diagram with its counts, reports, version comparisons and
+//! operations.
 
 pub(crate) mod comparison;
 mod control;
@@ -31,7 +31,7 @@ pub(crate) fn routes() -> Router<App> {
         .route(routes::JOURNEY, view(journey::journey))
         .route(
             routes::JOURNEY_CONTROL,
-            view(control::choices).merge(change(control::say)),
+            view(control::page).merge(change(control::apply)),
         )
         .route(routes::PARALLEL_RUN, post(parallel_run::next_page))
         .route(routes::JOURNEY_REPORT, view(report::page))
@@ -45,15 +45,18 @@ pub(crate) fn routes() -> Router<App> {
         )
 }
 
-/// The page of a journey.
-fn address_of(journey: &str) -> String {
-    routes::journey(journey)
+/// The title of a journey, or else its id.
+fn title_of(journey: &wire::Journey) -> &str {
+    match journey.title.as_str() {
+        "" => &journey.id,
+        title => title,
+    }
 }
 
-/// Whether a journey runs, and who said otherwise.
-fn standing(journey: &wire::Journey) -> Html {
+/// The state of a journey, with the user who paused or stopped it.
+fn state_tags(journey: &wire::Journey) -> Html {
     let (paused, stopped) = (journey.paused.as_ref(), journey.stopped.as_ref());
-    let said = |word: &str, instruction: &wire::Instruction| {
+    let tag = |word: &str, instruction: &wire::Instruction| {
         html! {
             span.tag.warn { (word) } " "
             span.quiet {
@@ -64,21 +67,13 @@ fn standing(journey: &wire::Journey) -> Html {
         }
     };
     html! {
-        @if let Some(paused) = paused { (said("paused", paused)) }
-        @if let Some(stopped) = stopped { (said("stopped", stopped)) }
+        @if let Some(paused) = paused { (tag("paused", paused)) }
+        @if let Some(stopped) = stopped { (tag("stopped", stopped)) }
         @if is_parallel_run(journey) {
             span.tag.warn { "parallel run: sends nothing" }
         } @else if paused.is_none() && stopped.is_none() {
             span.tag.good { "running" }
         }
-    }
-}
-
-/// `1 person`, `3 people`.
-fn people(n: u64) -> String {
-    match n {
-        1 => "1 customer".to_owned(),
-        n => format!("{} customers", crate::widgets::format::count(n)),
     }
 }
 

@@ -1,4 +1,4 @@
-//! Two versions of a journey side by side: goals, what is written otherwise, pictures with counts.
+//! Two versions of a journey side by side: their goals, their differences and their diagrams.
 
 use std::collections::BTreeSet;
 
@@ -7,15 +7,16 @@ use journey_client::{Client, ClientError, wire};
 use maud::{Html, html};
 use similar::{ChangeTag, TextDiff};
 
-use super::{address_of, counts, marks};
+use super::{counts, marks};
+use crate::routes;
 use crate::shell::address::with_query;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::limits::DIFF_TIME_MAX;
 use crate::shell::page::{Page, Section};
 use crate::widgets::format::{count, instant, share};
+use crate::widgets::table::Table;
 
-/// A version with what was counted of it.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Version {
     pub(super) journey: wire::Journey,
@@ -36,7 +37,7 @@ pub(super) async fn versions(app: App, id: String, numbers: [u32; 2]) -> Result<
         (&other, &one)
     };
     let main = html! {
-        p { a href=(address_of(&id)) { "Back to journey" } }
+        p { a href=(routes::journey(&id)) { "Back to journey" } }
         h1 { (title) }
         h2 { "Goals" }
         (goals([&one, &other]))
@@ -87,7 +88,7 @@ async fn side(app: &App, version: &Version) -> Html {
     html! {
         section {
             h2 {
-                a href=(with_query(address_of(&journey.id), &[("version", &number)])) {
+                a href=(with_query(routes::journey(&journey.id), &[("version", &number)])) {
                     "Version " (number)
                 }
             }
@@ -98,46 +99,38 @@ async fn side(app: &App, version: &Version) -> Html {
     }
 }
 
-/// How many of those who entered reached each goal.
+/// The conversion rate of each goal.
 pub(super) fn goals(versions: [&Version; 2]) -> Html {
     let goals = versions
         .iter()
         .flat_map(|version| version.counts.goals.keys());
     let goals: BTreeSet<&String> = goals.collect();
-    html! {
-        @if goals.is_empty() {
-            p.quiet { "No conversions in either version yet." }
-        } @else {
-            div.scroll tabindex="0" { table {
-                thead { tr {
-                    th scope="col" { "Goal" }
-                    @for version in versions {
-                        th.n scope="col" { "Version " (version.journey.version) }
-                    }
-                } }
-                tbody { @for goal in goals { tr {
-                    th scope="row" { (goal) }
-                    @for counts in versions.map(|version| &version.counts) {
-                        @let reached = counts.goals.get(goal).copied().unwrap_or(0);
-                        td.n {
-                            (share(reached, counts.entered)) " "
-                            span.quiet { "(" (count(reached)) " of " (count(counts.entered)) ")" }
-                        }
-                    }
-                } } }
-            } }
-        }
+    if goals.is_empty() {
+        return html! { p.quiet { "No conversions in either version yet." } };
     }
+    let mut table = Table::of(goals).key("Goal", |goal| goal);
+    for Version {
+        journey, counts, ..
+    } in versions
+    {
+        table = table.number(&format!("Version {}", journey.version), |goal| {
+            let reached = counts.goals.get(goal).copied().unwrap_or(0);
+            html! {
+                (share(reached, counts.entered)) " "
+                span.quiet { "(" (count(reached)) " of " (count(counts.entered)) ")" }
+            }
+        });
+    }
+    html! { (table) }
 }
 
-/// Lines around a change that are shown with it.
+/// The number of unchanged lines that are shown around a change.
 const CONTEXT: usize = 3;
 
-/// Changed lines with what stands around them; a reader of screens tells what was deleted and
-/// inserted.
+/// The changed lines with their context. Screen readers announce deletions and insertions.
 pub(crate) fn difference(old: &str, new: &str) -> Html {
     let mut config = TextDiff::configure();
-    // Beyond it the difference is right still, but longer than it could be.
+    // After the timeout, the diff is still correct, but not minimal.
     let diff = config.timeout(DIFF_TIME_MAX).diff_lines(old, new);
     let groups = diff.grouped_ops(CONTEXT);
     let groups = groups

@@ -4,7 +4,7 @@ use journey_client::{Pages, n_entered, wire};
 use journey_types::Verb;
 use maud::{Html, html};
 
-use super::{address_of, standing};
+use super::{state_tags, title_of};
 use crate::operations::bulk::{Action, Proposal, Requester, start};
 use crate::routes;
 use crate::shell::app::App;
@@ -16,35 +16,32 @@ use crate::widgets::format::counted;
 use crate::widgets::prose::prose;
 use crate::widgets::ui::{self, icon};
 
-pub(super) async fn choices(app: App, visit: Visit) -> Result<Page, Fault> {
-    if !visit.may_change() {
-        return Err(Fault::not_allowed());
-    }
+pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     let request = wire::GetJourneyRequest {
         id: visit.param("id").to_owned(),
         ..Default::default()
     };
     let journey = app.client.get_journey(request).await?.journey;
     let journey = journey.unwrap_or_default();
-    Ok(
-        Page::new(Section::Journeys, title(&journey), tiles(&journey))
-            .help("docs/journeys/live-journeys.md#pause-and-resume"),
-    )
+    let main = tiles(&journey, visit.may_post(routes::JOURNEY_OPERATION));
+    Ok(Page::new(Section::Journeys, title(&journey), main)
+        .help("docs/journeys/live-journeys.md#pause-and-resume"))
 }
 
 fn title(journey: &wire::Journey) -> String {
-    let title = Some(&journey.title).filter(|it| !it.is_empty());
-    format!("Operations: {}", title.unwrap_or(&journey.id))
+    format!("Operations: {}", title_of(journey))
 }
 
-pub(super) fn tiles(journey: &wire::Journey) -> Html {
+pub(super) fn tiles(journey: &wire::Journey, is_operator: bool) -> Html {
+    let is_allowed = |it: &Action| is_operator || !it.proposal(&journey.id, "").needs_operator();
+    let actions = Action::ALL.into_iter().filter(is_allowed);
     let history = html! { a.button href=(routes::OPERATIONS) { "Past operations" } };
     html! {
-        p { a href=(address_of(&journey.id)) { "Back to journey" } }
+        p { a href=(routes::journey(&journey.id)) { "Back to journey" } }
         (ui::heading(&title(journey), "Each operation shows a dry run before it changes anything.", &history))
-        p { (standing(journey)) }
+        p { (state_tags(journey)) }
         @for filter in &journey.filters { p.callout.warn { (prose(filter)) } }
-        div.tiles.operations { @for action in Action::ALL.into_iter().filter(|it| it.applies_to(journey)) {
+        div.tiles.operations { @for action in actions.filter(|it| it.applies_to(journey)) {
             div.tile {
                 h2 { a href=(action.address(&journey.id, "")) { (icon(action.icon())) (action.label()) } }
                 p { (action.summary()) }
@@ -53,8 +50,8 @@ pub(super) fn tiles(journey: &wire::Journey) -> Html {
     }
 }
 
-/// Carries out a `choice` without a confirmation, and returns when it is in effect everywhere.
-pub(super) async fn say(app: App, sent: Sent) -> Result<Done, Fault> {
+/// Applies a `choice` without a confirmation, and returns when it is in effect everywhere.
+pub(super) async fn apply(app: App, sent: Sent) -> Result<Done, Fault> {
     let id = sent.visit.param("id");
     let is_checked = |name| !sent.field(name).is_empty();
     let verb = match sent.field("choice") {
@@ -87,8 +84,5 @@ async fn count_pending(app: &App, journey: &str) -> Result<Done, Fault> {
     let pages = Pages::new(request, |it| app.client.preview_operation(it));
     let instances = counted(n_entered(&pages.all().await?, journey), "instance");
     let text = format!("A resume now would start {instances}.");
-    Ok(Done::success(
-        format!("{}/control", address_of(journey)),
-        text,
-    ))
+    Ok(Done::success(routes::journey_control(journey), text))
 }

@@ -1,5 +1,4 @@
-//! What was counted of a journey, beside its picture: who came in, the skip reasons, goals,
-//! messages and ends.
+//! The counts beside a journey's diagram: triggers, skip reasons, goals, messages and exits.
 
 use std::collections::BTreeSet;
 
@@ -11,8 +10,8 @@ use crate::widgets::format::{count, instant, message_status, share};
 use crate::widgets::graph::Diagram;
 use crate::widgets::links::customer;
 use crate::widgets::prose::prose;
+use crate::widgets::table::Table;
 
-/// The numbers that say most.
 pub(super) fn cards(counts: &JourneyCounts) -> Html {
     let JourneyCounts {
         entered,
@@ -34,7 +33,6 @@ pub(super) fn cards(counts: &JourneyCounts) -> Html {
     }
 }
 
-/// Everything else that was counted.
 pub(super) fn details(counts: &JourneyCounts) -> Html {
     html! {
         section { h2 { "Triggers" } (entries(&counts.entries)) }
@@ -46,31 +44,22 @@ pub(super) fn details(counts: &JourneyCounts) -> Html {
     }
 }
 
-fn entries(entries: &[EntryCounts]) -> Html {
-    html! {
-        table {
-            thead { tr {
-                th scope="col" { "Trigger" } th.n scope="col" { "Triggered" } th.n scope="col" { "Entered" }
-            } }
-            tbody { @for entry in entries { tr {
-                td { (entry_name(&entry.kind, &entry.event)) }
-                td.n { (count(entry.came)) }
-                td.n { (part_of(entry.entered, entry.came)) }
-            } } }
-        }
-    }
+fn entries(entries: &[EntryCounts]) -> Table<&EntryCounts> {
+    Table::of(entries)
+        .plain("Trigger", |it| entry_name(&it.kind, &it.event))
+        .number("Triggered", |it| count(it.came))
+        .number("Entered", |it| part_of(it.entered, it.came))
 }
 
-/// A number, and its share.
+/// A number with its share.
 fn part_of(part: u64, whole: u64) -> Html {
     html! { (count(part)) @if whole > 0 { " " span.quiet { "(" (share(part, whole)) ")" } } }
 }
 
-/// An entry in words.
 fn entry_name(kind: &str, name: &str) -> String {
     match kind {
         "enroll" => "launch or API".to_owned(),
-        "qualify" => "condition met".to_owned(),
+        "qualify" => "condition skip".to_owned(),
         "schedule" => "schedule".to_owned(),
         "journey" => format!("end of journey {name}"),
         kind => format!("{kind} {name}"),
@@ -78,36 +67,36 @@ fn entry_name(kind: &str, name: &str) -> String {
 }
 
 fn skip_reasons(skip_reasons: &[ObstacleCount]) -> Html {
-    let met = skip_reasons.iter().filter(|met| !is_of_messages(met));
+    let skip = skip_reasons.iter().filter(|skip| !is_about_message(skip));
     html! {
         @if skip_reasons.is_empty() {
             p.quiet { "No skips or failures yet." }
-        } @else if met.clone().next().is_none() {
+        } @else if skip.clone().next().is_none() {
             p.quiet { "Only messages were skipped or deferred. See “Messages”." }
         } @else {
-            ul.plain { @for met in met { li { (skip_reason(met)) } } }
+            ul.plain { @for skip in skip { li { (skip_reason(skip)) } } }
         }
     }
 }
 
-/// Whether it kept a message back, which is told beside the messages.
-fn is_of_messages(met: &ObstacleCount) -> bool {
-    matches!(&*met.code, "message_refused" | "message_deferred")
+/// Whether the skip reason is shown in the Messages panel.
+fn is_about_message(skip: &ObstacleCount) -> bool {
+    matches!(&*skip.code, "message_refused" | "message_deferred")
 }
 
-fn skip_reason(met: &ObstacleCount) -> Html {
-    let place = match &*met.place {
-        "step" | "exit" | "goal" => format!("{} {}", met.place, met.name),
-        kind => entry_name(kind, &met.name),
+fn skip_reason(skip: &ObstacleCount) -> Html {
+    let place = match &*skip.place {
+        "step" | "exit" | "goal" => format!("{} {}", skip.place, skip.name),
+        kind => entry_name(kind, &skip.name),
     };
     html! {
-        b { (count(met.count)) " ×" } " " (prose(&met.text))
+        b { (count(skip.count)) " ×" } " " (prose(&skip.text))
         br; span.quiet {
             (place)
-            @if met.today > 0 { " · " (count(met.today)) " today" }
-            @if !met.customer_id.is_empty() {
-                " · latest " (customer(&met.workspace, &met.customer_id))
-                " " (instant(met.last_at.as_ref()))
+            @if skip.today > 0 { " · " (count(skip.today)) " today" }
+            @if !skip.customer_id.is_empty() {
+                " · latest " (customer(&skip.workspace, &skip.customer_id))
+                " " (instant(skip.last_at.as_ref()))
             }
         }
     }
@@ -116,31 +105,13 @@ fn skip_reason(met: &ObstacleCount) -> Html {
 fn goals(counts: &JourneyCounts) -> Html {
     let ids = counts.goals.keys().chain(counts.goal_values.keys());
     let ids: BTreeSet<&String> = ids.collect();
-    html! {
-        @if ids.is_empty() {
-            p.quiet { "No conversions yet." }
-        } @else {
-            table {
-                thead { tr {
-                    th scope="col" { "Goal" }
-                    th.n scope="col" { "Conversions" }
-                    th.n scope="col" { "Goal value" }
-                } }
-                tbody { @for id in ids {
-                    @let reached = counts.goals.get(id).copied().unwrap_or(0);
-                    tr {
-                        td { (id) }
-                        td.n { (part_of(reached, counts.entered)) }
-                        td.n {
-                            @if let Some(value) = counts.goal_values.get(id) {
-                                (amount(*value))
-                            }
-                        }
-                    }
-                } }
-            }
-        }
-    }
+    let reached = |id: &String| counts.goals.get(id).copied().unwrap_or(0);
+    let value = |id: &String| counts.goal_values.get(id).copied().map(amount);
+    let table = Table::of(ids.iter().copied())
+        .plain("Goal", |id| id)
+        .number("Conversions", |id| part_of(reached(id), counts.entered))
+        .number("Goal value", |id| value(id).unwrap_or_default());
+    html! { @if ids.is_empty() { p.quiet { "No conversions yet." } } @else { (table) } }
 }
 
 /// `47,997.00`.
@@ -161,62 +132,52 @@ pub(super) fn messages(counts: &JourneyCounts, diagram: &Diagram) -> Html {
         let sender = steps.find(|step| step.content.as_ref() == Some(content));
         sender.map_or(content, |step| &step.title).clone()
     };
+    let table = Table::of(messages)
+        .key("Message", |lines| {
+            html! {
+                a href=(routes::message(&lines[0].content)) { (subject(&lines[0].content)) }
+            }
+        })
+        .plain("Channel", |lines| {
+            html! {
+                @if lines[0].channel.is_empty() { span.quiet { "none" } } (lines[0].channel)
+            }
+        })
+        .plain("Status", |lines| {
+            html! { div.statuses { @for line in lines {
+                span { (message_status(line.status())) " " (count(line.count.unsigned_abs())) }
+            } } }
+        });
     html! { section.panel {
         h2 { "Messages" }
-        @if lines.is_empty() {
-            p.quiet { "No messages yet." }
-        } @else {
-            table.stacked {
-                thead { tr {
-                    th scope="col" { "Message" } th scope="col" { "Channel" } th scope="col" { "Status" }
-                } }
-                tbody { @for lines in messages { tr {
-                    @let content = &lines[0].content;
-                    th scope="row" {
-                        a href=(routes::message(content)) { (subject(content)) }
-                    }
-                    td { @if lines[0].channel.is_empty() { span.quiet { "none" } } (lines[0].channel) }
-                    td { div.statuses { @for line in lines {
-                        span { (message_status(line.status())) " " (count(line.count.unsigned_abs())) }
-                    } } }
-                } } }
-            }
-        }
+        @if lines.is_empty() { p.quiet { "No messages yet." } } @else { (table) }
         (held_back(counts, diagram))
     } }
 }
 
 fn held_back(counts: &JourneyCounts, diagram: &Diagram) -> Html {
-    let reasons = counts.obstacles.iter().filter(|met| is_of_messages(met));
-    html! { @if reasons.clone().next().is_some() {
-        h3 { "Skipped or deferred" }
-        table.stacked {
-            thead { tr {
-                th scope="col" { "Step and reason" }
-                th.n scope="col" { "Total" }
-                th.n scope="col" { "Today" }
-                th.n scope="col" { "Latest" }
-            } }
-            tbody { @for met in reasons { tr {
-                td { (diagram.name_of(&met.name)) br; span.quiet { (prose(&met.text)) } }
-                td.n data-label="Total" { (count(met.count)) }
-                td.n data-label="Today" { (count(met.today)) }
-                td.n data-label="Latest" {
-                    @if !met.customer_id.is_empty() { (customer(&met.workspace, &met.customer_id)) }
-                }
-            } } }
-        }
-    } }
+    let reasons = counts
+        .obstacles
+        .iter()
+        .filter(|skip| is_about_message(skip));
+    let table = Table::of(reasons.clone())
+        .plain("Step and reason", |it| {
+            html! {
+                (diagram.name_of(&it.name)) br; span.quiet { (prose(&it.text)) }
+            }
+        })
+        .number("Total", |it| count(it.count))
+        .number("Today", |it| count(it.today))
+        .number("Latest", |it| {
+            html! {
+                @if !it.customer_id.is_empty() { (customer(&it.workspace, &it.customer_id)) }
+            }
+        });
+    html! { @if reasons.count() > 0 { h3 { "Skipped or deferred" } (table) } }
 }
 
-fn exits(counts: &JourneyCounts) -> Html {
-    html! {
-        table {
-            thead { tr { th scope="col" { "Reason" } th.n scope="col" { "Count" } } }
-            tbody { @for (reason, n) in &counts.exited { tr {
-                td { (reason) }
-                td.n { (part_of(*n, counts.entered)) }
-            } } }
-        }
-    }
+fn exits(counts: &JourneyCounts) -> Table<(&String, &u64)> {
+    Table::of(&counts.exited)
+        .plain("Reason", |(reason, _)| reason)
+        .number("Count", |(_, n)| part_of(*n, counts.entered))
 }

@@ -1,4 +1,4 @@
-//! What the holdout and the experiments of a journey have shown: plots, with the words of the API.
+//! The results of a journey's holdout and A/B tests, as tables and plots.
 
 use std::collections::BTreeSet;
 
@@ -10,8 +10,9 @@ use maud::{Html, html};
 
 use super::report::Rates;
 use crate::widgets::format::{count, share};
+use crate::widgets::table::Table;
 
-/// Nothing where nothing is compared.
+/// Empty for a journey without a holdout or an experiment.
 pub(super) fn section(experiments: &[ExperimentResults], arm_rates: &Rates) -> Html {
     html! {
         @for experiment in experiments {
@@ -43,36 +44,31 @@ pub(crate) fn details(experiment: &ExperimentResults) -> Html {
     }
 }
 
-fn arms(arms: &[ArmResults], is_global: bool) -> Html {
+fn arms(arms: &[ArmResults], is_global: bool) -> Table<&ArmResults> {
     let goals: BTreeSet<&String> = arms.iter().flat_map(|arm| arm.goals.keys()).collect();
     let has_value = arms.iter().any(|arm| arm.value_squares > 0.0);
-    html! {
-        div.scroll tabindex="0" { table {
-            thead { tr {
-                th scope="col" { @if is_global { "Group" } @else { "Variant" } }
-                th.n scope="col" { "Customers" }
-                @if !is_global { th.n scope="col" { "Messages" } }
-                @for goal in &goals { th scope="col" { "Goal: " (goal) } }
-                @if has_value { th.n scope="col" { "Revenue" } th.n scope="col" { "Per customer" } }
-            } }
-            tbody { @for arm in arms { tr {
-                th scope="row" { (arm.arm.replace('_', " ")) }
-                td.n { (count(arm.people)) }
-                @if !is_global { td.n { (count(arm.messages)) } }
-                @for goal in &goals { td { (rate(arm, goal, arms)) } }
-                @if has_value {
-                    td.n { (format!("{:.2}", arm.value)) }
-                    td.n { (format!("{:.2}", arm.value_per_customer)) }
-                }
-            } } }
-        } }
+    let mut table = Table::of(arms)
+        .key(if is_global { "Group" } else { "Variant" }, |it| {
+            it.arm.replace('_', " ")
+        })
+        .number("Customers", |it| count(it.people))
+        .when(!is_global, |table| {
+            table.number("Messages", |it| count(it.messages))
+        });
+    for goal in goals {
+        table = table.text(&format!("Goal: {goal}"), |it| rate(it, goal, arms));
     }
+    table.when(has_value, |table| {
+        table
+            .number("Revenue", |it| format!("{:.2}", it.value))
+            .number("Per customer", |it| format!("{:.2}", it.value_per_customer))
+    })
 }
 
-/// Pixels of the longest bar, and of the half of an axis.
+/// The width of the longest bar, and of half an axis, in pixels.
 const BAR_WIDTH: f64 = 120.0;
 
-/// The share of an arm that reached a goal, beside the best of all arms.
+/// An arm's conversion rate, with a bar that is scaled to the best arm.
 fn rate(arm: &ArmResults, goal: &String, arms: &[ArmResults]) -> Html {
     let reached = |arm: &ArmResults| arm.goals.get(goal).copied().unwrap_or(0);
     let best = arms.iter().map(|arm| ratio(reached(arm), arm.people));
@@ -86,15 +82,18 @@ fn rate(arm: &ArmResults, goal: &String, arms: &[ArmResults]) -> Html {
     }
 }
 
-#[expect(clippy::cast_precision_loss, reason = "drawn some pixels wide")]
+#[expect(
+    clippy::cast_precision_loss,
+    reason = "the result only sets the width of a bar"
+)]
 fn ratio(part: u64, whole: u64) -> f64 {
     part as f64 / whole.max(1) as f64
 }
 
-/// What an axis has to hold, so that all comparisons by one goal can be held against one another.
+/// The range of an axis. All comparisons of one goal have the same scale.
 fn extent(comparison: &ArmComparison, all: &[ArmComparison]) -> f64 {
-    let alike = all.iter().filter(|it| it.goal == comparison.goal);
-    let ends = alike.flat_map(|it| [it.low, it.high, it.difference]);
+    let of_goal = all.iter().filter(|it| it.goal == comparison.goal);
+    let ends = of_goal.flat_map(|it| [it.low, it.high, it.difference]);
     ends.map(f64::abs).fold(f64::MIN_POSITIVE, f64::max)
 }
 
@@ -134,5 +133,5 @@ fn interval(comparison: &ArmComparison, extent: f64, is_global: bool) -> Html {
     }
 }
 
-/// Keeps what lies at the end of an axis whole, in pixels.
+/// The space at both ends of an axis that keeps a marker from being clipped, in pixels.
 const MARGIN: f64 = 6.0;

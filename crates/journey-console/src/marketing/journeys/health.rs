@@ -1,84 +1,82 @@
-//! How a journey is, in a word with its reason.
+//! The health of a journey, with its reason.
 
 use journey_client::wire::ObstacleCount;
 use journey_client::{FAILURE_CODES, failing_step};
 
 use crate::widgets::format::{count, counted};
 
-/// From what needs a look most to what needs none.
+/// Ordered from the most to the least urgent.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Condition {
-    /// People stay where they are until somebody helps.
-    Stuck,
+    /// Customers are parked until an operator retries them.
+    Parked,
     /// A step fails often, and has failed today.
     Failing,
-    /// People came, and none got in.
-    Closed,
-    Well,
-    /// Nobody has come yet.
+    /// The journey was triggered, but rejected every entry.
+    Rejecting,
+    Healthy,
+    /// The journey has not been triggered yet.
     #[default]
     Unused,
 }
 
-/// A condition with its reason.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Health {
     pub(super) condition: Condition,
-    /// For people; empty where there is nothing to say.
+    /// Empty if the journey has no problem.
     pub(super) reason: String,
 }
 
 impl Condition {
-    pub(super) const fn word(self) -> &'static str {
+    pub(super) const fn label(self) -> &'static str {
         match self {
-            Self::Stuck => "Customers parked",
+            Self::Parked => "Customers parked",
             Self::Failing => "Steps failing",
-            Self::Closed => "Entries rejected",
-            Self::Well => "OK",
+            Self::Rejecting => "Entries rejected",
+            Self::Healthy => "OK",
             Self::Unused => "No entries",
         }
     }
 
-    /// Its class in the style.
-    pub(super) const fn class(self) -> &'static str {
+    pub(super) const fn css_class(self) -> &'static str {
         match self {
-            Self::Stuck | Self::Failing => "bad",
-            Self::Closed => "warn",
-            Self::Well => "good",
+            Self::Parked | Self::Failing => "bad",
+            Self::Rejecting => "warn",
+            Self::Healthy => "good",
             Self::Unused => "quiet",
         }
     }
 }
 
 impl Health {
-    /// Of a journey that so many entered and where so many are parked. `n_arrivals` gives the
-    /// arrivals at a step.
+    /// `n_arrivals` returns the number of arrivals at a step.
     pub(super) fn of(
         entered: u64,
         parked: u64,
         skip_reasons: &[ObstacleCount],
         n_arrivals: impl Fn(&str) -> u64,
     ) -> Self {
-        let worst = |is_meant: fn(&ObstacleCount) -> bool| {
-            let meant = skip_reasons.iter().filter(|it| is_meant(it));
-            meant.max_by_key(|it| (it.today, it.count))
+        let worst = |is_match: fn(&ObstacleCount) -> bool| {
+            let matching = skip_reasons.iter().filter(|it| is_match(it));
+            matching.max_by_key(|it| (it.today, it.count))
         };
-        let at = |met: &ObstacleCount| {
-            let text = journey_customer::kernel::describe_cause(&met.code, &met.detail, &met.text);
-            format!("at {}: {text}", met.name)
+        let at = |skip: &ObstacleCount| {
+            let text =
+                journey_customer::kernel::describe_cause(&skip.code, &skip.detail, &skip.text);
+            format!("at {}: {text}", skip.name)
         };
         let (condition, reason) = if parked > 0 {
             let cause = worst(|it| it.code == PARKED).map(at);
             let cause = cause.unwrap_or_else(|| "waiting for an operator".to_owned());
-            (Condition::Stuck, format!("{} {cause}", count(parked)))
-        } else if let Some(met) = failing_step(skip_reasons, n_arrivals) {
-            let reason = format!("{} today {}", count(met.today), at(met));
+            (Condition::Parked, format!("{} {cause}", count(parked)))
+        } else if let Some(skip) = failing_step(skip_reasons, n_arrivals) {
+            let reason = format!("{} today {}", count(skip.today), at(skip));
             (Condition::Failing, reason)
         } else if entered > 0 {
-            (Condition::Well, String::new())
-        } else if let Some(met) = worst(is_entry) {
-            let reason = format!("{}: {}", counted(met.count, "time"), met.text);
-            (Condition::Closed, reason)
+            (Condition::Healthy, String::new())
+        } else if let Some(skip) = worst(is_entry) {
+            let reason = format!("{}: {}", counted(skip.count, "time"), skip.text);
+            (Condition::Rejecting, reason)
         } else {
             (Condition::Unused, String::new())
         };
@@ -86,15 +84,14 @@ impl Health {
     }
 }
 
-/// The code of what parked somebody.
+/// The code of a skip reason that parked a customer.
 pub(super) const PARKED: &str = "parked";
 
-/// Whether a step did not do what it is for.
-pub(super) fn is_failure(met: &ObstacleCount) -> bool {
-    met.code == PARKED || FAILURE_CODES.contains(&met.code.as_str())
+pub(super) fn is_failure(skip: &ObstacleCount) -> bool {
+    skip.code == PARKED || FAILURE_CODES.contains(&skip.code.as_str())
 }
 
-/// Whether it stood in the way of entering.
-fn is_entry(met: &ObstacleCount) -> bool {
-    !matches!(&*met.place, "exit" | "goal" | "step")
+/// Whether the skip reason prevented an entry.
+fn is_entry(skip: &ObstacleCount) -> bool {
+    !matches!(&*skip.place, "exit" | "goal" | "step")
 }

@@ -5,9 +5,8 @@ use journey_client::wire;
 use maud::{Html, html};
 
 use super::report::Rates;
-use super::{address_of, comparison, counts, experiments, marks, parallel_run, purpose, standing};
+use super::{comparison, counts, experiments, marks, parallel_run, purpose, state_tags, title_of};
 use crate::editors::drafts;
-use crate::marketing::archive;
 use crate::marketing::trends;
 use crate::operations::bulk;
 use crate::routes;
@@ -64,17 +63,17 @@ pub(super) async fn journey(app: App, visit: Visit) -> Result<Page, Fault> {
     }
     let picture = app.layouts.draw(&diagram, &marks).await;
     let actions = html! {
-        @if visit.may_change() && !journey.archived {
+        @if !journey.archived {
             (bulk::state_buttons(&journey, &visit))
             (bulk::buttons(&id, &visit))
             (drafts::edit_button("journey", &id))
         }
     };
     let main = html! {
-        (head(&journey, &actions, visit.may_change()))
+        (head(&journey, &actions))
         (purpose_warning)
         (prose::warnings(&read.warnings))
-        (parallel_run::panel(&journey, visit.may_change()))
+        (parallel_run::panel(&journey, &visit))
         (trends)
         div.split.journey {
             div {
@@ -94,43 +93,37 @@ pub(super) async fn journey(app: App, visit: Visit) -> Result<Page, Fault> {
     Ok(Page::new(Section::Journeys, title_of(&journey), main).live())
 }
 
-fn title_of(journey: &wire::Journey) -> &str {
-    match journey.title.as_str() {
-        "" => &journey.id,
-        title => title,
-    }
-}
-
 /// The journey's name, its state, and links to its other pages.
-pub(super) fn head(journey: &wire::Journey, actions: &Html, may_change: bool) -> Html {
-    let address = address_of(&journey.id);
+pub(super) fn head(journey: &wire::Journey, actions: &Html) -> Html {
     let of_journey = [
         ("journey", &*journey.id),
         ("workspace", &*journey.workspace),
     ];
     let log = with_query(routes::MESSAGE_LOG, &of_journey);
     let yaml = with_query(routes::YAML, &of_journey[..1]);
-    let mut tabs = vec![
-        ("Overview", address.clone(), true),
-        ("Report", format!("{address}/report"), false),
+    let manage = if journey.archived {
+        "Restore · Delete"
+    } else {
+        "Archive · Delete"
+    };
+    let tabs = [
+        ("Overview", routes::journey(&journey.id), true),
+        ("Report", routes::journey_report(&journey.id), false),
         ("Message log", log, false),
         ("YAML", yaml, false),
+        (
+            manage,
+            routes::archive_document("journey", &journey.id),
+            false,
+        ),
     ];
-    if may_change {
-        let manage = if journey.archived {
-            "Restore · Delete"
-        } else {
-            "Archive · Delete"
-        };
-        tabs.push((manage, archive::address_of("journey", &journey.id), false));
-    }
     html! {
         (ui::heading(title_of(journey), "", actions))
         p.journey-state {
             @if journey.archived {
                 span.tag { "Archived" } " The journey accepts no entries. "
             } @else {
-                (standing(journey)) " "
+                (state_tags(journey)) " "
             }
             span.quiet {
                 "Version " (journey.version) ", published " (instant(journey.published_at.as_ref()))
@@ -160,9 +153,9 @@ pub(super) fn versions(journey: &wire::Journey, version: u32) -> Html {
     if journey.version == 1 {
         return html! {};
     }
-    let address = address_of(&journey.id);
+    let url = routes::journey(&journey.id);
     let is_current = |shown: u32| (shown == version).then_some("page");
-    let one = |version: &u32| with_query(&*address, &[("version", &version.to_string())]);
+    let one = |version: &u32| with_query(&*url, &[("version", &version.to_string())]);
     let beside = |other: &u32| with_query(one(&journey.version), &[("beside", &other.to_string())]);
     let others = journey
         .versions
@@ -172,7 +165,7 @@ pub(super) fn versions(journey: &wire::Journey, version: u32) -> Html {
     html! {
         nav.tools aria-label="Versions" {
             span.quiet { "Metrics for" }
-            a href=(address) aria-current=[is_current(0)] { "all versions" }
+            a href=(url) aria-current=[is_current(0)] { "all versions" }
             @for version in journey.versions.iter().rev() {
                 a href=(one(version)) aria-current=[is_current(*version)] { "version " (version) }
             }

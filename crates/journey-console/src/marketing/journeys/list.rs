@@ -1,4 +1,4 @@
-//! All journeys: which run, whom they reach, and which need a look.
+//! The list of journeys, with those that have problems first.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -11,7 +11,7 @@ use journey_types::report::Metric;
 use maud::{Html, html};
 
 use super::health::{Condition, Health, PARKED};
-use super::{address_of, standing};
+use super::{state_tags, title_of};
 use crate::marketing::broadcasts::is_broadcast;
 use crate::marketing::trends::{DAYS, Trends};
 use crate::routes;
@@ -23,16 +23,17 @@ use crate::shell::page::{Page, Section};
 use crate::shell::visit::Visit;
 use crate::widgets::format::count;
 use crate::widgets::prose::prose;
+use crate::widgets::table::Table;
 use crate::widgets::ui::{Icon, empty, heading, icon};
 
-/// A journey with what is said of it.
+/// A journey with its health and its numbers.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Row {
     pub(crate) journey: wire::Journey,
-    /// Customers who are inside.
+    /// The number of active customers.
     pub(super) people: u64,
     pub(super) parked: u64,
-    /// Goals reached.
+    /// The number of conversions.
     pub(super) goals: u64,
     pub(super) health: Health,
     pub(crate) trends: Option<Trends>,
@@ -101,7 +102,7 @@ async fn page_of(
 ) -> Result<Vec<Row>, ClientError> {
     let before = (page - 1) * JOURNEYS_PER_PAGE;
     let shown = rows.into_iter().skip(before).take(JOURNEYS_PER_PAGE);
-    let mut rows = try_join_all(shown.map(|row| counted(client, row, skip_reasons))).await?;
+    let mut rows = try_join_all(shown.map(|row| with_counts(client, row, skip_reasons))).await?;
     rows.sort_by(Row::order);
     Ok(rows)
 }
@@ -118,57 +119,59 @@ async fn journeys(client: &Client) -> Result<Vec<wire::Journey>, ClientError> {
 }
 
 async fn skip_reasons(client: &Client) -> Result<SkipReasons, ClientError> {
-    let answer = client.list_obstacles(wire::ListObstaclesRequest::default());
+    let response = client.list_obstacles(wire::ListObstaclesRequest::default());
     let mut by_journey = SkipReasons::new();
     for wire::JourneyObstacle {
         journey,
         obstacle: skip_reason,
         ..
-    } in answer.await?.obstacles
+    } in response.await?.obstacles
     {
         by_journey.entry(journey).or_default().extend(skip_reason);
     }
     Ok(by_journey)
 }
 
-/// The journeys that are meant, in the order in which they are likely to need a look: whether
-/// people are parked still is asked only of those that are shown.
+/// The matching journeys, ordered by their likely health. Only the rows of the shown page later get
+/// the current number of parked customers.
 pub(super) fn in_order(
     journeys: Vec<wire::Journey>,
     find: &str,
     skip_reasons: &SkipReasons,
 ) -> Vec<Row> {
     let find = find.to_lowercase();
-    let is_meant = |journey: &wire::Journey| {
+    let is_match = |journey: &wire::Journey| {
         let texts = [&journey.id, &journey.title, &journey.owner];
         texts.iter().any(|text| text.to_lowercase().contains(&find))
     };
-    let meant = journeys.into_iter().filter(is_meant);
-    let likely = meant.map(|journey| {
-        let met = met_in(&journey.id, skip_reasons);
-        let parked = met.iter().filter(|it| it.code == PARKED).map(|it| it.count);
-        let health = Health::of(journey.entered, parked.sum(), met, |_| 0);
+    let matching = journeys.into_iter().filter(is_match);
+    let estimated = matching.map(|journey| {
+        let skips = skips_of(&journey.id, skip_reasons);
+        let parked = skips
+            .iter()
+            .filter(|it| it.code == PARKED)
+            .map(|it| it.count);
+        let health = Health::of(journey.entered, parked.sum(), skips, |_| 0);
         Row {
             journey,
             health,
             ..Row::default()
         }
     });
-    let mut rows: Vec<Row> = likely.collect();
+    let mut rows: Vec<Row> = estimated.collect();
     rows.sort_by(Row::order);
     rows
 }
 
-fn met_in<'o>(journey: &str, skip_reasons: &'o SkipReasons) -> &'o [wire::ObstacleCount] {
+fn skips_of<'o>(journey: &str, skip_reasons: &'o SkipReasons) -> &'o [wire::ObstacleCount] {
     skip_reasons.get(journey).map_or(&[], Vec::as_slice)
 }
 
-async fn counted(
+async fn with_counts(
     client: &Client,
     row: Row,
     skip_reasons: &SkipReasons,
 ) -> Result<Row, ClientError> {
-    // Of whom nobody entered there is nothing to count.
     if row.journey.entered == 0 {
         return Ok(row);
     }
@@ -180,13 +183,13 @@ async fn counted(
     let trends = Trends::read(client, &row.journey.id, "");
     let (counts, trends) = join!(client.get_journey_counts(request), trends);
     let counts = counts?.counts.unwrap_or_default();
-    let met = met_in(&row.journey.id, skip_reasons);
+    let skips = skips_of(&row.journey.id, skip_reasons);
     let n_arrivals = |step: &str| counts.steps.get(step).map_or(0, |step| step.entered);
     Ok(Row {
         people: counts.people,
         parked: counts.parked,
         goals: counts.goals.values().sum(),
-        health: Health::of(counts.entered, counts.parked, met, n_arrivals),
+        health: Health::of(counts.entered, counts.parked, skips, n_arrivals),
         trends,
         ..row
     })
@@ -196,10 +199,10 @@ impl Row {
     /// The journey's problem and its cause, if it has one.
     pub(crate) fn problem(&self) -> Option<(&'static str, &str)> {
         let Health { condition, reason } = &self.health;
-        (*condition < Condition::Well).then_some((condition.word(), reason.as_str()))
+        (*condition < Condition::Healthy).then_some((condition.label(), reason.as_str()))
     }
 
-    /// What needs a look first, then by reach.
+    /// By health, then by the number of entries.
     fn order(&self, other: &Self) -> std::cmp::Ordering {
         let key = |row: &Self| (row.health.condition, Reverse(row.journey.entered));
         let by_need = key(self).cmp(&key(other));
@@ -207,7 +210,7 @@ impl Row {
     }
 }
 
-pub(super) fn tools(find: &str) -> Html {
+fn tools(find: &str) -> Html {
     html! {
         div.tools {
             form.inline role="search" aria-label="Journeys" {
@@ -221,54 +224,29 @@ pub(super) fn tools(find: &str) -> Html {
     }
 }
 
-pub(super) fn table(rows: &[Row]) -> Html {
-    html! {
-        div.scroll tabindex="0" { table.stacked.trends {
-            thead { tr {
-                th scope="col" { "Journey" }
-                th scope="col" { "Health" }
-                th scope="col" { "Last " (DAYS) " days" }
-                th.n scope="col" { "Entered" }
-                th.n scope="col" { "Active" }
-                th.n scope="col" { "Parked" }
-                th.n scope="col" { "Conversions" }
-                th scope="col" { "Status" }
-            } }
-            tbody { @for row in rows { (line(row)) } }
-        } }
-    }
-}
-
-fn line(row: &Row) -> Html {
-    let Row {
-        journey,
-        people,
-        parked,
-        goals,
-        health,
-        trends,
-    } = row;
-    let title = Some(&journey.title).filter(|title| !title.is_empty());
-    html! { tr {
-        th scope="row" {
-            a href=(address_of(&journey.id)) { (title.unwrap_or(&journey.id)) }
+pub(super) fn table(rows: &[Row]) -> Table<&Row> {
+    Table::of(rows)
+        .class("trends")
+        .key("Journey", |Row { journey, .. }| html! {
+            a href=(routes::journey(&journey.id)) { (title_of(journey)) }
             br; span.quiet { (journey.id) @if !journey.owner.is_empty() { " · " (journey.owner) } }
-        }
-        td {
-            span class={ "tag " (health.condition.class()) } { (health.condition.word()) }
+        })
+        .plain("Health", |Row { health, .. }| html! {
+            span class={ "tag " (health.condition.css_class()) } { (health.condition.label()) }
             @if !health.reason.is_empty() { br; span.quiet { (prose(&health.reason)) } }
-        }
-        td { @if let Some(trends) = trends { (trends.line(Metric::Entered, "Entries")) } }
-        td.n data-label="Entered" { (count(journey.entered)) }
-        td.n data-label="Active" { (count(*people)) }
-        td.n.bad[*parked > 0] data-label="Parked" { (count(*parked)) }
-        td.n data-label="Conversions" { (count(*goals)) }
-        td { (standing(journey)) }
-    } }
+        })
+        .plain(&format!("Last {DAYS} days"), |row| html! {
+            @if let Some(trends) = &row.trends { (trends.line(Metric::Entered, "Entries")) }
+        })
+        .number("Entered", |row| count(row.journey.entered))
+        .number("Active", |row| count(row.people))
+        .number("Parked", |row| html! { span.bad[row.parked > 0] { (count(row.parked)) } })
+        .number("Conversions", |row| count(row.goals))
+        .plain("Status", |row| state_tags(&row.journey))
 }
 
-pub(super) fn pages(page: usize, n_pages: usize, find: &str) -> Html {
-    let address = |page: usize| {
+fn pages(page: usize, n_pages: usize, find: &str) -> Html {
+    let url = |page: usize| {
         with_query(
             routes::JOURNEYS,
             &[("find", find), ("page", &page.to_string())],
@@ -276,9 +254,9 @@ pub(super) fn pages(page: usize, n_pages: usize, find: &str) -> Html {
     };
     html! {
         nav.pages aria-label="Pages" {
-            @if page > 1 { a href=(address(page - 1)) rel="prev" { "Previous" } }
+            @if page > 1 { a href=(url(page - 1)) rel="prev" { "Previous" } }
             span { "Page " (page) " of " (n_pages) }
-            @if page < n_pages { a href=(address(page + 1)) rel="next" { "Next" } }
+            @if page < n_pages { a href=(url(page + 1)) rel="next" { "Next" } }
         }
     }
 }

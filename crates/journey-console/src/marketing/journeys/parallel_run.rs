@@ -9,18 +9,19 @@ use journey_client::parallel_run::{BROKEN_RULES, DIFFERENCES, count_of, verdict,
 use journey_client::wire::{self, CompareParallelRunResponse};
 use maud::{Html, html};
 
-use super::address_of;
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::limits::RUN_FINDINGS_SHOWN;
 use crate::shell::page::{Page, Section};
-use crate::shell::visit::Sent;
+use crate::shell::visit::{Sent, Visit};
 use crate::widgets::format::{count, instant};
 use crate::widgets::links;
 use crate::widgets::prose::prose;
+use crate::widgets::table::Table;
 
 /// Empty unless the journey replaces a campaign of another tool.
-pub(super) fn panel(journey: &wire::Journey, may_change: bool) -> Html {
+pub(super) fn panel(journey: &wire::Journey, visit: &Visit) -> Html {
     let Some(run) = &journey.parallel_run else {
         return html! {};
     };
@@ -36,7 +37,7 @@ pub(super) fn panel(journey: &wire::Journey, may_change: bool) -> Html {
             }
             (links::learn_more("docs/migrate.md#parallel-run"))
         }
-        @if may_change {
+        @if visit.may_post(routes::PARALLEL_RUN) {
             div aria-live="polite" { (pending(&journey.id, &journey.workspace, &total)) }
         } @else {
             p.hint { "The report has personal data, and needs the role " code { "care" } "." }
@@ -45,7 +46,7 @@ pub(super) fn panel(journey: &wire::Journey, may_change: bool) -> Html {
 }
 
 fn pending(journey: &str, workspace: &str, total: &CompareParallelRunResponse) -> Html {
-    html! { form method="post" action={ (address_of(journey)) "/parallel-run" } data-load {
+    html! { form method="post" action=(routes::parallel_run(journey)) data-load {
         input type="hidden" name="workspace" value=(workspace);
         input type="hidden" name="total" value=(serde_json::to_string(total).unwrap_or_default());
         progress.needs-script aria-label="Comparing" value=(total.progress) {}
@@ -72,7 +73,7 @@ pub(super) async fn next_page(State(app): State<App>, sent: Sent) -> Result<Html
     let body = html! { h1 { "Parallel run" } div #loaded { @match added {
         Ok(()) if total.next_page_token.is_empty() => { (results(journey, workspace, &total)) }
         Ok(()) => { (pending(journey, workspace, &total)) }
-        Err(error) => { p.callout.warn { "The report is unavailable: " (prose(&error.to_string())) } }
+        Err(error) => { p.callout.warn { "The report is unavailable: " (prose(Fault::from(error).text())) } }
     } } };
     let page = Page::new(Section::Journeys, "Parallel run", body);
     Ok(page.for_user(sent.visit.user()).into_html(None, true))
@@ -95,18 +96,12 @@ fn results(journey: &str, workspace: &str, report: &CompareParallelRunResponse) 
         @for warning in warnings(report) { p.hint { (prose(&warning)) } }
         @for (kind, label) in kinds { details {
             summary { (label) ": " (count(count_of(report, kind))) }
-            div.scroll tabindex="0" { table.stacked {
-                thead { tr { @for heading in ["Customer", "Step", "journeyd", "Old tool", "Reason"] {
-                    th scope="col" { (heading) }
-                } } }
-                tbody { @for it in report.findings.iter().filter(|it| it.kind == kind) { tr {
-                    th scope="row" { (links::customer(workspace, &it.customer_id)) }
-                    td data-label="Step" { @if !it.step.is_empty() { (links::step(journey, &it.step)) } }
-                    td data-label=[it.here_at.map(|_| "journeyd")] { (instant(it.here_at.as_ref())) }
-                    td data-label=[it.there_at.map(|_| "Old tool")] { (instant(it.there_at.as_ref())) }
-                    td { (prose(&it.reason)) }
-                } } }
-            } }
+            (Table::of(report.findings.iter().filter(|it| it.kind == kind))
+                .key("Customer", |it| links::customer(workspace, &it.customer_id))
+                .text("Step", |it| html! { @if !it.step.is_empty() { (links::step(journey, &it.step)) } })
+                .text("journeyd", |it| instant(it.here_at.as_ref()))
+                .text("Old tool", |it| instant(it.there_at.as_ref()))
+                .plain("Reason", |it| prose(&it.reason)))
             @if count_of(report, kind) > RUN_FINDINGS_SHOWN as u64 {
                 p.hint { code { "journeyctl migrate report " (journey) } " lists more." }
             }

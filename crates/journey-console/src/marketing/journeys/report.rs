@@ -28,9 +28,10 @@ pub(crate) use self::customer_links::linked_total;
 pub(crate) use self::rate_views::outcome_cards;
 pub(crate) use self::rates::Rates;
 pub(crate) use self::tables::{definitions, metric_title, number, total};
-use super::address_of;
+use super::title_of;
 use crate::marketing::broadcasts;
 use crate::operations::bulk::Names;
+use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::page::{Page, Section};
@@ -86,10 +87,7 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     };
     let journey = app.client.get_journey(request).await?.journey;
     let journey = journey.unwrap_or_default();
-    let name = match journey.title.as_str() {
-        "" => journey.id.as_str(),
-        title => title,
-    };
+    let name = title_of(&journey);
     let choice = Choice::of(&visit, &journey.id);
     // The form stays on the page, so that the reader can correct an invalid range.
     let results = results(&app, &journey.id, &choice)
@@ -97,9 +95,9 @@ pub(super) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
         .unwrap_or_else(|fault| {
             html! { (choice.form(None)) p.trouble role="alert" { (fault.text()) } }
         });
-    let (section, address) = home_of(&journey.id);
+    let (section, url) = home_of(&journey.id);
     let main = html! {
-        h1 { "Report: " a href=(address) { (name) } }
+        h1 { "Report: " a href=(url) { (name) } }
         (results)
     };
     Ok(Page::new(section, format!("Report: {name}"), main).help("docs/journeys/reports.md"))
@@ -110,7 +108,7 @@ fn home_of(journey: &str) -> (Section, String) {
     if broadcasts::is_broadcast(journey) {
         (Section::Broadcasts, broadcasts::address_of(journey))
     } else {
-        (Section::Journeys, address_of(journey))
+        (Section::Journeys, routes::journey(journey))
     }
 }
 
@@ -153,7 +151,7 @@ async fn results(app: &App, journey: &str, choice: &Choice) -> Result<Html, Faul
                 (rates.cards(&html! {}))
                 @if rates.labels(Dimension::Step).len() > 1 || rates.labels(Dimension::Channel).len() > 1 {
                     (rates.table(Dimension::Step, "Step", &|step| html! {
-                        a href=(choice.address(&[("step", step)])) { (names.step(journey, step)) }
+                        a href=(choice.url(&[("step", step)])) { (names.step(journey, step)) }
                     }))
                 }
                 (rates.links_panel())
@@ -163,7 +161,7 @@ async fn results(app: &App, journey: &str, choice: &Choice) -> Result<Html, Faul
             (charts(&report, &over_time))
             (tables::over_time(&table))
         }
-        p { a href=(choice.csv_address(false)) download { "Download CSV" } }
+        p { a href=(choice.csv_url(false)) download { "Download CSV" } }
         (tables::breakdown(ReportTable::of(&breakdown, &by_label), choice))
         (definitions(&over_time.metrics, Term::ALL))
     })
@@ -215,7 +213,7 @@ pub(crate) fn chart(
     } }
 }
 
-/// The series as a CSV file, broken down if the address names a dimension.
+/// The series as a CSV file, broken down if the URL names a dimension.
 pub(super) async fn csv(State(app): State<App>, visit: Visit) -> Result<Response, Fault> {
     let choice = Choice::of(&visit, visit.param("id"));
     let layout = choice.download()?;

@@ -1,11 +1,12 @@
-//! Parts of the journeys' pages, from made-up answers of the API.
+//! Parts of the journeys' pages, from sample API responses.
 
 use std::collections::BTreeMap;
 
 use journey_client::wire;
+use maud::ToHtml as _;
 
 use super::health::{Condition, Health};
-use super::step::{Place, listed, retried, retry_form};
+use super::step::{StepPath, listed, retried, retry_form};
 use super::{comparison, control, counts, experiments, journey, list, marks};
 use crate::widgets::graph::{Diagram, Subjects};
 
@@ -34,7 +35,7 @@ fn skip_reason(place: &str, name: &str, code: &str, today: u64) -> wire::Obstacl
 }
 
 #[test]
-fn what_needs_a_look_comes_first_and_then_who_reaches_most() {
+fn journeys_are_ordered_by_health_and_then_by_entries() {
     let ids = [
         ("large", 900),
         ("small", 5),
@@ -81,12 +82,12 @@ fn a_filter_finds_titles_ids_and_owners_in_any_case() {
 }
 
 #[test]
-fn health_says_its_reason() {
-    let met = [skip_reason("step", "tell", "message_lost", 2)];
-    let health = Health::of(10, 0, &met, |_| 10);
+fn health_has_a_reason() {
+    let skips = [skip_reason("step", "tell", "message_lost", 2)];
+    let health = Health::of(10, 0, &skips, |_| 10);
     assert_eq!(health.condition, Condition::Failing);
     assert_eq!(health.reason, "2 today at tell: it was message_lost");
-    assert_eq!(Health::of(10, 0, &[], |_| 10).condition, Condition::Well);
+    assert_eq!(Health::of(10, 0, &[], |_| 10).condition, Condition::Healthy);
 }
 
 #[test]
@@ -95,7 +96,7 @@ fn titles_stay_text() {
     journey.title = EVIL.to_owned();
     journey.owner = EVIL.to_owned();
     let rows = list::in_order(vec![journey], "", &BTreeMap::new());
-    let table = list::table(&rows).into_string();
+    let table = list::table(&rows).to_html().into_string();
     assert!(
         table.contains("&lt;script&gt;") && !table.contains("<script"),
         "{table}"
@@ -129,7 +130,7 @@ fn branches_have_shares_only_for_the_counts_of_one_version() {
 }
 
 #[test]
-fn a_step_is_marked_while_people_are_stuck_there() {
+fn a_step_is_marked_while_customers_are_parked_there() {
     let mut counts = wire::JourneyCounts {
         parked: 1,
         obstacles: vec![skip_reason("step", "b", "parked", 0)],
@@ -151,7 +152,7 @@ fn a_step_is_marked_while_people_are_stuck_there() {
 }
 
 #[test]
-fn people_at_steps_that_are_gone_are_not_forgotten() {
+fn customers_at_removed_steps_are_listed() {
     let here = wire::StepCounts {
         now: 2,
         ..Default::default()
@@ -161,57 +162,51 @@ fn people_at_steps_that_are_gone_are_not_forgotten() {
         steps: BTreeMap::from(steps),
         ..Default::default()
     };
-    let told = journey::at_other_steps("j", &graph(), &counts).into_string();
+    let html = journey::at_other_steps("j", &graph(), &counts).into_string();
     assert!(
-        told.contains("2 instances at <a href=\"/console/journeys/j/steps/gone\""),
-        "{told}"
+        html.contains("2 instances at <a href=\"/console/journeys/j/steps/gone\""),
+        "{html}"
     );
-    assert!(!told.contains("steps/b"), "{told}");
+    assert!(!html.contains("steps/b"), "{html}");
 }
 
 #[test]
-fn other_versions_are_offered_where_there_are_some() {
+fn a_comparison_is_offered_only_with_several_versions() {
     let mut welcome = journey_of("welcome", 1);
     (welcome.version, welcome.versions) = (2, vec![2]);
-    let page = |journey: &wire::Journey, may_change| {
-        let head = journey::head(journey, &maud::html! {}, may_change);
-        head.into_string() + &journey::versions(journey, 0).into_string()
-    };
-    let alone = page(&welcome, false);
-    assert!(
-        !alone.contains("beside") && !alone.contains("Delete"),
-        "{alone}"
-    );
+    let alone = journey::versions(&welcome, 0).into_string();
+    assert!(!alone.contains("beside"), "{alone}");
     welcome.versions = vec![1, 2];
-    let head = page(&welcome, true);
-    assert!(head.contains("?version=2&amp;beside=1"), "{head}");
+    let links = journey::versions(&welcome, 0).into_string();
+    assert!(links.contains("?version=2&amp;beside=1"), "{links}");
+    let head = journey::head(&welcome, &maud::html! {}).into_string();
     assert!(head.contains("Archive · Delete"), "{head}");
 }
 
 #[test]
-fn what_stood_in_the_way_names_a_customer() {
-    let met = wire::ObstacleCount {
+fn a_skip_reason_links_to_its_latest_customer() {
+    let skips = wire::ObstacleCount {
         workspace: "default".to_owned(),
         customer_id: "ann/1".to_owned(),
         ..skip_reason("event", "bought", "condition_false", 3)
     };
     let counts = wire::JourneyCounts {
-        obstacles: vec![met],
+        obstacles: vec![skips],
         ..Default::default()
     };
-    let told = counts::details(&counts).into_string();
+    let html = counts::details(&counts).into_string();
     assert!(
-        told.contains("/console/customers/default/ann%2F1"),
-        "{told}"
+        html.contains("/console/customers/default/ann%2F1"),
+        "{html}"
     );
     assert!(
-        told.contains("it was condition_false") && told.contains("3 today"),
-        "{told}"
+        html.contains("it was condition_false") && html.contains("3 today"),
+        "{html}"
     );
 }
 
 #[test]
-fn a_comparison_is_drawn_around_zero_and_told_in_words() {
+fn a_comparison_is_drawn_around_zero_and_described() {
     let comparison = wire::ArmComparison {
         arm: "b".to_owned(),
         goal: "bought".to_owned(),
@@ -226,7 +221,7 @@ fn a_comparison_is_drawn_around_zero_and_told_in_words() {
         ..Default::default()
     };
     let drawn = experiments::section(&[experiment], &super::report::Rates::default()).into_string();
-    // Zero lies at 120, and 4 at 234.
+    // Zero is at 120, and 4 at 234.
     assert!(
         drawn.contains(r#"x="91.5" y="10" width="142.5""#),
         "{drawn}"
@@ -257,7 +252,7 @@ fn a_difference_shows_changed_lines_with_their_neighbours() {
 
 #[test]
 fn only_operations_that_apply_are_offered() {
-    let tiles = control::tiles(&wire::Journey::default()).into_string();
+    let tiles = control::tiles(&wire::Journey::default(), true).into_string();
     assert!(
         tiles.contains("Pause<") && tiles.contains("Launch<"),
         "{tiles}"
@@ -266,10 +261,12 @@ fn only_operations_that_apply_are_offered() {
         !tiles.contains("Resume") && !tiles.contains("Promote"),
         "{tiles}"
     );
+    let of_author = control::tiles(&wire::Journey::default(), false).into_string();
+    assert!(of_author.contains("Pause<") && !of_author.contains("Launch"));
 }
 
 #[test]
-fn who_is_at_a_step_is_listed_with_what_they_wait_for() {
+fn the_customers_at_a_step_are_listed_with_their_waits() {
     let at = |step: &str, waits_for: &str| wire::Instance {
         journey: "j".to_owned(),
         step: step.to_owned(),
@@ -285,11 +282,11 @@ fn who_is_at_a_step_is_listed_with_what_they_wait_for() {
         }],
         next_page_token: "1/x".to_owned(),
     };
-    let place = Place {
+    let path = StepPath {
         journey: "j".to_owned(),
         step: "wait".to_owned(),
     };
-    let shown = listed(&found, &place, "default").into_string();
+    let shown = listed(&found, &path, "default").into_string();
     assert!(
         shown.contains("event bought") && !shown.contains("something else"),
         "{shown}"
@@ -302,7 +299,7 @@ fn who_is_at_a_step_is_listed_with_what_they_wait_for() {
 
 #[test]
 fn an_unfinished_scan_for_parked_customers_can_be_continued() {
-    let place = Place {
+    let path = StepPath {
         journey: "j".to_owned(),
         step: "wait".to_owned(),
     };
@@ -310,18 +307,15 @@ fn an_unfinished_scan_for_parked_customers_can_be_continued() {
         next_page_token: "7:".to_owned(),
         ..Default::default()
     };
-    let shown = retry_form(&place, &scan).into_string();
+    let shown = retry_form(&path, &scan).into_string();
     assert!(!shown.contains("No customers are parked"), "{shown}");
     assert!(shown.contains("<form"), "{shown}");
     assert_eq!(
-        retried(&place, &scan).next,
+        retried(&path, &scan).next,
         "/console/journeys/j/steps/wait/retry?from=7%3A"
     );
 
     scan.next_page_token.clear();
-    assert!(!retry_form(&place, &scan).into_string().contains("<form"));
-    assert_eq!(
-        retried(&place, &scan).next,
-        "/console/journeys/j/steps/wait"
-    );
+    assert!(!retry_form(&path, &scan).into_string().contains("<form"));
+    assert_eq!(retried(&path, &scan).next, "/console/journeys/j/steps/wait");
 }
