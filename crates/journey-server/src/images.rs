@@ -1,7 +1,10 @@
 //! `ImageService`: the image library.
 
+mod animation;
+mod color;
 mod footprint;
 mod prepare;
+mod scale;
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;

@@ -244,15 +244,22 @@ pub(crate) const PNG_METADATA_SIZE_BYTES_MAX: u64 = 8 * 1024 * 1024;
 /// Maximum width of a scaled image: twice the width of an email, for high-density screens.
 pub(crate) const IMAGE_WIDTH_MAX: u32 = 1_200;
 
-/// Maximum height of a scaled image, which bounds the memory for scaling.
-pub(crate) const IMAGE_HEIGHT_MAX: u32 = 3_600;
+/// The width of an email. An image is not scaled below it to fit the size of a stored image.
+pub(crate) const EMAIL_WIDTH: u32 = 600;
+
+/// Maximum height of a scaled image: the most that JPEG decoders read.
+pub(crate) const IMAGE_HEIGHT_MAX: u32 = 65_500;
+
+/// Maximum pixels in all frames of an animation that is converted to a GIF, which bounds the time of
+/// an upload. A larger animation is rejected.
+pub(crate) const ANIMATION_PIXELS_MAX: u64 = 100_000_000;
 
 /// Maximum size of a PNG that keeps its pixels, such as a logo. A larger PNG is scaled down, and
 /// becomes a JPEG if it is still larger and has no transparency.
 pub(crate) const SMALL_PNG_SIZE_BYTES_MAX: usize = 256 * 1024;
 
 /// Maximum size of a stored image, which every recipient of an email downloads. A larger GIF is
-/// rejected, and other images are scaled down further.
+/// rejected. Other images are rejected if they are still larger at the width of an email.
 pub(crate) const IMAGE_SIZE_BYTES_MAX: usize = 1_400 * 1024;
 
 /// Failed calls of one caller that a node records in the audit log in 24 hours. Each has two entries.

@@ -11,7 +11,7 @@ use journey_proto::v1::Image;
 use tonic::Status;
 
 use super::lifecycle::{self, is_file_name};
-use super::metadata::{strip_gif, strip_png};
+use super::metadata::{ColorProfile, strip_gif, strip_png};
 use super::{has_file_store, read, set_record, to_record};
 use crate::error::{ServerError, internal};
 use crate::node::Node;
@@ -41,7 +41,8 @@ pub fn pieces(
 }
 
 /// Moves one inline image to the file store, once the stored format has it. Returns whether there
-/// was one. The image keeps its id, and loses the metadata that an earlier release has kept.
+/// was one. The image keeps its id and its colors, and loses the other metadata that an earlier
+/// release has kept.
 ///
 /// # Errors
 /// When the image changes meanwhile, or the metadata or a partition is unavailable.
@@ -54,7 +55,7 @@ pub async fn move_next(node: &Node) -> Result<bool, Status> {
     let bytes = BASE64.decode(stored.content.as_bytes()).map_err(internal)?;
     let stripped = match stored.image.id.rsplit('.').next() {
         Some("gif") => strip_gif(&bytes),
-        Some("png") => strip_png(&bytes),
+        Some("png") => strip_png(&bytes, ColorProfile::Keep),
         _ => None,
     };
     let bytes = stripped.unwrap_or(bytes);

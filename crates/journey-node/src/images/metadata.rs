@@ -25,9 +25,18 @@ const GIF_KEPT_EXTENSIONS: [(&[u8], usize); 2] = [
     (b"\x21\xff\x0bNETSCAPE2.0\x03\x01", 19),
 ];
 
+/// What happens to the ICC profile of a PNG.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ColorProfile {
+    /// The colors may depend on the profile.
+    Keep,
+    /// The pixels are known to be sRGB.
+    Remove,
+}
+
 /// Returns `None` if the file is truncated.
 #[must_use]
-pub fn strip_png(file: &[u8]) -> Option<Vec<u8>> {
+pub fn strip_png(file: &[u8], profile: ColorProfile) -> Option<Vec<u8>> {
     let (signature, mut rest) = file.split_at_checked(PNG_SIGNATURE_SIZE_BYTES)?;
     let mut stripped = signature.to_vec();
     loop {
@@ -35,7 +44,8 @@ pub fn strip_png(file: &[u8]) -> Option<Vec<u8>> {
         let size_bytes = data_size_bytes.checked_add(PNG_CHUNK_OVERHEAD_BYTES)?;
         let (chunk, after) = rest.split_at_checked(size_bytes)?;
         let chunk_type = &chunk[4..8];
-        if PNG_KEPT_CHUNKS.contains(&chunk_type) {
+        let is_kept_profile = chunk_type == b"iCCP" && profile == ColorProfile::Keep;
+        if is_kept_profile || PNG_KEPT_CHUNKS.contains(&chunk_type) {
             stripped.extend_from_slice(chunk);
         }
         if chunk_type == b"IEND" {

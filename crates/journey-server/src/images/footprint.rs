@@ -8,6 +8,8 @@ const FILE_COPIES: u64 = 3;
 const FILTER_BYTES_PER_PIXEL: u64 = 16;
 /// The converted pixels and the encoded file.
 const ENCODER_BYTES_PER_PIXEL: u64 = 8;
+/// The canvases of an animation's decoder, and the buffers of its current frame.
+const ANIMATION_BYTES_PER_PIXEL: u64 = 20;
 /// Four components with coefficients of four bytes.
 const JPEG_BYTES_PER_PIXEL_MAX: u64 = 16;
 
@@ -58,6 +60,8 @@ pub(super) struct Header {
     pub(super) format: ImageFormat,
     pub(super) size: Size,
     pub(super) bytes_per_pixel: u64,
+    /// Whether the image is an animated WebP or PNG.
+    pub(super) is_animated: bool,
     /// The largest stored size, before the image is turned upright.
     pub(super) bounds: Size,
 }
@@ -78,7 +82,10 @@ impl Header {
         let decoding = bytes_of(self.size) + self.decoder_bytes(file).max(bytes_of(averaged));
         let filtering = bytes_of(averaged) + filter_bytes + bytes_of(stored);
         let encoding = bytes_of(stored) + stored.n_pixels() * ENCODER_BYTES_PER_PIXEL;
-        let peak = FILE_COPIES * file.len() as u64 + decoding.max(filtering).max(encoding);
+        let mut peak = FILE_COPIES * file.len() as u64 + decoding.max(filtering).max(encoding);
+        if self.is_animated {
+            peak += self.size.n_pixels() * ANIMATION_BYTES_PER_PIXEL;
+        }
         usize::try_from(peak).unwrap_or(usize::MAX)
     }
 
@@ -160,6 +167,7 @@ mod tests {
                 height: 3_024,
             },
             bytes_per_pixel: 3,
+            is_animated: false,
             bounds: Size {
                 width: 3_600,
                 height: 1_200,

@@ -4,22 +4,26 @@ use std::io::Cursor;
 
 use image::codecs::jpeg::JpegEncoder;
 use image::codecs::png::{CompressionType, FilterType as PngFilter, PngEncoder};
-use image::imageops::FilterType;
 use image::metadata::Orientation;
 use image::{DynamicImage, ImageDecoder, ImageError, ImageFormat, ImageReader, Limits};
 use journey_node::error::{ServerError, internal};
-use journey_node::images::metadata::{strip_gif, strip_png};
+use journey_node::images::metadata::{ColorProfile, strip_gif, strip_png};
 use journey_transport::MemoryReservation;
 use tonic::codegen::Bytes;
 
+use super::animation;
+use super::color::SrgbConversion;
 use super::footprint::{Header, Scaling, Size};
+use super::scale::scale_down;
 use crate::limits::{
-    IMAGE_DECODED_SIZE_BYTES_MAX, IMAGE_HEIGHT_MAX, IMAGE_SIZE_BYTES_MAX,
-    IMAGE_UPLOAD_SIZE_BYTES_MAX, IMAGE_WIDTH_MAX, PNG_METADATA_SIZE_BYTES_MAX,
-    SMALL_PNG_SIZE_BYTES_MAX,
+    ANIMATION_PIXELS_MAX, EMAIL_WIDTH, IMAGE_DECODED_SIZE_BYTES_MAX, IMAGE_HEIGHT_MAX,
+    IMAGE_SIZE_BYTES_MAX, IMAGE_UPLOAD_SIZE_BYTES_MAX, IMAGE_WIDTH_MAX,
+    PNG_METADATA_SIZE_BYTES_MAX, SMALL_PNG_SIZE_BYTES_MAX,
 };
 
 const JPEG_QUALITY: u8 = 85;
+/// For a JPEG that is too large at the width of an email.
+const JPEG_QUALITY_LOW: u8 = 60;
 
 /// The file to store.
 #[derive(Debug)]
@@ -68,32 +72,117 @@ async fn on_thread<T: Send + 'static>(
 pub(super) fn prepare(file: &[u8], scaling: Scaling) -> Result<Prepared, String> {
     let format = format_of(file)?;
     let Opened {
-        decoder,
+        mut decoder,
         header,
         orientation,
-        has_exif,
     } = open(file, format).map_err(|error| describe(&error))?;
+    let profile = decoder.icc_profile().ok().flatten();
+    let conversion = Conversion {
+        scaling,
+        orientation,
+        to_srgb: profile.and_then(|profile| SrgbConversion::from_icc(&profile)),
+    };
     let pixels = DynamicImage::from_decoder(decoder).map_err(|error| describe(&error))?;
-    let is_png = format == ImageFormat::Png;
-    let is_small_png = is_png && file.len() <= SMALL_PNG_SIZE_BYTES_MAX && !has_exif;
-    if is_small_png && let Some(stripped) = strip_png(file) {
-        return Ok(Prepared::of(&pixels, stripped, "png"));
-    }
     if format == ImageFormat::Gif {
         let stripped = strip_gif(file).ok_or("the GIF is damaged; export it again")?;
         return Ok(Prepared::of(&pixels, stripped, "gif"));
     }
-    // Turning copies all pixels, so it follows the scaling.
-    let mut pixels = scale_down(pixels, header.bounds, scaling);
-    pixels.apply_orientation(orientation);
+    let is_png = format == ImageFormat::Png;
+    let kept_size_bytes_max = if header.is_animated {
+        IMAGE_SIZE_BYTES_MAX
+    } else {
+        SMALL_PNG_SIZE_BYTES_MAX
+    };
+    let is_kept = is_png && file.len() <= kept_size_bytes_max && !conversion.is_needed();
+    if is_kept && let Some(stripped) = strip_png(file, ColorProfile::Remove) {
+        return Ok(Prepared::of(&pixels, stripped, "png"));
+    }
+    if header.is_animated {
+        drop(pixels);
+        return prepare_animation(file, format, &conversion);
+    }
+    prepare_still(conversion.apply(pixels, IMAGE_WIDTH_MAX), is_png, scaling)
+}
+
+/// The changes that make pixels look right without the metadata of their file.
+struct Conversion {
+    scaling: Scaling,
+    orientation: Orientation,
+    to_srgb: Option<SrgbConversion>,
+}
+
+impl Conversion {
+    fn is_needed(&self) -> bool {
+        self.orientation != Orientation::NoTransforms || self.to_srgb.is_some()
+    }
+
+    /// Scales first, because the other steps copy all pixels.
+    fn apply(&self, pixels: DynamicImage, width_max: u32) -> DynamicImage {
+        let bounds = bounds_before(self.orientation, width_max);
+        let mut pixels = scale_down(pixels, bounds, self.scaling);
+        pixels.apply_orientation(self.orientation);
+        let Some(to_srgb) = &self.to_srgb else {
+            return pixels;
+        };
+        let mut pixels = pixels.into_rgba8();
+        to_srgb.apply(&mut pixels);
+        pixels.into()
+    }
+}
+
+/// Scales the image down until its file is small enough, but not below the width of an email.
+fn prepare_still(
+    mut pixels: DynamicImage,
+    was_png: bool,
+    scaling: Scaling,
+) -> Result<Prepared, String> {
+    let mut quality = JPEG_QUALITY;
     loop {
-        let encoded = encode(&pixels, is_png).map_err(|error| describe(&error))?;
+        let encoded = encode(&pixels, was_png, quality).map_err(|error| describe(&error))?;
         if encoded.file.len() <= IMAGE_SIZE_BYTES_MAX {
             return Ok(encoded);
         }
-        let [width, height] = [encoded.width, encoded.height].map(|it| it * 3 / 4 + 1);
-        pixels = scale_down(pixels, Size { width, height }, scaling);
+        if encoded.width > EMAIL_WIDTH {
+            let width = (encoded.width * 3 / 4).max(EMAIL_WIDTH);
+            pixels = scale_down(
+                pixels,
+                bounds_before(Orientation::NoTransforms, width),
+                scaling,
+            );
+        } else if encoded.extension == "jpg" && quality == JPEG_QUALITY {
+            quality = JPEG_QUALITY_LOW;
+        } else {
+            return Err(format!(
+                "the image is larger than {} KiB even at the width of an email; cut it into \
+                 several shorter images",
+                IMAGE_SIZE_BYTES_MAX >> 10
+            ));
+        }
     }
+}
+
+fn prepare_animation(
+    file: &[u8],
+    format: ImageFormat,
+    conversion: &Conversion,
+) -> Result<Prepared, String> {
+    for width_max in [IMAGE_WIDTH_MAX, EMAIL_WIDTH] {
+        let gif = animation::to_gif(file, format, |frame| conversion.apply(frame, width_max));
+        if let Some((file, Size { width, height })) = gif.map_err(|error| describe(&error))? {
+            return Ok(Prepared {
+                file,
+                extension: "gif",
+                width,
+                height,
+            });
+        }
+    }
+    Err(format!(
+        "the animation has more than {} megapixels in all frames, or is larger than {} KiB as a \
+         GIF; use fewer frames or a smaller size",
+        ANIMATION_PIXELS_MAX / 1_000_000,
+        IMAGE_SIZE_BYTES_MAX >> 10
+    ))
 }
 
 impl Prepared {
@@ -136,7 +225,6 @@ struct Opened<'f> {
     decoder: Box<dyn ImageDecoder + 'f>,
     header: Header,
     orientation: Orientation,
-    has_exif: bool,
 }
 
 fn open(file: &[u8], format: ImageFormat) -> Result<Opened<'_>, ImageError> {
@@ -147,30 +235,29 @@ fn open(file: &[u8], format: ImageFormat) -> Result<Opened<'_>, ImageError> {
         decoder_limits.max_alloc = Some(2 * file.len() as u64 + PNG_METADATA_SIZE_BYTES_MAX);
     }
     let mut reader = ImageReader::with_format(Cursor::new(file), format);
-    reader.limits(decoder_limits);
+    reader.limits(decoder_limits.clone());
     let mut decoder = reader.into_decoder()?;
     let (width, height) = decoder.dimensions();
     let size = Size { width, height };
     // At four bytes per pixel, the memory limit is also the pixel limit.
     limits.reserve(decoder.total_bytes().max(size.n_pixels().saturating_mul(4)))?;
-    let has_exif = decoder.exif_metadata()?.is_some();
     let orientation = decoder.orientation()?;
     let header = Header {
         format,
         size,
         bytes_per_pixel: decoder.color_type().bytes_per_pixel().into(),
-        bounds: bounds_before(orientation),
+        is_animated: animation::is_animated(file, format, decoder_limits)?,
+        bounds: bounds_before(orientation, IMAGE_WIDTH_MAX),
     };
     Ok(Opened {
         decoder: Box::new(decoder),
         header,
         orientation,
-        has_exif,
     })
 }
 
 /// The largest size of an image that has yet to be turned upright.
-const fn bounds_before(orientation: Orientation) -> Size {
+const fn bounds_before(orientation: Orientation, width_max: u32) -> Size {
     let is_sideways = matches!(
         orientation,
         Orientation::Rotate90
@@ -179,30 +266,15 @@ const fn bounds_before(orientation: Orientation) -> Size {
             | Orientation::Rotate270FlipH
     );
     let (width, height) = if is_sideways {
-        (IMAGE_HEIGHT_MAX, IMAGE_WIDTH_MAX)
+        (IMAGE_HEIGHT_MAX, width_max)
     } else {
-        (IMAGE_WIDTH_MAX, IMAGE_HEIGHT_MAX)
+        (width_max, IMAGE_HEIGHT_MAX)
     };
     Size { width, height }
 }
 
-/// Keeps the aspect ratio, and never enlarges.
-fn scale_down(mut pixels: DynamicImage, bounds: Size, scaling: Scaling) -> DynamicImage {
-    let averaged = match scaling {
-        Scaling::Sharp => bounds.doubled(),
-        Scaling::Averaging => bounds,
-    };
-    if pixels.width() > averaged.width || pixels.height() > averaged.height {
-        pixels = pixels.thumbnail(averaged.width, averaged.height);
-    }
-    if pixels.width() > bounds.width || pixels.height() > bounds.height {
-        pixels = pixels.resize(bounds.width, bounds.height, FilterType::CatmullRom);
-    }
-    pixels
-}
-
 /// Transparency needs PNG. Graphics stay PNG while they are small, and photos become JPEG.
-fn encode(pixels: &DynamicImage, was_png: bool) -> Result<Prepared, ImageError> {
+fn encode(pixels: &DynamicImage, was_png: bool, jpeg_quality: u8) -> Result<Prepared, ImageError> {
     let is_transparent = pixels.has_alpha() && pixels.to_rgba8().pixels().any(|it| it[3] < u8::MAX);
     let pixels = if is_transparent {
         DynamicImage::from(pixels.to_rgba8())
@@ -219,7 +291,7 @@ fn encode(pixels: &DynamicImage, was_png: bool) -> Result<Prepared, ImageError> 
         }
         file.clear();
     }
-    pixels.write_with_encoder(JpegEncoder::new_with_quality(&mut file, JPEG_QUALITY))?;
+    pixels.write_with_encoder(JpegEncoder::new_with_quality(&mut file, jpeg_quality))?;
     Ok(Prepared::of(&pixels, file, "jpg"))
 }
 

@@ -2,14 +2,20 @@
 
 use std::io::Cursor;
 
-use image::codecs::gif::GifEncoder;
+use image::codecs::gif::{GifDecoder, GifEncoder};
 use image::codecs::jpeg::JpegEncoder;
 use image::codecs::png::PngEncoder;
 use image::codecs::webp::WebPEncoder;
-use image::{DynamicImage, Frame, ImageEncoder, ImageFormat, Rgb, RgbImage, Rgba, RgbaImage};
+use image::metadata::LoopCount;
+use image::{
+    AnimationDecoder as _, DynamicImage, Frame, GrayImage, ImageEncoder, ImageFormat, Luma, Rgb,
+    RgbImage, Rgba, RgbaImage,
+};
+use journey_node::images::metadata::{self, strip_png};
+use moxcms::ColorProfile;
 use rand::{Rng as _, SeedableRng as _};
 
-use super::footprint::Scaling;
+use super::footprint::{Scaling, Size};
 use super::*;
 use crate::limits::{IMAGE_SIZE_BYTES_MAX, IMAGE_UPLOAD_SIZE_BYTES_MAX};
 
@@ -56,14 +62,159 @@ fn small_pngs_and_animations_are_unchanged() {
 fn large_images_are_scaled_down_and_keep_their_transparency() {
     let jpeg = |width, height| file_of(RgbImage::new(width, height), ImageFormat::Jpeg);
     assert_eq!(summary(&jpeg(3_000, 50)), ("jpg", 1_200, 20));
-    assert_eq!(summary(&jpeg(1, 9_000)), ("jpg", 1, 3_600));
+    assert_eq!(summary(&jpeg(1, 9_000)), ("jpg", 1, 9_000));
     assert_eq!(summary(&jpeg(30, 20)), ("jpg", 30, 20));
     let photo = file_of(noise(320).to_rgb8(), ImageFormat::Png);
     assert_eq!(summary(&photo), ("jpg", 320, 320));
-    let transparent = file_of(noise(620), ImageFormat::Png);
-    assert_eq!(summary(&transparent), ("png", 466, 466));
+    let transparent = file_of(noise(1_000).crop_imm(0, 0, 1_000, 400), ImageFormat::Png);
+    assert_eq!(summary(&transparent), ("png", 750, 300));
     let webp = file_of(noise(8), ImageFormat::WebP);
     assert_eq!(summary(&webp), ("png", 8, 8));
+}
+
+#[test]
+fn an_image_is_not_narrowed_below_the_width_of_an_email() {
+    let tall = file_of(RgbImage::new(40, 6_000), ImageFormat::Jpeg);
+    assert_eq!(summary(&tall), ("jpg", 40, 6_000));
+    let transparent = file_of(noise(700).crop_imm(0, 0, 600, 700), ImageFormat::Png);
+    let error = prepare(&transparent).unwrap_err();
+    assert!(error.contains("several shorter images"), "{error}");
+}
+
+#[test]
+fn the_edges_of_a_transparent_logo_keep_their_color() {
+    // White stripes between invisible black pixels.
+    let stripes = RgbaImage::from_fn(3_000, 10, |x, _| Rgba([if x % 7 < 3 { 255 } else { 0 }; 4]));
+    let stripes = DynamicImage::from(stripes);
+    let bounds = Size {
+        width: 1_200,
+        height: 1_200,
+    };
+    let variants: [DynamicImage; 4] = [
+        stripes.to_luma_alpha8().into(),
+        stripes.to_luma_alpha16().into(),
+        stripes.to_rgba16().into(),
+        stripes,
+    ];
+    for pixels in variants {
+        for scaling in [Scaling::Sharp, Scaling::Averaging] {
+            let scaled = scale::scale_down(pixels.clone(), bounds, scaling).into_rgba8();
+            assert!(scaled.pixels().any(|pixel| (1..255).contains(&pixel[3])));
+            let mut visible = scaled.pixels().filter(|pixel| pixel[3] > 0);
+            assert!(visible.all(|pixel| pixel.0[..3] == [255; 3]));
+        }
+    }
+}
+
+/// A PNG, a JPEG and a WebP of one color.
+fn files_with_profile(pixels: &DynamicImage, profile: &[u8]) -> [Vec<u8>; 3] {
+    fn write(mut encoder: impl ImageEncoder, pixels: &DynamicImage, profile: &[u8]) {
+        encoder.set_icc_profile(profile.to_vec()).unwrap();
+        pixels.write_with_encoder(encoder).unwrap();
+    }
+    let (mut png, mut jpeg, mut webp) = (Vec::new(), Vec::new(), Vec::new());
+    write(PngEncoder::new(&mut png), pixels, profile);
+    write(JpegEncoder::new(&mut jpeg), pixels, profile);
+    write(WebPEncoder::new_lossless(&mut webp), pixels, profile);
+    [png, jpeg, webp]
+}
+
+#[test]
+fn colors_are_converted_to_srgb() {
+    let green = DynamicImage::from(RgbImage::from_pixel(8, 8, Rgb([60, 170, 90])));
+    let gray = DynamicImage::from(GrayImage::from_pixel(8, 8, Luma([128])));
+    for (pixels, profile, expected) in [
+        (&green, ColorProfile::new_display_p3(), [0, 173, 79]),
+        (&gray, ColorProfile::new_gray_with_gamma(1.0), [188; 3]),
+    ] {
+        for file in files_with_profile(pixels, &profile.encode().unwrap()) {
+            let stored = image::load_from_memory(&prepare(&file).unwrap().file).unwrap();
+            let color = stored.to_rgb8()[(0, 0)].0;
+            let is_close = |channel: usize| color[channel].abs_diff(expected[channel]) <= 4;
+            assert!((0..3).all(is_close), "{color:?}");
+        }
+    }
+}
+
+#[test]
+fn a_png_with_an_srgb_or_a_damaged_profile_keeps_its_pixels() {
+    let wide = DynamicImage::from(RgbImage::from_pixel(1_500, 2, Rgb([60, 170, 90])));
+    for profile in [ColorProfile::new_srgb().encode().unwrap(), b"home".to_vec()] {
+        let [png, ..] = files_with_profile(&wide, &profile);
+        let plain = file_of(wide.clone(), ImageFormat::Png);
+        assert_eq!(prepare(&png).unwrap().file, plain);
+        // An image that moves to the file store is not converted.
+        assert_eq!(strip_png(&png, metadata::ColorProfile::Keep), Some(png));
+    }
+}
+
+/// A WebP that shows each frame for 16 ms, and plays three times.
+fn animated_webp(frames: &[RgbaImage]) -> Vec<u8> {
+    let chunk = |name: &[u8], parts: &[&[u8]]| {
+        let data = parts.concat();
+        let size = u32::try_from(data.len()).unwrap().to_le_bytes();
+        [name, &size, &data].concat()
+    };
+    let [width, height] = [frames[0].width(), frames[0].height()].map(|it| (it - 1).to_le_bytes());
+    let size = [&width[..3], &height[..3]].concat();
+    let mut chunks = chunk(b"VP8X", &[&[0x12, 0, 0, 0], &size]);
+    chunks.extend(chunk(b"ANIM", &[&[0, 0, 0, 0, 3, 0]]));
+    for frame in frames {
+        let still = file_of(frame.clone(), ImageFormat::WebP);
+        chunks.extend(chunk(
+            b"ANMF",
+            &[&[0; 6], &size, &[16, 0, 0, 2], &still[12..]],
+        ));
+    }
+    chunk(b"RIFF", &[b"WEBP", &chunks])
+}
+
+#[test]
+fn an_animated_webp_becomes_a_gif() {
+    let colors = [[0, 0, 0, 0], [255, 0, 0, 255], [0, 0, 255, 255]];
+    let frames = colors.map(|color| RgbaImage::from_pixel(2_400, 4, Rgba(color)));
+    let webp = animated_webp(&frames);
+    assert_eq!(summary(&webp), ("gif", 1_200, 2));
+    let gif = GifDecoder::new(Cursor::new(prepare(&webp).unwrap().file)).unwrap();
+    assert!(matches!(gif.loop_count(), LoopCount::Finite(n) if n.get() == 2));
+    let frames = gif.into_frames().collect_frames().unwrap();
+    let shown: Vec<_> = frames.iter().map(|it| it.buffer()[(0, 0)].0).collect();
+    assert_eq!(shown, colors);
+    assert_eq!(frames[0].delay().numer_denom_ms(), (20, 1));
+}
+
+fn animated_png(frames: &[RgbaImage]) -> Vec<u8> {
+    let mut file = Vec::new();
+    let mut encoder = png::Encoder::new(&mut file, frames[0].width(), frames[0].height());
+    encoder.set_color(png::ColorType::Rgba);
+    encoder.set_compression(png::Compression::NoCompression);
+    let n_frames = u32::try_from(frames.len()).unwrap();
+    encoder.set_animated(n_frames, 0).unwrap();
+    let mut writer = encoder.write_header().unwrap();
+    for frame in frames {
+        writer.write_image_data(frame).unwrap();
+    }
+    writer.finish().unwrap();
+    file
+}
+
+#[test]
+fn an_animated_png_stays_animated() {
+    let frames = [0, 100, 200].map(|red| RgbaImage::from_pixel(400, 400, Rgba([red, 0, 0, 255])));
+    let medium = animated_png(&frames[..2]);
+    assert!(prepare(&medium).unwrap().file == medium);
+    let large = prepare(&animated_png(&frames)).unwrap().file;
+    let gif = GifDecoder::new(Cursor::new(large)).unwrap();
+    assert_eq!(gif.into_frames().count(), 3);
+}
+
+#[test]
+fn an_animation_that_does_not_fit_is_rejected() {
+    // With 256 colors, the frames need no quantization.
+    let gray = noise(600).into_rgba8();
+    let frame = RgbaImage::from_fn(600, 600, |x, y| Rgba([gray[(x, y)][0], 0, 0, 255]));
+    let error = prepare(&animated_png(&vec![frame; 4])).unwrap_err();
+    assert!(error.contains("use fewer frames"), "{error}");
 }
 
 #[test]
