@@ -422,7 +422,7 @@ pub enum Command {
     #[command(after_help = "Examples:
   journeyctl link-key rotate")]
     LinkKey(LinkKeyCommand),
-    /// Upload and list images for emails.
+    /// Upload, list and delete images for emails.
     #[command(subcommand)]
     Image(ImageCommand),
     /// Track, cancel and revert bulk operations.

@@ -168,7 +168,12 @@ impl ConsentLink {
             }
         }
         let locale = state.profile.traits.get("locale").and_then(Value::as_text);
-        let page = Page::new(Some(catalog.within(workspace)), locale, &request.headers);
+        let page = Page::new(
+            &backend.node,
+            Some(catalog.within(workspace)),
+            locale,
+            &request.headers,
+        );
         if self.action == Action::Preferences {
             let is_saved = request.method == Method::POST;
             return Ok(Some(page.preferences(&choices.topics(&state), is_saved)));

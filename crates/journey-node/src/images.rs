@@ -8,17 +8,16 @@ pub mod inline;
 pub mod lifecycle;
 pub mod metadata;
 
+use std::borrow::Cow;
+
 use journey_consensus::{MetadataError, MetadataState, SettingKind};
-use journey_content::Rendered;
+use journey_content::{IMAGE_PATH, Rendered, rebase_images};
 use journey_proto::v1::Image;
 use journey_types::{StoredFormat, WorkspaceId};
 use tonic::Status;
 
 use crate::error::ServerError;
 use crate::node::{Node, within};
-
-/// The start of an image's path. A proxy that forwards the links in messages also forwards it.
-pub const IMAGE_PATH: &str = "/m/i/";
 
 /// The record of an image.
 #[derive(Debug)]
@@ -110,12 +109,24 @@ pub async fn describe(
     Ok(())
 }
 
-/// Adds the public URL to the images that were inserted while the cluster had none.
-pub(crate) fn complete_urls(node: &Node, rendered: &mut Rendered) {
-    const RELATIVE: &str = "=\"/m/i/";
-    for text in rendered.values_mut().filter(|it| it.contains(RELATIVE)) {
-        if let Some(base) = node.public_url() {
-            *text = text.replace(RELATIVE, &format!("=\"{base}{IMAGE_PATH}"));
+/// Gives the uploaded images in a text the current public URL. A document has the URL from the time
+/// of the upload, or only the path if the cluster had no public URL.
+pub fn with_current_urls<'t>(node: &Node, text: &'t str) -> Cow<'t, str> {
+    if text.contains(IMAGE_PATH)
+        && let Some(base) = node.public_url()
+    {
+        let metadata = node.metadata().current();
+        let is_own = |id: &str| metadata.setting(SettingKind::Image, id).is_some();
+        return rebase_images(text, &base, is_own);
+    }
+    Cow::Borrowed(text)
+}
+
+/// Applies [`with_current_urls`] to every field of a message.
+pub fn update_urls(node: &Node, rendered: &mut Rendered) {
+    for text in rendered.values_mut() {
+        if let Cow::Owned(updated) = with_current_urls(node, text) {
+            *text = updated;
         }
     }
 }

@@ -149,7 +149,7 @@ impl Node {
         };
         let token = message_token.as_deref();
         let mut composed = link_tracking::compose(self, catalog, dispatch, message, token);
-        crate::images::complete_urls(self, &mut composed.fields);
+        crate::images::update_urls(self, &mut composed.fields);
         Ok(OutgoingMessage {
             rendered: composed.fields,
             fixed_parts: composed.fixed_parts,

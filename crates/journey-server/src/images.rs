@@ -5,6 +5,7 @@ mod color;
 mod footprint;
 mod prepare;
 mod scale;
+mod uses;
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -12,10 +13,11 @@ use std::sync::Arc;
 
 use data_encoding::HEXLOWER;
 use journey_consensus::MetadataState;
+use journey_content::{IMAGE_HASH_SIZE_BYTES, IMAGE_PATH, image_ids};
 use journey_node::access::grant::Workspaces;
 use journey_node::error::ServerError;
 use journey_node::files::quota::check_image;
-use journey_node::images::{self, IMAGE_PATH, StoredImage, lifecycle};
+use journey_node::images::{self, StoredImage, lifecycle};
 use journey_node::missing_link::LinkCheck;
 use journey_node::node::Node;
 use journey_proto::v1 as wire;
@@ -29,9 +31,6 @@ use self::prepare::{Prepared, prepare_within};
 use crate::audit::audit_with;
 use crate::limits::IMAGE_NAME_SIZE_BYTES_MAX;
 use crate::request_memory::reservation_of;
-
-/// The part of the hash that an image's id has.
-const ID_HASH_SIZE_BYTES: usize = 16;
 
 /// Implements `ImageService`.
 #[derive(Debug, Clone)]
@@ -103,7 +102,16 @@ impl ImageService for ImageApi {
         let warning =
             unreachable(self.node.link_check()).map(|(cause, advice)| format!("{cause}; {advice}"));
         let warning = warning.unwrap_or_default();
-        Ok(Response::new(wire::ListImagesResponse { images, warning }))
+        let uses = if request.get_ref().include_uses {
+            uses::all(&latest, &self.node.catalog(), &caller)
+        } else {
+            Vec::new()
+        };
+        Ok(Response::new(wire::ListImagesResponse {
+            images,
+            warning,
+            uses,
+        }))
     }
 
     async fn hide_image(
@@ -140,16 +148,7 @@ pub(crate) fn unreachable(links: LinkCheck<'_>) -> Option<(&'static str, &'stati
 /// The images in a template that are not in the library. Returns each path with a message and its fix.
 pub(crate) fn missing(node: &Node, source: &str) -> Vec<(String, String, &'static str)> {
     let metadata = node.metadata().current();
-    let ids = source.split(IMAGE_PATH).skip(1).filter_map(|rest| {
-        let (hash, extension) = rest.split_at_checked(2 * ID_HASH_SIZE_BYTES)?;
-        let mut words = extension
-            .strip_prefix('.')?
-            .split(|letter: char| !letter.is_alphanumeric());
-        let extension = words.next()?;
-        let is_id = hash.chars().all(|digit| digit.is_ascii_hexdigit());
-        is_id.then(|| format!("{hash}.{extension}"))
-    });
-    let ids: BTreeSet<String> = ids
+    let ids: BTreeSet<&str> = image_ids(source)
         .filter(|id| images::read(&metadata, id).is_none())
         .collect();
     let found = ids.into_iter().map(|id| {
@@ -193,7 +192,7 @@ fn id_of(image: &Prepared, workspaces: &[String]) -> String {
     for workspace in workspaces {
         hash.update(Sha256::digest(workspace));
     }
-    let hash = HEXLOWER.encode(&hash.finalize()[..ID_HASH_SIZE_BYTES]);
+    let hash = HEXLOWER.encode(&hash.finalize()[..IMAGE_HASH_SIZE_BYTES]);
     format!("{hash}.{}", image.extension)
 }
 

@@ -3,12 +3,12 @@
 
 pub(crate) mod rejection;
 
+use journey_content::IMAGE_PATH;
 use journey_model::{
     Catalog, CheckReport, Diagnostic, DocumentKind, Plan, PublishedDocument, SERVICE_PURPOSE,
     Source, StepKind,
 };
 use journey_node::convert::workspace_id;
-use journey_node::images::IMAGE_PATH;
 use journey_node::missing_link::{LinkCheck, MissingLink};
 use journey_node::node::Node;
 use journey_proto::v1 as wire;

@@ -9,6 +9,7 @@ use journey_delivery::Delivery;
 use journey_node::connectors::{TestSendError, test_delivery};
 use journey_node::convert::workspace_id;
 use journey_node::error::ServerError;
+use journey_node::images;
 use journey_node::node::Node;
 use journey_node::restore_hold::RestoreHold;
 use journey_node::router::scope::RequestScope;
@@ -96,9 +97,11 @@ impl MessageService for MessageApi {
         admit_test_recipient(node, &workspace, &channel, &asked.address).await?;
 
         let resolved = node.catalog().within(&workspace).policies.resolve(&channel);
+        let mut rendered = asked.rendered.clone();
+        images::update_urls(node, &mut rendered);
         let delivery = Delivery {
             content: Some(asked.content.clone()),
-            rendered: marked_as_test(asked.rendered.clone(), resolved.kind),
+            rendered: marked_as_test(rendered, resolved.kind),
             ..test_delivery(&workspace, resolved, asked.address.trim(), node.now())
         };
         let sent = node.send_test(&workspace, &channel, &delivery).await;

@@ -21,4 +21,17 @@ pub enum ImageCommand {
     #[command(after_help = "Examples:
   journeyctl image list")]
     List,
+    /// Delete an image permanently, unless a document uses it.
+    #[command(after_help = "Examples:
+  journeyctl image delete logo.png")]
+    Delete {
+        /// Name, id or URL of the image.
+        image: String,
+        /// Do not ask for confirmation.
+        #[arg(long)]
+        yes: bool,
+        /// Delete the image even if a published document or a draft uses it.
+        #[arg(long)]
+        force: bool,
+    },
 }

@@ -45,7 +45,8 @@ type Served = Option<Result<Option<Response>, HttpError>>;
 pub(super) async fn serve(backend: &Backend, request: &Parts, body: &mut Body) -> Served {
     let catalog = backend.node.catalog();
     let id = request.uri.path().strip_prefix(SignupForm::PATH)?;
-    let view = View::new(&catalog, catalog.forms.get(id)?.last()?, &request.headers);
+    let form = catalog.forms.get(id)?.last()?;
+    let view = View::new(&backend.node, &catalog, form, &request.headers);
     Some(respond(backend, &view, request, body).await.map(Some))
 }
 
@@ -111,7 +112,7 @@ pub(super) async fn confirm(backend: &Backend, request: &Parts) -> Served {
     };
     let is_post = request.method == Method::POST;
     let confirmed = async {
-        let view = View::new(&catalog, form, &request.headers);
+        let view = View::new(&backend.node, &catalog, form, &request.headers);
         if is_post {
             let subscriber = Subscriber::find(backend, form, &signup).await?;
             if !subscriber.confirm(&view).await? {

@@ -61,6 +61,6 @@ pub(super) async fn serve(
         let ask = async move { node.ask(&id.record_key(), opt_out).await };
         message::read(backend, Box::pin(ask)).await?;
     }
-    let page = Page::new(Some(catalog), None, &request.headers);
+    let page = Page::new(&backend.node, Some(catalog), None, &request.headers);
     Ok(Some(page.unsubscribe(scope, is_done, "")))
 }

@@ -1,11 +1,15 @@
 //! The HTML of the hosted pages. They show no stored personal data, and only forms use a script.
 
+use std::borrow::Cow;
+
 use axum::http::header::{CONTENT_SECURITY_POLICY, HeaderName, REFERRER_POLICY, RETRY_AFTER};
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use data_encoding::BASE64;
 use journey_content::Brand;
 use journey_model::{Catalog, TRACKING_PURPOSE, Topics};
+use journey_node::images::with_current_urls;
+use journey_node::node::Node;
 use journey_node::outgoing::LinkScope;
 use journey_types::Channel;
 use maud::{DOCTYPE, Html, html};
@@ -56,6 +60,7 @@ impl Notice {
         let mut response = Page {
             words,
             brand: None,
+            logo: None,
             topics: None,
             locales: Vec::new(),
         }
@@ -73,6 +78,7 @@ impl Notice {
 pub(super) struct Page<'p> {
     pub(super) words: &'static Words,
     brand: Option<&'p Brand>,
+    logo: Option<Cow<'p, str>>,
     topics: Option<&'p Topics>,
     /// The languages for the labels of topics, which are not limited to those of `words`.
     locales: Vec<&'p str>,
@@ -82,13 +88,16 @@ impl<'p> Page<'p> {
     /// A page in the customer's or else the browser's language. `catalog` is that of the workspace,
     /// if the page may show its brand and its labels.
     pub(super) fn new(
+        node: &Node,
         catalog: Option<&'p Catalog>,
         locale: Option<&'p str>,
         headers: &'p HeaderMap,
     ) -> Self {
+        let logo = catalog.and_then(|catalog| catalog.brand.logo.as_deref());
         Self {
             words: Words::choose(locale, headers),
             brand: catalog.map(|catalog| &catalog.brand),
+            logo: logo.map(|url| with_current_urls(node, url)),
             topics: catalog.map(|catalog| &catalog.topics),
             locales: preferred_locales(locale, headers),
         }
@@ -196,7 +205,7 @@ impl<'p> Page<'p> {
     /// `directives` extend the content security policy.
     pub(super) fn with_policy(&self, title: &str, content: &Html, directives: &str) -> Response {
         let name = self.brand.and_then(|it| it.name.as_deref());
-        let logo = self.brand.and_then(|it| it.logo.as_deref());
+        let logo = self.logo.as_deref();
         // Publishing has checked that the color is `#rrggbb`.
         let colors = self.brand.and_then(|brand| {
             let (color, text) = (brand.color.as_deref()?, brand.contrast_color());

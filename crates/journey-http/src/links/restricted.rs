@@ -51,7 +51,12 @@ async fn unsubscribe(
     let catalog = backend.node.catalog();
     // Where workspaces have their own documents, the shared brand may not be the sender's.
     let is_shared = catalog.by_workspace.is_empty();
-    let page = Page::new(is_shared.then_some(&*catalog), None, &request.headers);
+    let page = Page::new(
+        &backend.node,
+        is_shared.then_some(&*catalog),
+        None,
+        &request.headers,
+    );
     let scope = LinkScope {
         channel: catalog.policies.resolve(&link.scope.channel).main(),
         purposes: link.scope.purposes,

@@ -68,12 +68,14 @@ impl Node {
         let confirmed = LinkScope::new(&scope.channel, Some(confirmed).filter(|it| !it.is_empty()));
         let head = &link.payload[..link.payload.len() - payload.len()];
         let links = self.message_links(&link.message_token, &scope, &confirmed, head, is_for_other);
-        Some(catalog.compose(Composition {
+        let mut fields = catalog.compose(Composition {
             channel: &scope.channel,
             rendered: &stored,
             links: links.as_ref(),
             needs_unsubscribe: !scope.purposes.is_empty(),
-        }))
+        });
+        crate::images::update_urls(self, &mut fields);
+        Some(fields)
     }
 
     /// The fields of the version that was sent, rendered with the customer's current profile. `None`

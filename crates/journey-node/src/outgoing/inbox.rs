@@ -69,6 +69,7 @@ impl Node {
             links: links.as_ref(),
             needs_unsubscribe: false,
         });
+        crate::images::update_urls(self, &mut fields);
         let emitter = match effect.origin {
             0 => &state.key.customer,
             origin => state.identity.merges.emitters.get(&origin)?,

@@ -117,6 +117,7 @@ async fn receive(body: Body, memory: &MemoryReservation) -> Result<Vec<u8>, Faul
 async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     let request = wire::ListImagesRequest {
         include_hidden: true,
+        ..Default::default()
     };
     let listed = app.client.list_images(request).await?;
     let caller = app.client.get_caller(wire::GetCallerRequest {}).await?;

@@ -4,6 +4,7 @@ use axum::http::{HeaderMap, StatusCode};
 use axum::response::Response;
 use data_encoding::BASE64;
 use journey_model::{Catalog, FormRow, SignupForm};
+use journey_node::node::Node;
 use maud::{Html, html};
 use ring::digest::{SHA256, digest};
 
@@ -24,8 +25,13 @@ pub(super) struct View<'v> {
 }
 
 impl<'v> View<'v> {
-    pub(super) fn new(catalog: &'v Catalog, form: &'v SignupForm, headers: &'v HeaderMap) -> Self {
-        let page = Page::new(Some(catalog.within(&form.workspace)), None, headers);
+    pub(super) fn new(
+        node: &Node,
+        catalog: &'v Catalog,
+        form: &'v SignupForm,
+        headers: &'v HeaderMap,
+    ) -> Self {
+        let page = Page::new(node, Some(catalog.within(&form.workspace)), None, headers);
         Self { form, page }
     }
 
