@@ -39,10 +39,10 @@ use maud::{Html, html};
 
 use self::draft::Draft;
 use self::layout::WriteLayout;
-use self::meaning::{Meaning, trouble};
+use self::meaning::{Meaning, error_text, trouble};
 use self::state::WriteState;
 use self::stored::Stored;
-use crate::editors::drafts::{self, Editor};
+use crate::editors::drafts;
 use crate::routes;
 use crate::shell::address::with_query;
 use crate::shell::app::App;
@@ -73,28 +73,21 @@ pub(crate) fn routes() -> Router<App> {
             },
         )
     };
-    let mut routes = Router::new();
-    for address in [routes::YAML, routes::DRAFT_YAML] {
+    let editor = || {
         let state = Arc::clone(&state);
-        let open = view(move |app, visit| open(Arc::clone(&state), app, visit));
-        routes = routes
-            .route(address, open.merge(on(Action::Validate)))
-            .route(&format!("{address}/simulate"), on(Action::Simulate))
-            .route(&format!("{address}/test"), on(Action::SendTest));
-    }
-    routes
+        view(move |app, visit| open(Arc::clone(&state), app, visit)).merge(on(Action::Validate))
+    };
+    Router::new()
+        .route(routes::YAML, editor())
+        .route(routes::YAML_SIMULATE, on(Action::Simulate))
+        .route(routes::YAML_TEST, on(Action::SendTest))
+        .route(routes::DRAFT_YAML, editor())
+        .route(routes::DRAFT_YAML_SIMULATE, on(Action::Simulate))
+        .route(routes::DRAFT_YAML_TEST, on(Action::SendTest))
         .route(routes::YAML_PUBLISH, on(Action::Publish))
         .route(routes::YAML_REVIEW, on(Action::Review))
         .route(routes::DRAFT_YAML_COPY, on(Action::Copy))
         .layer(DefaultBodyLimit::max(WRITTEN_SIZE_BYTES_MAX))
-}
-
-/// The address of the editor's form.
-fn form_address(stored: Option<&Stored>) -> String {
-    stored.map_or_else(
-        || routes::YAML.to_owned(),
-        |it| drafts::address(&it.draft.id, Editor::Yaml),
-    )
 }
 
 /// The address at which a published document can be changed.
@@ -116,6 +109,12 @@ struct Written {
 }
 
 impl Written {
+    /// The URL of an action: `route` for a text in the browser, and `of_draft` for a stored draft.
+    fn url(&self, route: &str, of_draft: fn(&str) -> String) -> String {
+        let stored = self.stored.as_ref();
+        stored.map_or_else(|| route.to_owned(), |stored| of_draft(&stored.draft.id))
+    }
+
     const fn alone(draft: Draft) -> Self {
         Self {
             draft,
@@ -139,13 +138,22 @@ async fn open(state: Arc<WriteState>, app: App, visit: Visit) -> Result<Page, Fa
 }
 
 async fn page(state: &WriteState, app: &App, visit: &Visit, name: &str, written: &Written) -> Page {
-    let test_action = format!("{}/test", form_address(written.stored.as_ref()));
-    let test_action = visit.may_change().then_some(test_action.as_str());
+    let may_check = visit.may_get(routes::DRAFT_REVIEW);
+    let may_test = may_check && visit.may_post(routes::YAML_TEST);
+    let meaning = if may_check {
+        let test_url = written.url(routes::YAML_TEST, routes::draft_yaml_test);
+        let test_url = may_test.then_some(test_url.as_str());
+        Meaning::of(app, state, &written.draft, test_url).await
+    } else {
+        Meaning::unchecked(state, &written.draft.text).await
+    };
     let layout = WriteLayout {
         name,
         written,
-        meaning: &Meaning::of(app, state, &written.draft, test_action).await,
-        may_change: visit.may_change(),
+        meaning: &meaning,
+        may_check,
+        may_save: visit.may_post(routes::CANVAS_SAVE),
+        may_test,
     };
     layout.page()
 }
@@ -175,16 +183,14 @@ async fn submit(
             let address = stored::copy(app, visit, draft).await?;
             return Ok(Redirect::to(&address).into_response());
         }
-        Action::SendTest | Action::Review | Action::Publish if !visit.may_change() => {
-            written.said = Some(trouble(Fault::not_allowed().text()));
-        }
         Action::SendTest => written.said = Some(send_test(state, app, draft).await),
         Action::Review => match stored::review_address(app, draft).await {
             Ok(Some(address)) => return Ok(Redirect::to(&address).into_response()),
             Ok(None) => written.said = Some(trouble("Fix the listed errors first.")),
             Err(error) => {
+                let reason = error_text(error);
                 written.said = Some(html! {
-                    (trouble(&format!("The text cannot be stored as a draft for the review: {error}")))
+                    (trouble(&format!("The text cannot be stored as a draft for the review. {reason}")))
                     button formaction=(routes::YAML_PUBLISH) { "Publish without review" }
                 });
             }

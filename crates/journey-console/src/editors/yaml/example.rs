@@ -7,6 +7,8 @@ use journey_dry_run::PreviewReader;
 use journey_types::{CustomerId, Timestamp, Value, WorkspaceId, read_json};
 use maud::{Html, html};
 
+use crate::shell::fault::Fault;
+
 /// What is said of the customer, as it was typed.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Example {
@@ -123,7 +125,7 @@ async fn look_up(client: &Client, id: &str, reader: &mut PreviewReader) -> Resul
         ..wire::GetCustomerRequest::default()
     };
     let answer = client.get_customer(request).await;
-    let answer = answer.map_err(|error| error.to_string())?;
+    let answer = answer.map_err(|error| Fault::from(error).text().to_owned())?;
     let customer = answer.customer.unwrap_or_default();
     let traits = read_map(customer.traits, &customer.traits_json);
     reader.traits = traits.unwrap_or_else(|_| BTreeMap::new());

@@ -4,9 +4,9 @@
 
 use maud::{Html, html};
 
+use super::Written;
 use super::meaning::Meaning;
 use super::test_send::TestSend;
-use super::{Written, form_address};
 use crate::editors::drafts::{self, Editor};
 use crate::routes;
 use crate::shell::assets;
@@ -19,7 +19,9 @@ pub(super) struct WriteLayout<'s> {
     pub(super) name: &'s str,
     pub(super) written: &'s Written,
     pub(super) meaning: &'s Meaning,
-    pub(super) may_change: bool,
+    pub(super) may_check: bool,
+    pub(super) may_save: bool,
+    pub(super) may_test: bool,
 }
 
 const AFTER_MENDING: &str = "Shown when there are no errors.";
@@ -33,22 +35,22 @@ impl WriteLayout<'_> {
             simulated,
             stored,
         } = self.written;
-        let address = form_address(stored.as_ref());
+        let url = self.written.url(routes::YAML, routes::draft_yaml);
         let conflict = stored.as_ref().and_then(|it| it.conflict.as_ref());
         let revision = stored.as_ref().map(|it| it.draft.revision);
         let main = html! {
             @match stored {
                 Some(stored) => {
-                    @let toolbar = drafts::toolbar(&stored.draft, Editor::Yaml, self.may_change);
+                    @let toolbar = drafts::toolbar(&stored.draft, Editor::Yaml, self.may_save);
                     (part("toolbar", Some(&toolbar), ""))
                 },
                 None => h1 { "Editor" },
             }
-            form #write method="post" action=(address) enctype="multipart/form-data"
-                data-draft=(self.name) data-saves[stored.is_some() && self.may_change] {
+            form #write method="post" action=(url) enctype="multipart/form-data"
+                data-draft=(self.name) data-saves[stored.is_some() && self.may_save] {
                 @if let Some(revision) = revision { input type="hidden" name="revision" value=(revision); }
                 div.text {
-                    (part("publishing", Some(&self.buttons()), ""))
+                    @if self.may_check { (part("publishing", Some(&self.buttons()), "")) }
                     (part("conflict", Some(&conflict.cloned().unwrap_or_default()), ""))
                     (part("said", said.as_ref(), ""))
                     label for="text" { "YAML documents" }
@@ -62,16 +64,20 @@ impl WriteLayout<'_> {
                 div.meaning {
                     h2 { "Problems" }
                     (part("findings", Some(&self.meaning.findings), ""))
-                    h2 { "Message previews" }
-                    (self.example())
-                    (part("messages", self.meaning.messages.as_ref(), AFTER_MENDING))
-                    h2 { "Tests" }
-                    (part("tests", self.meaning.tests.as_ref(), AFTER_MENDING))
+                    @if self.may_check {
+                        h2 { "Message previews" }
+                        (self.example())
+                        (part("messages", self.meaning.messages.as_ref(), AFTER_MENDING))
+                        h2 { "Tests" }
+                        (part("tests", self.meaning.tests.as_ref(), AFTER_MENDING))
+                    }
                     h2 { "Diagram" }
                     (part("pictures", self.meaning.pictures.as_ref(), AFTER_READING))
-                    h2 { "Simulation" }
-                    (events(&address))
-                    (part("simulated", simulated.as_ref(), ""))
+                    @if self.may_check {
+                        h2 { "Simulation" }
+                        (events(&self.written.url(routes::YAML_SIMULATE, routes::draft_yaml_simulate)))
+                        (part("simulated", simulated.as_ref(), ""))
+                    }
                 }
             }
             script src=(assets::EDITOR.address()) type="module" {}
@@ -86,11 +92,11 @@ impl WriteLayout<'_> {
 
     fn buttons(self) -> Html {
         if self.written.stored.is_some() {
-            return html! { button.no-script { @if self.may_change { "Save" } @else { "Validate" } } };
+            return html! { button.no-script { @if self.may_save { "Save" } @else { "Validate" } } };
         }
         html! {
             button { "Validate" } " "
-            @if self.may_change {
+            @if self.may_save {
                 button.first formaction=(routes::YAML_REVIEW) { "Review and publish" }
             } @else {
                 span.quiet {
@@ -109,12 +115,12 @@ impl WriteLayout<'_> {
                 summary { "Preview as customer" }
                 (example.fields())
             }
-            @if self.may_change { (TestSend::recipient_field(&self.written.draft.test.to)) }
+            @if self.may_test { (TestSend::recipient_field(&self.written.draft.test.to)) }
         }
     }
 }
 
-fn events(address: &str) -> Html {
+fn events(url: &str) -> Html {
     html! {
         p {
             "Replay recorded events through the journeys in the editor. Upload JSON Lines, "
@@ -123,7 +129,7 @@ fn events(address: &str) -> Html {
         }
         p {
             label { "Event file " input type="file" name="events"; } " "
-            button formaction={ (address) "/simulate" } { "Simulate" }
+            button formaction=(url) { "Simulate" }
         }
     }
 }

@@ -1,6 +1,7 @@
 //! What a text means: mistakes, pictures, messages and tests, each as a part of the page.
 
 use futures::future::join;
+use journey_client::ClientError;
 use journey_client::wire::{CheckJourneysRequest, CheckJourneysResponse};
 use journey_dry_run::Preview;
 use maud::{Html, html};
@@ -12,6 +13,7 @@ use super::runnable::Runnable;
 use super::state::WriteState;
 use super::{findings, verdicts};
 use crate::shell::app::App;
+use crate::shell::fault::Fault;
 use crate::widgets::graph::draw_all;
 use crate::widgets::prose::prose;
 
@@ -37,7 +39,7 @@ impl Meaning {
         };
         let checked = match app.client.check_journeys(request).await {
             Ok(checked) => checked,
-            Err(error) => return Self::unknown(trouble(&error.to_string())),
+            Err(error) => return Self::unknown(trouble(&error_text(error))),
         };
         let known = Self::unknown(findings::list(&draft.text, &checked));
         let pictures = pictures(state, &draft.text);
@@ -59,6 +61,16 @@ impl Meaning {
         }
     }
 
+    /// For a user who may not check a text.
+    pub(super) async fn unchecked(state: &WriteState, text: &str) -> Self {
+        let findings =
+            html! { p.quiet { "Not checked. This needs the role " code { "author" } "." } };
+        Self {
+            pictures: pictures(state, text).await,
+            ..Self::unknown(findings)
+        }
+    }
+
     pub(super) const fn unknown(findings: Html) -> Self {
         Self {
             findings,
@@ -67,6 +79,10 @@ impl Meaning {
             tests: None,
         }
     }
+}
+
+pub(super) fn error_text(error: ClientError) -> String {
+    Fault::from(error).text().to_owned()
 }
 
 /// Why something is not shown.
@@ -93,9 +109,9 @@ pub(super) async fn previews(
         files: draft.files(),
     };
     let checked = app.client.check_journeys(request).await;
-    let documents = checked.map_err(|error| error.to_string())?.documents;
+    let documents = checked.map_err(error_text)?.documents;
     let around = state.library.around(&app.client, &draft.text, &documents);
-    let around = around.await.map_err(|error| error.to_string())?;
+    let around = around.await.map_err(error_text)?;
     let (reader, problem) = draft.example.reader(&app.client).await;
     problem.map_or(Ok(()), Err)?;
     let text = draft.text.clone();
@@ -124,7 +140,7 @@ async fn played(
             let work = move |is_over| dry_run(&text, around, &reader, &is_over);
             state.dry_runs.run(work).await.flatten()
         }
-        Err(error) => Err(error.to_string()),
+        Err(error) => Err(error_text(error)),
     };
     let told = unlike.map(|reason| trouble(&reason));
     match outcome {

@@ -11,6 +11,7 @@ use journey_dry_run::Verdict;
 use maud::{Html, html};
 
 use super::draft::Draft;
+use super::meaning::error_text;
 use super::seen::Seen;
 use super::state::WriteState;
 use super::{address_of, findings, library};
@@ -31,11 +32,11 @@ pub(super) async fn publish(
     match attempt(client, state, draft, accepts_risks).await {
         Ok(answer) => answer,
         Err(error) if error.is_retryable() => html! {
-            p.bad { strong { "Publishing did not finish." } " " (prose(&error.to_string())) }
+            p.bad { strong { "Publishing did not finish." } " " (prose(&error_text(error))) }
             p { "Publish again. Documents that are already live stay unchanged." }
         },
         Err(error) => {
-            html! { p.bad { strong { "Nothing was published." } " " (prose(&error.to_string())) } }
+            html! { p.bad { strong { "Nothing was published." } " " (prose(&error_text(error))) } }
         }
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use journey_content::Rendered;
-use journey_dry_run::{Entry, Findings, JourneyReport, SentMessage, StepReport, compose_sample};
+use journey_dry_run::{Entry, Findings, JourneyReport, SentMessage, compose_sample};
 use journey_model::Catalog;
 use journey_types::{Channel, ChannelKind};
 use maud::{Html, html};
@@ -13,6 +13,7 @@ use super::simulation::Simulated;
 use crate::widgets::email::{self, Frames};
 use crate::widgets::format::{count, counted};
 use crate::widgets::prose::prose;
+use crate::widgets::table::Table;
 
 /// The report of a simulation.
 pub(super) fn report(simulated: &Simulated, frames: &Frames) -> Html {
@@ -49,33 +50,28 @@ fn one_journey(journey: &str, steps: &[String], report: &JourneyReport) -> Html 
         ("parked", report.parked),
         ("holdout", report.held_out),
     ];
+    let table = Table::of(
+        steps
+            .iter()
+            .filter_map(|step| report.steps.get_key_value(step)),
+    )
+    .key("Step", |(step, _)| step)
+    .number("Entered", |(_, counts)| count(counts.entered))
+    .number("Left", |(_, counts)| count(counts.left))
+    .number("Active", |(_, counts)| count(counts.now));
     html! {
         h3 { (journey) }
         div.cards { @for (what, n) in numbers {
             @if n > 0 || what == "entered" { div.card { b { (count(n)) } (what) } }
         } }
         @if let Some(why) = &report.why { (in_the_way(why)) }
-        div.scroll tabindex="0" { table {
-            thead { tr { th { "Step" } th.n { "Entered" } th.n { "Left" } th.n { "Active" } } }
-            tbody { @for step in steps {
-                @if let Some(counts) = report.steps.get(step) { (one_step(step, *counts)) }
-            } }
-        } }
+        (table)
         (by_name("Messages", &report.messages))
         (by_name("Messages not sent", &report.messages_not_sent))
         (by_name("Goals", &report.goals))
         (by_name("Exits", &report.exited))
         (by_name("A/B test variants", &report.arms))
     }
-}
-
-fn one_step(step: &str, counts: StepReport) -> Html {
-    html! { tr {
-        td { (step) }
-        td.n { (count(counts.entered)) }
-        td.n { (count(counts.left)) }
-        td.n { (count(counts.now)) }
-    } }
 }
 
 fn in_the_way(why: &Findings) -> Html {
@@ -136,25 +132,18 @@ fn sent(simulated: &Simulated, frames: &Frames) -> Html {
     html! {
         @if !report.sent.is_empty() {
             h3 { "Simulated messages" }
-            div.scroll tabindex="0" { table {
-                thead { tr { th { "Time" } th { "Customer" } th { "Message" } } }
-                tbody { @for (idx, sent) in report.sent.iter().enumerate() {
-                    @let is_email = simulated.catalog.policies.kind_of(&sent.message.channel) == ChannelKind::Email;
-                    tr {
-                        td { time datetime=(sent.message.at) { (sent.message.at) } }
-                        td { (sent.customer_id) }
-                        td {
-                            span.tag { (sent.message.channel) } " "
-                            span.quiet { (sent.message.content) }
-                            @if !is_email { (messages::fields(sent.message.rendered.iter())) }
-                        }
-                    }
-                    @if is_email {
-                        @let fields = composed(&sent.message, &simulated.catalog);
-                        tr { td colspan="3" { (email::composed(&fields, frames, &format!("simulated-{idx}"))) } }
-                    }
-                } }
-            } }
+            // An email needs the whole width, so the messages are cards and not rows.
+            div.letters { @for (idx, sent) in report.sent.iter().enumerate() { article.card {
+                @let message = &sent.message;
+                p {
+                    span.tag { (message.channel) } " " (message.content) " to " (sent.customer_id) " "
+                    time.quiet datetime=(message.at) { (message.at) }
+                }
+                @if simulated.catalog.policies.kind_of(&message.channel) == ChannelKind::Email {
+                    @let fields = composed(message, &simulated.catalog);
+                    (email::composed(&fields, frames, &format!("simulated-{idx}")))
+                } @else { (messages::fields(message.rendered.iter())) }
+            } } }
         }
         @if report.sent_not_shown > 0 {
             p.quiet { (counted(report.sent_not_shown, "more message")) " counted but not shown." }

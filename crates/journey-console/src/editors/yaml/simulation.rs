@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_client::ClientError;
 use journey_client::wire::CheckJourneysRequest;
 use journey_dry_run::{Notice, Recording, SimulationOptions, SimulationReport, simulate};
 use journey_event_files::{InputFile, LineFormat};
@@ -13,7 +12,7 @@ use maud::Html;
 
 use super::draft::{Draft, EventsFile};
 use super::findings::are_mistakes;
-use super::meaning::trouble;
+use super::meaning::{error_text, trouble};
 use super::runnable::Runnable;
 use super::simulated;
 use super::state::WriteState;
@@ -46,14 +45,14 @@ pub(super) async fn simulated(
         let request = CheckJourneysRequest {
             files: draft.files(),
         };
-        let checked = client.check_journeys(request).await.map_err(told)?;
+        let checked = client.check_journeys(request).await.map_err(error_text)?;
         if are_mistakes(&checked.diagnostics) {
             return Err("Fix the listed errors first.".to_owned());
         }
         let around = state
             .library
             .around(client, &draft.text, &checked.documents);
-        let around = around.await.map_err(told)?;
+        let around = around.await.map_err(error_text)?;
         let text = draft.text.clone();
         let work = move |is_over| play(&text, around, events, is_over);
         state.simulations.run(work).await.flatten()
@@ -62,10 +61,6 @@ pub(super) async fn simulated(
         |reason| trouble(&reason),
         |played| simulated::report(&played, &app.frames),
     )
-}
-
-fn told(error: ClientError) -> String {
-    error.to_string()
 }
 
 /// Plays the file, or says why it cannot be played.

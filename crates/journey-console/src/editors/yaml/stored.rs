@@ -5,7 +5,7 @@ use maud::{Html, html};
 
 use super::draft::Draft;
 use super::findings;
-use crate::editors::drafts::{self, Editor, OpenDraft, published};
+use crate::editors::drafts::{self, OpenDraft, published};
 use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
@@ -20,7 +20,7 @@ pub(super) struct Stored {
 /// Saves the typed text. After a conflict the form keeps its revision, so it can never overwrite.
 pub(super) async fn save(app: &App, visit: &Visit, typed: &Draft) -> Result<Stored, Fault> {
     let id = visit.param("draft").to_owned();
-    if !visit.may_change() {
+    if !visit.may_post(routes::CANVAS_SAVE) {
         let (draft, conflict) = (drafts::open(app, visit).await?, None);
         let revision = typed.revision;
         let draft = OpenDraft { revision, ..draft };
@@ -49,7 +49,7 @@ pub(super) async fn save(app: &App, visit: &Visit, typed: &Draft) -> Result<Stor
         div.actions {
             button formaction=(routes::draft_yaml_copy(&id)) { "Save a copy" }
             @if newer.is_some() {
-                a.button data-discard href=(drafts::address(&id, Editor::Yaml)) { "Load the latest version" }
+                a.button data-discard href=(routes::draft_yaml(&id)) { "Load the latest version" }
             }
         }
     } };
@@ -65,12 +65,9 @@ pub(super) async fn save(app: &App, visit: &Visit, typed: &Draft) -> Result<Stor
 
 /// Saves the typed text as a new draft with the same bases, and returns its address.
 pub(super) async fn copy(app: &App, visit: &Visit, typed: &Draft) -> Result<String, Fault> {
-    if !visit.may_change() {
-        return Err(Fault::not_allowed());
-    }
     let original = drafts::find(app, visit).await?.unwrap_or_default();
     let copy = create(app, &typed.text, original.bases, unique_key()).await?;
-    Ok(drafts::address(&copy.id, Editor::Yaml))
+    Ok(routes::draft_yaml(&copy.id))
 }
 
 /// Stores the text of the browser's editor as a draft and returns the address of its review.
@@ -111,7 +108,7 @@ pub(super) async fn review_address(
     if draft.text != typed.text {
         draft = create(app, &typed.text, bases, unique_key()).await?;
     }
-    Ok(Some(drafts::address(&draft.id, Editor::Review)))
+    Ok(Some(routes::draft_review(&draft.id)))
 }
 
 async fn create(

@@ -5,6 +5,8 @@ use journey_client::wire::SendTestMessageRequest;
 use journey_dry_run::Preview;
 use maud::{Html, html};
 
+use crate::shell::fault::Fault;
+
 /// The form's fields for a test message.
 #[derive(Debug, Default)]
 pub(crate) struct TestSend {
@@ -51,7 +53,9 @@ impl TestSend {
             rendered: composed.clone(),
         };
         let sent = client.send_test_message(request).await;
-        let connector = sent.map_err(|error| error.to_string())?.connector;
+        let connector = sent
+            .map_err(|error| Fault::from(error).text().to_owned())?
+            .connector;
         Ok(format!(
             "Test message sent through the connector {connector}."
         ))

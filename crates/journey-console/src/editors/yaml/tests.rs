@@ -120,7 +120,9 @@ fn the_text_comes_back_as_it_was_typed() {
         name: "",
         written: &Written::alone(draft),
         meaning: &Meaning::unknown(Html::default()),
-        may_change: false,
+        may_check: true,
+        may_save: false,
+        may_test: false,
     };
     let html = layout.page().into_main();
     // Browsers drop the first of both line ends.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use journey_content::Content;
 use journey_dry_run::{Compiled, Preview, PreviewReader};
-use maud::{Html, html};
+use maud::html;
 use tokio::task::spawn_blocking;
 
 use super::headline::headline;
@@ -25,20 +25,17 @@ use crate::shell::live::Done;
 use crate::shell::page::{Page, Section};
 use crate::shell::visit::{Sent, Visit};
 use crate::widgets::prose::prose;
+use crate::widgets::table::Table;
 use crate::widgets::ui::{Icon, empty, heading, icon};
-
-fn address_of(id: &str) -> String {
-    routes::message(id)
-}
 
 pub(super) async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
     let catalog = app.published.compiled(&app.client).await?.catalog;
-    let create = html! { @if visit.may_change() {
+    let create = html! {
         form method="post" action=(routes::NEW_MESSAGE) data-enhance {
             input name="name" required aria-label="Name of the new message" placeholder="Name";
             button.first { (icon(Icon::Plus)) "New message" }
         }
-    } };
+    };
     let main = html! {
         (head(routes::MESSAGES, &create))
         @if catalog.contents.is_empty() {
@@ -47,60 +44,52 @@ pub(super) async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
                 "Write a message here, or add a message step to a journey.",
                 &html! {},
             ))
-        } @else {
-            div.scroll tabindex="0" { table.stacked.message-list {
-                thead { tr {
-                    th { "Message" } th { "Channels" } th { "Languages" } th.n { "Version" }
-                    @if visit.may_change() { th { span.visually-hidden { "Actions" } } }
-                } }
-                tbody { @for content in catalog.contents.values() {
-                    (row(content, visit.may_change()))
-                } }
-            } }
-        }
+        } @else { (table(&visit, catalog.contents.values().map(|content| &**content))) }
     };
     Ok(Page::new(Section::Messages, "Messages", main))
 }
 
-fn row(content: &Content, may_change: bool) -> Html {
-    let variants = content.variants.values().flatten();
-    let locales: BTreeSet<&str> = variants.filter_map(|it| it.locale.as_deref()).collect();
-    html! { tr {
-        th scope="row" {
-            a href=(address_of(content.id.as_str())) { (headline(content)) }
+fn table<'c>(visit: &Visit, contents: impl Iterator<Item = &'c Content>) -> Table<&'c Content> {
+    Table::of(contents)
+        .class("message-list")
+        .key("Message", |content| html! {
+            a href=(routes::message(content.id.as_str())) { (headline(content)) }
             small.hint { (content.id) }
-        }
-        td { @for channel in content.variants.keys() {
-            span.tag { (channel_name(channel.as_str())) } " "
-        } }
-        td { @for locale in &locales { span.tag { (locale) } " " } }
-        td.n data-label="Version" { (content.version.get()) }
-        @if may_change { td.n { (drafts::edit_button("content", content.id.as_str())) } }
-    } }
+        })
+        .plain("Channels", |content| html! {
+            @for channel in content.variants.keys() { span.tag { (channel_name(channel.as_str())) } " " }
+        })
+        .plain("Languages", |content| {
+            let variants = content.variants.values().flatten();
+            let locales: BTreeSet<&str> = variants.filter_map(|it| it.locale.as_deref()).collect();
+            html! { @for locale in locales { span.tag { (locale) } " " } }
+        })
+        .number("Version", |content| content.version.get())
+        .when(visit.may_post(routes::EDIT_DOCUMENT), |table| {
+            table.plain("Actions", |content| drafts::edit_button("content", content.id.as_str()))
+        })
 }
 
 pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     let (id, example) = (visit.param("id"), Example::read(|name| visit.query(name)));
     let (reader, problem) = example.reader(&app.client).await;
-    let version = Version::asked(&app, &visit).await?;
+    let version = Version::requested(&app, &visit).await?;
     let (title, previews) = previews(&app, &version.compiled, id, reader).await?;
-    let may_test = visit.may_change() && version.is_newest();
-    let action = format!("{}/test", address_of(id));
+    let may_test = visit.may_post(routes::MESSAGE_TEST) && version.is_newest();
+    let action = routes::message_test(id);
     let cards = Cards {
         frames: &app.frames,
         test_action: may_test.then_some(action.as_str()),
     };
     let actions = html! {
-        @if visit.may_change() { (drafts::edit_button("content", id)) }
+        (drafts::edit_button("content", id))
         a.button href=(yaml::address_of("content", id)) { "YAML" }
-        @if visit.may_change() {
-            a.button href=(crate::marketing::archive::address_of("content", id)) { "Archive · Delete" }
-        }
+        a.button href=(routes::archive_document("content", id)) { "Archive · Delete" }
     };
     let main = html! {
         p { a href=(routes::MESSAGES) { "All messages" } }
         (heading(&title, id, &actions))
-        form.previews action=(address_of(id)) {
+        form.previews action=(routes::message(id)) {
             div {
                 (version.navigation(id))
                 h2 { "Preview as customer" }
@@ -123,7 +112,7 @@ pub(super) async fn send_test(app: App, sent: Sent) -> Result<Done, Fault> {
         variant: sent.field("test").to_owned(),
         to: sent.field("to").to_owned(),
     };
-    let next = with_query(address_of(id), &example.pairs());
+    let next = with_query(routes::message(id), &example.pairs());
     let next = with_query(next, &[("to", &test.to)]);
     let (reader, None) = example.reader(&app.client).await else {
         return Ok(Done::failure(next, "No test message was sent."));

@@ -61,9 +61,6 @@ async fn list(app: &App) -> Result<Value, Fault> {
 }
 
 async fn upload(app: &App, visit: &Visit, body: Body) -> Result<Value, Fault> {
-    if !visit.may_change() {
-        return Err(Fault::not_allowed());
-    }
     let memory = app.image_memory.reservation();
     let content = receive(body, &memory).await?.into();
     let name = visit.query("name").to_owned();
@@ -120,25 +117,15 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
         ..Default::default()
     };
     let listed = app.client.list_images(request).await?;
-    let caller = app.client.get_caller(wire::GetCallerRequest {}).await?;
-    let has = |role| visit.may_change() && caller.roles().any(|it| it == role);
-    let (may_edit, may_delete) = (has(Role::Author) || has(Role::Admin), has(Role::Admin));
     let (hidden, shown): (Vec<_>, Vec<_>) = listed.images.iter().partition(|it| it.hidden);
     let grid = |images: &[&wire::Image]| {
-        html! { ul.images { @for image in images { (card(image, may_edit, may_delete)) } } }
+        html! { ul.images { @for image in images { (card(image, &visit)) } } }
     };
-    let may_see_usage = caller
-        .roles()
-        .any(|role| matches!(role, Role::Operator | Role::Admin));
-    let usage = if may_see_usage {
-        usage(&app).await
-    } else {
-        None
-    };
+    let usage = usage(&app).await;
     let main = html! {
         (head(routes::IMAGES, &html! {}))
         @if !listed.warning.is_empty() { p.callout.warn { (with_capital(&listed.warning)) "." } }
-        @if may_edit { (ui::image_upload("Upload images", None)) }
+        @if visit.may_post(routes::IMAGE_UPLOAD) { (ui::image_upload("Upload images", None)) }
         @if let Some(usage) = usage { (usage) }
         @if shown.is_empty() {
             (ui::empty("No images", "Uploaded images get a permanent URL for your emails.", &html! {}))
@@ -150,8 +137,16 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     Ok(Page::new(Section::Messages, "Images", main).help("docs/channels/email.md#images"))
 }
 
-/// The files of each workspace that has any. `None` while a partition is unavailable.
+/// The files of each workspace that has any. `None` for a user who is not an operator, and while a
+/// partition is unavailable.
 async fn usage(app: &App) -> Option<Html> {
+    let caller = app
+        .client
+        .get_caller(wire::GetCallerRequest {})
+        .await
+        .ok()?;
+    let mut roles = caller.roles();
+    roles.find(|role| matches!(role, Role::Operator | Role::Admin))?;
     let request = wire::ListWorkspacesRequest::default();
     let listed = tokio::time::timeout(USAGE_WAIT_MAX, app.client.list_workspaces(request));
     let mut workspaces = listed.await.ok()?.ok()?.workspaces;
@@ -173,7 +168,7 @@ fn usage_line(workspace: &wire::Workspace) -> Html {
     } }
 }
 
-fn card(image: &wire::Image, may_edit: bool, may_delete: bool) -> Html {
+fn card(image: &wire::Image, visit: &Visit) -> Html {
     let id = html! { input type="hidden" name="id" value=(image.id); };
     html! { li.panel id={ "image-" (image.id) } {
         img src=(image.path) alt="" loading="lazy";
@@ -185,12 +180,12 @@ fn card(image: &wire::Image, may_edit: bool, may_delete: bool) -> Html {
         input readonly value=(image.url) aria-label={ "URL of " (image.name) };
         div.actions {
             button.needs-script type="button" data-copy-url { "Copy URL" }
-            @if may_edit { form method="post" action=(routes::IMAGE_HIDE) data-enhance {
+            form method="post" action=(routes::IMAGE_HIDE) data-enhance {
                 (id)
                 @if image.hidden { button name="unhide" value="on" { "Unhide" } } @else { button { "Hide" } }
-            } }
+            }
         }
-        @if may_delete { details.revoke {
+        @if visit.may_post(routes::IMAGE_DELETE) { details.revoke {
             summary { "Delete" span.visually-hidden { " " (image.name) } }
             form method="post" action=(routes::IMAGE_DELETE) data-enhance {
                 (id)

@@ -1,7 +1,7 @@
 //! The development inbox: a live list, and each email with working links.
 
 use journey_client::wire::{GetInboxEmailRequest, InboxEmail, ListInboxEmailsRequest};
-use maud::{Html, html};
+use maud::html;
 
 use super::tabs::head;
 use crate::routes;
@@ -12,6 +12,7 @@ use crate::shell::visit::Visit;
 use crate::widgets::email::EmailBody;
 use crate::widgets::format::{counted, instant};
 use crate::widgets::links;
+use crate::widgets::table::Table;
 
 pub(super) async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
     let search = visit.query("search");
@@ -46,15 +47,16 @@ pub(super) async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
         .live())
 }
 
-fn table(emails: &[InboxEmail]) -> Html {
-    html! { div.scroll tabindex="0" { table.stacked.inbox {
-        thead { tr { th { "Subject" } th { "To" } th { "Received" } } }
-        tbody { @for email in emails { tr {
-            th scope="row" { a href={ (routes::INBOX) "/" (email.id) } { (subject(email)) } }
-            td { (email.recipient) }
-            td { (instant(email.received_at.as_ref())) }
-        } } }
-    } } }
+fn table(emails: &[InboxEmail]) -> Table<&InboxEmail> {
+    Table::of(emails)
+        .class("inbox")
+        .key("Subject", |email| {
+            html! {
+                a href=(routes::inbox_email(&email.id.to_string())) { (subject(email)) }
+            }
+        })
+        .plain("To", |email| &email.recipient)
+        .plain("Received", |email| instant(email.received_at.as_ref()))
 }
 
 pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {

@@ -12,7 +12,7 @@ pub(super) fn head(current: &str, actions: &Html) -> Html {
         ("Images", routes::IMAGES),
         ("Development inbox", routes::INBOX),
     ];
-    let lists = lists.map(|(name, address)| (name, address.to_owned(), address == current));
+    let lists = lists.map(|(name, url)| (name, url.to_owned(), url == current));
     html! {
         (heading("Messages", "The emails, texts and notifications that journeys send.", actions))
         (tabs("Message lists", &lists))

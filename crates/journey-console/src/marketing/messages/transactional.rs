@@ -16,6 +16,7 @@ use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::page::{Page, Section};
 use crate::shell::visit::Visit;
+use crate::widgets::table::Table;
 use crate::widgets::ui::empty;
 
 const COLUMNS: [(Metric, &str); 6] = [
@@ -27,7 +28,7 @@ const COLUMNS: [(Metric, &str); 6] = [
     (Metric::Suppressed, "Suppressed"),
 ];
 
-pub(super) async fn list(app: App, _: Visit) -> Result<Page, Fault> {
+pub(super) async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
     let prefix = JourneyId::TRANSACTIONAL_PREFIX;
     let request = wire::GetReportRequest {
         journey: format!("{prefix}*"),
@@ -50,6 +51,22 @@ pub(super) async fn list(app: App, _: Visit) -> Result<Page, Fault> {
         let journey = format!("{prefix}{content}");
         with_query(routes::MESSAGE_LOG, &[("journey", journey.as_str())])
     };
+    let mut table = Table::of(&rows).key("Message", |(content, _)| {
+        html! {
+            a href=(routes::message(content)) { (content) }
+        }
+    });
+    for (metric, label) in COLUMNS {
+        table = table.number(label, |(_, totals)| {
+            number(metric, totals.get(&metric).copied().unwrap_or(0).into())
+        });
+    }
+    if visit.may_get(routes::MESSAGE_LOG) {
+        table = table.plain(
+            "Actions",
+            |(content, _)| html! { a href=(log_of(content)) { "Log" } },
+        );
+    }
     let main = html! {
         (head(routes::TRANSACTIONAL, &html! {}))
         @if rows.is_empty() {
@@ -59,21 +76,7 @@ pub(super) async fn list(app: App, _: Visit) -> Result<Page, Fault> {
                 &html! {},
             ))
         } @else {
-            div.scroll tabindex="0" { table.stacked {
-                thead { tr {
-                    th { "Message" }
-                    @for (_, label) in COLUMNS { th.n { (label) } }
-                    th { span.visually-hidden { "Actions" } }
-                } }
-                tbody { @for (content, row) in &rows { tr {
-                    th scope="row" { a href=(routes::message(content)) { (content) } }
-                    @for (metric, label) in COLUMNS {
-                        @let total = row.get(&metric).copied().unwrap_or(0);
-                        td.n data-label=(label) { (number(metric, total.into())) }
-                    }
-                    td.n { a href=(log_of(content)) { "Log" } }
-                } } }
-            } }
+            (table)
             p.quiet { "Last " (DAYS) " days. A fallback to another channel counts as a message." }
         }
     };

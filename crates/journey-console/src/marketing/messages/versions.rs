@@ -26,8 +26,8 @@ pub(super) struct Version {
 }
 
 impl Version {
-    /// The version that the address names, or else the newest.
-    pub(super) async fn asked(app: &App, visit: &Visit) -> Result<Self, Fault> {
+    /// The version that the URL names, or else the newest.
+    pub(super) async fn requested(app: &App, visit: &Visit) -> Result<Self, Fault> {
         let (id, compiled) = (
             visit.param("id"),
             app.published.compiled(&app.client).await?,
@@ -45,7 +45,7 @@ impl Version {
                 .ok()
                 .filter(|number| *number > 0)
                 .ok_or_else(|| {
-                    Fault::bad_request("The version is not a number from 1. Check the address.")
+                    Fault::bad_request("The version is not a number from 1. Check the URL.")
                 })?,
         };
         let mut version = Self {
