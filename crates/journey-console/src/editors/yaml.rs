@@ -1,20 +1,20 @@
-//! The YAML editor, with the meaning of the text beside it. It shows a draft on the cluster, or at
+//! The YAML editor, with its problems, previews and tests beside it. It shows a draft on the cluster, or at
 //! `/console/write` a text that only the browser keeps.
 //!
 //! ```text
-//!   form ─► Draft ─┬─► the node's check ──────────────► findings, pictures
+//!   form ─► Draft ─┬─► the node's check ──────────────► problems, diagrams
 //!                  └─► Runnable, with published documents ─► messages, tests, simulation
 //! ```
 //!
 //! Never publishes by itself, and runs journeys only in a [`runner::Runner`].
 
+mod analysis;
 pub(crate) mod draft;
 mod dry_run;
 pub(crate) mod example;
 mod findings;
 mod layout;
 pub(crate) mod library;
-mod meaning;
 pub(crate) mod messages;
 mod opening;
 mod place;
@@ -37,9 +37,9 @@ use axum::response::{IntoResponse as _, Redirect, Response};
 use axum::routing::{MethodRouter, post};
 use maud::{Html, html};
 
+use self::analysis::{Analysis, error_message, error_text};
 use self::draft::Draft;
-use self::layout::WriteLayout;
-use self::meaning::{Meaning, error_text, trouble};
+use self::layout::EditorPage;
 use self::state::WriteState;
 use self::stored::Stored;
 use crate::editors::drafts;
@@ -52,7 +52,7 @@ use crate::shell::live::view;
 use crate::shell::page::Page;
 use crate::shell::visit::Visit;
 
-/// What a button of the form asks for, besides saving and validating.
+/// The action of a button. Every action also saves and validates the text.
 #[derive(Clone, Copy)]
 enum Action {
     Validate,
@@ -90,7 +90,7 @@ pub(crate) fn routes() -> Router<App> {
         .layer(DefaultBodyLimit::max(WRITTEN_SIZE_BYTES_MAX))
 }
 
-/// The address at which a published document can be changed.
+/// The URL of the editor for a published document.
 pub(crate) fn address_of(kind: &str, id: &str) -> String {
     match kind {
         "journey" => with_query(routes::YAML, &[("journey", id)]),
@@ -98,11 +98,11 @@ pub(crate) fn address_of(kind: &str, id: &str) -> String {
     }
 }
 
-/// A text, with what there is to say beside its meaning.
+/// The text in the editor, with the results of the last action.
 struct Written {
     draft: Draft,
     /// The result of publishing or of a test send.
-    said: Option<Html>,
+    outcome: Option<Html>,
     simulated: Option<Html>,
     /// The draft on the cluster, if the editor shows one.
     stored: Option<Stored>,
@@ -118,7 +118,7 @@ impl Written {
     const fn alone(draft: Draft) -> Self {
         Self {
             draft,
-            said: None,
+            outcome: None,
             simulated: None,
             stored: None,
         }
@@ -140,17 +140,17 @@ async fn open(state: Arc<WriteState>, app: App, visit: Visit) -> Result<Page, Fa
 async fn page(state: &WriteState, app: &App, visit: &Visit, name: &str, written: &Written) -> Page {
     let may_check = visit.may_get(routes::DRAFT_REVIEW);
     let may_test = may_check && visit.may_post(routes::YAML_TEST);
-    let meaning = if may_check {
+    let analysis = if may_check {
         let test_url = written.url(routes::YAML_TEST, routes::draft_yaml_test);
         let test_url = may_test.then_some(test_url.as_str());
-        Meaning::of(app, state, &written.draft, test_url).await
+        Analysis::of(app, state, &written.draft, test_url).await
     } else {
-        Meaning::unchecked(state, &written.draft.text).await
+        Analysis::unchecked(state, &written.draft.text).await
     };
-    let layout = WriteLayout {
+    let layout = EditorPage {
         name,
         written,
-        meaning: &meaning,
+        analysis: &analysis,
         may_check,
         may_save: visit.may_post(routes::CANVAS_SAVE),
         may_test,
@@ -176,29 +176,29 @@ async fn submit(
         Action::Simulate => {
             written.simulated = Some(match draft.events.take() {
                 Some(events) => simulation::simulated(state, app, draft, events).await,
-                None => trouble("Choose an event file first."),
+                None => error_message("Choose an event file first."),
             });
         }
         Action::Copy => {
-            let address = stored::copy(app, visit, draft).await?;
-            return Ok(Redirect::to(&address).into_response());
+            let url = stored::copy(app, visit, draft).await?;
+            return Ok(Redirect::to(&url).into_response());
         }
-        Action::SendTest => written.said = Some(send_test(state, app, draft).await),
-        Action::Review => match stored::review_address(app, draft).await {
-            Ok(Some(address)) => return Ok(Redirect::to(&address).into_response()),
-            Ok(None) => written.said = Some(trouble("Fix the listed errors first.")),
+        Action::SendTest => written.outcome = Some(send_test(state, app, draft).await),
+        Action::Review => match stored::review_url(app, draft).await {
+            Ok(Some(url)) => return Ok(Redirect::to(&url).into_response()),
+            Ok(None) => written.outcome = Some(error_message("Fix the listed errors first.")),
             Err(error) => {
                 let reason = error_text(error);
-                written.said = Some(html! {
-                    (trouble(&format!("The text cannot be stored as a draft for the review. {reason}")))
+                written.outcome = Some(html! {
+                    (error_message(&format!("The text cannot be stored as a draft for the review. {reason}")))
                     button formaction=(routes::YAML_PUBLISH) { "Publish without review" }
                 });
             }
         },
         Action::Publish => {
             let accepts_risks = visit.query("tests") == "ignore";
-            let said = publishing::publish(&app.client, state, draft, accepts_risks);
-            written.said = Some(said.await);
+            let outcome = publishing::publish(&app.client, state, draft, accepts_risks);
+            written.outcome = Some(outcome.await);
         }
     }
     let page = page(state, app, visit, "", &written).await;
@@ -210,12 +210,12 @@ async fn submit(
 
 async fn send_test(state: &WriteState, app: &App, draft: &Draft) -> Html {
     let sent = async {
-        let previews = meaning::previews(app, state, draft).await?;
+        let previews = analysis::previews(app, state, draft).await?;
         draft.test.send(&app.client, &previews).await
     };
     match sent.await {
         Ok(text) => html! { p.good role="status" { (text) } },
-        Err(reason) => trouble(&reason),
+        Err(reason) => error_message(&reason),
     }
 }
 

@@ -69,7 +69,7 @@ pub(crate) fn composed(fields: &Rendered, frames: &Frames, name: &str) -> Html {
     }
 }
 
-/// Plain text in which web addresses are links, as in a mail client.
+/// Plain text in which URLs are links, as in a mail client.
 fn linked_text(text: &str) -> Html {
     html! { p.letter {
         @for word in text.split_inclusive([' ', '\t', '\n', '<', '(']) {

@@ -1,4 +1,4 @@
-//! What somebody has written, as the form brings it.
+//! The submitted form of the editor.
 
 use axum::extract::multipart::{Field, MultipartError};
 use axum::extract::{FromRequest, Multipart, Request};
@@ -12,24 +12,24 @@ use super::test_send::TestSend;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 
-/// What the text is called in messages and where it was published from.
+/// The file name of the text, in diagnostics and as the origin of published documents.
 pub(super) const FILE: &str = "console";
 
-/// A text with everything that was said beside it.
+/// The text and the other fields of the form.
 #[derive(Debug, Default)]
 pub(super) struct Draft {
-    /// YAML, one document or several. Lines end as the API counts them.
+    /// One or more YAML documents. Lines end with LF, as the API expects.
     pub(super) text: String,
     /// The revision of the draft on the cluster that the text is based on.
     pub(super) revision: u64,
-    /// What the author knows to be published.
+    /// The published versions that the author has seen.
     pub(super) seen: Seen,
-    /// Versions of others that the author means to write over.
+    /// The versions that the author has agreed to overwrite.
     pub(super) over: Seen,
-    /// Whom its messages are shown for.
+    /// The customer for the previews.
     pub(super) example: Example,
     pub(super) test: TestSend,
-    /// What a simulation is to play.
+    /// The events for a simulation.
     pub(super) events: Option<EventsFile>,
 }
 
@@ -49,14 +49,13 @@ pub(crate) fn files_of(text: &str) -> Vec<SourceFile> {
 }
 
 impl Draft {
-    /// The text as the API takes it.
     pub(super) fn files(&self) -> Vec<SourceFile> {
         files_of(&self.text)
     }
 
     async fn take(&mut self, field: Field<'_>) -> Result<(), MultipartError> {
         match field.name().unwrap_or_default() {
-            // Browsers end the lines of a form with two characters, whatever ended them before.
+            // Browsers send every line break as CRLF.
             "text" => {
                 self.text = field
                     .text()
@@ -75,7 +74,7 @@ impl Draft {
             "events" => {
                 let name = field.file_name().unwrap_or_default().to_owned();
                 let bytes = field.bytes().await?;
-                // A form without a file brings one without a name.
+                // An empty file input is sent with an empty file name.
                 self.events = (!name.is_empty()).then_some(EventsFile { name, bytes });
             }
             _ => {}

@@ -1,4 +1,4 @@
-//! Runs a text: how its messages read, and what its tests say.
+//! Renders the messages of a text, and runs its tests.
 
 use journey_dry_run::{Preview, PreviewReader, Verdict, previews, run_tests};
 use journey_model::PublishedDocument;
@@ -6,16 +6,15 @@ use journey_types::IsOver;
 
 use super::runnable::Runnable;
 
-/// What came of it.
 #[derive(Debug)]
 pub(super) struct DryRun {
     /// Messages of the text, and those that its journeys send.
     pub(super) messages: Vec<Preview>,
-    /// Of each test; or why there are none: they took too long.
+    /// The result of each test, or the error after a timeout.
     pub(super) verdicts: Result<Vec<Verdict>, String>,
 }
 
-/// Dry-runs a text among published documents, or says why it does not run.
+/// Runs a text with the published documents that it needs, or returns why it cannot run.
 pub(super) fn dry_run(
     text: &str,
     around: Vec<PublishedDocument>,

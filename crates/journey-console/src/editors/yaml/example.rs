@@ -9,18 +9,18 @@ use maud::{Html, html};
 
 use crate::shell::fault::Fault;
 
-/// What is said of the customer, as it was typed.
+/// The typed description of the customer.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Example {
     /// Empty means the default workspace.
     pub(super) workspace: String,
-    /// An id; empty: nobody of the house.
+    /// The id of a real customer. Empty means a sample customer.
     pub(super) customer: String,
-    /// `first_name: Ada` on lines of their own. They count before what the house knows.
+    /// Lines such as `first_name: Ada`. They override the stored traits.
     pub(super) traits: String,
 }
 
-/// Where a line belongs by what its name begins with, as contents write it; the last one fits
+/// The destination of a line by the prefix of its name, as in templates. The last prefix matches
 /// every name.
 const PLACES: [(&str, Place); 6] = [
     ("entry.properties.", Place::Properties),
@@ -74,27 +74,27 @@ impl Example {
         }
     }
 
-    /// The customer, and why it is not the one who is named, where there is a reason.
+    /// Returns the customer, and the error if the named customer cannot be read.
     pub(crate) async fn reader(&self, client: &Client) -> (PreviewReader, Option<String>) {
         let now = Timestamp::from_unix_ms(jiff::Timestamp::now().as_millisecond());
         let mut reader = PreviewReader::unknown(now);
-        let told = self.look_up(client, &mut reader).await.err();
+        let error = self.load(client, &mut reader).await.err();
         self.add_typed(&mut reader);
-        (reader, told)
+        (reader, error)
     }
 
     /// Reads the workspace and the customer. The node decides whether the caller may see them.
-    async fn look_up(&self, client: &Client, reader: &mut PreviewReader) -> Result<(), String> {
+    async fn load(&self, client: &Client, reader: &mut PreviewReader) -> Result<(), String> {
         if !self.workspace.is_empty() {
             reader.workspace = WorkspaceId::new(&self.workspace).map_err(|it| it.to_string())?;
         }
         match self.customer.as_str() {
             "" => Ok(()),
-            id => look_up(client, id, reader).await,
+            id => load_customer(client, id, reader).await,
         }
     }
 
-    /// Adds what was typed.
+    /// Adds the typed values.
     pub(super) fn add_typed(&self, reader: &mut PreviewReader) {
         let lines = self.traits.lines();
         for (name, value) in lines.filter_map(|line| line.split_once(':')) {
@@ -115,8 +115,12 @@ impl Example {
     }
 }
 
-/// Finds out what is known of a customer.
-async fn look_up(client: &Client, id: &str, reader: &mut PreviewReader) -> Result<(), String> {
+/// Reads the traits and the lifecycle stage of a customer.
+async fn load_customer(
+    client: &Client,
+    id: &str,
+    reader: &mut PreviewReader,
+) -> Result<(), String> {
     reader.id = CustomerId::new(id)
         .map_err(|fault| format!("`{id}` is not a valid customer id: {fault}"))?;
     let request = wire::GetCustomerRequest {
@@ -124,16 +128,16 @@ async fn look_up(client: &Client, id: &str, reader: &mut PreviewReader) -> Resul
         customer_id: id.to_owned(),
         ..wire::GetCustomerRequest::default()
     };
-    let answer = client.get_customer(request).await;
-    let answer = answer.map_err(|error| Fault::from(error).text().to_owned())?;
-    let customer = answer.customer.unwrap_or_default();
+    let response = client.get_customer(request).await;
+    let response = response.map_err(|error| Fault::from(error).text().to_owned())?;
+    let customer = response.customer.unwrap_or_default();
     let traits = read_map(customer.traits, &customer.traits_json);
     reader.traits = traits.unwrap_or_else(|_| BTreeMap::new());
     reader.lifecycle = Some(customer.lifecycle).filter(|stage| !stage.is_empty());
     Ok(())
 }
 
-/// `42`, `true` and what stands in quotes is what JSON says, anything else is text.
+/// Valid JSON, such as `42`, `true` or a quoted string, has its JSON type. Anything else is text.
 fn typed(text: &str) -> Value {
     read_json(text).unwrap_or_else(|_| Value::text(text))
 }

@@ -1,4 +1,4 @@
-//! What the node's check has found, each thing with its place in the text.
+//! The errors and warnings of a check, each with its position in the text.
 
 use journey_client::wire::diagnostic::Severity;
 use journey_client::wire::{CheckJourneysResponse, Diagnostic};
@@ -9,37 +9,33 @@ use crate::shell::limits::FINDINGS_SHOWN_MAX;
 use crate::widgets::format::counted;
 use crate::widgets::prose::prose;
 
-/// Whether nothing stands against publishing.
-pub(super) fn are_mistakes(findings: &[Diagnostic]) -> bool {
-    findings.iter().any(is_mistake)
+/// Whether an error prevents publishing.
+pub(super) fn has_errors(findings: &[Diagnostic]) -> bool {
+    findings.iter().any(is_error)
 }
 
-fn is_mistake(finding: &Diagnostic) -> bool {
+fn is_error(finding: &Diagnostic) -> bool {
     match finding.severity() {
         Severity::Error => true,
         Severity::Warning | Severity::Unspecified => false,
     }
 }
 
-/// The findings of a check as a list of places.
 pub(super) fn list(text: &str, checked: &CheckJourneysResponse) -> Html {
     let findings = &checked.diagnostics;
-    let n_mistakes = findings
-        .iter()
-        .filter(|finding| is_mistake(finding))
-        .count();
-    let n_doubts = findings.len() - n_mistakes;
+    let n_errors = findings.iter().filter(|finding| is_error(finding)).count();
+    let n_warnings = findings.len() - n_errors;
     html! {
         p role="status" {
-            @if n_mistakes > 0 {
-                strong.bad { (counted(n_mistakes as u64, "error")) }
+            @if n_errors > 0 {
+                strong.bad { (counted(n_errors as u64, "error")) }
                 " to fix before you can publish. "
             } @else {
                 strong.good { "No errors" }
                 " in " (counted(checked.documents.len() as u64, "document")) ". "
             }
-            @if n_doubts > 0 {
-                strong.warn { (counted(n_doubts as u64, "warning")) } " to review."
+            @if n_warnings > 0 {
+                strong.warn { (counted(n_warnings as u64, "warning")) } " to review."
             }
         }
         @if !findings.is_empty() {
@@ -61,7 +57,7 @@ pub(super) fn list(text: &str, checked: &CheckJourneysResponse) -> Html {
 
 fn one(text: &str, finding: &Diagnostic) -> Html {
     let place = Place::of(finding, text);
-    let (class, mark) = if is_mistake(finding) {
+    let (class, mark) = if is_error(finding) {
         ("bad", "mistake")
     } else {
         ("warn", "doubt")

@@ -1,37 +1,36 @@
-//! The page itself: the text on one side, what it means on the other.
+//! The page of the editor: the text on one side, and the results on the other.
 //!
-//! What changes with the text lies in parts of their own, which the script renews one by one.
+//! Each result is a separate part, which the script replaces.
 
 use maud::{Html, html};
 
 use super::Written;
-use super::meaning::Meaning;
+use super::analysis::Analysis;
 use super::test_send::TestSend;
 use crate::editors::drafts::{self, Editor};
 use crate::routes;
 use crate::shell::assets;
 use crate::shell::page::{Page, Section};
 
-/// Everything that is shown.
 #[derive(Clone, Copy)]
-pub(super) struct WriteLayout<'s> {
-    /// What was opened, `journey:hello`; empty: nothing that is published.
+pub(super) struct EditorPage<'s> {
+    /// The opened document, such as `journey:hello`. Empty for a new text.
     pub(super) name: &'s str,
     pub(super) written: &'s Written,
-    pub(super) meaning: &'s Meaning,
+    pub(super) analysis: &'s Analysis,
     pub(super) may_check: bool,
     pub(super) may_save: bool,
     pub(super) may_test: bool,
 }
 
-const AFTER_MENDING: &str = "Shown when there are no errors.";
-const AFTER_READING: &str = "Shown when a journey can be parsed.";
+const NEEDS_VALID_TEXT: &str = "Shown when there are no errors.";
+const NEEDS_JOURNEY: &str = "Shown when a journey can be parsed.";
 
-impl WriteLayout<'_> {
+impl EditorPage<'_> {
     pub(super) fn page(self) -> Page {
         let Written {
             draft,
-            said,
+            outcome,
             simulated,
             stored,
         } = self.written;
@@ -52,27 +51,27 @@ impl WriteLayout<'_> {
                 div.text {
                     @if self.may_check { (part("publishing", Some(&self.buttons()), "")) }
                     (part("conflict", Some(&conflict.cloned().unwrap_or_default()), ""))
-                    (part("said", said.as_ref(), ""))
+                    (part("said", outcome.as_ref(), ""))
                     label for="text" { "YAML documents" }
                     // With autocomplete, the back button would restore an older text, and the script would save it.
                     textarea #text name="text" autocomplete="off" spellcheck="false" autocapitalize="off" rows="32" {
-                        // Browsers drop a line end that follows the tag.
+                        // Browsers drop a line break that follows the tag.
                         "\n" (draft.text)
                     }
                     input type="hidden" name="seen" value=(draft.seen);
                 }
                 div.meaning {
                     h2 { "Problems" }
-                    (part("findings", Some(&self.meaning.findings), ""))
+                    (part("findings", Some(&self.analysis.findings), ""))
                     @if self.may_check {
                         h2 { "Message previews" }
                         (self.example())
-                        (part("messages", self.meaning.messages.as_ref(), AFTER_MENDING))
+                        (part("messages", self.analysis.messages.as_ref(), NEEDS_VALID_TEXT))
                         h2 { "Tests" }
-                        (part("tests", self.meaning.tests.as_ref(), AFTER_MENDING))
+                        (part("tests", self.analysis.tests.as_ref(), NEEDS_VALID_TEXT))
                     }
                     h2 { "Diagram" }
-                    (part("pictures", self.meaning.pictures.as_ref(), AFTER_READING))
+                    (part("pictures", self.analysis.diagrams.as_ref(), NEEDS_JOURNEY))
                     @if self.may_check {
                         h2 { "Simulation" }
                         (events(&self.written.url(routes::YAML_SIMULATE, routes::draft_yaml_simulate)))
@@ -107,7 +106,7 @@ impl WriteLayout<'_> {
         }
     }
 
-    /// Whom the messages are shown for.
+    /// The fields that choose the customer for the previews.
     fn example(self) -> Html {
         let example = &self.written.draft.example;
         html! {
@@ -134,15 +133,15 @@ fn events(url: &str) -> Html {
     }
 }
 
-/// A part that the script renews. Without news it keeps there what it shows, as being of an earlier
-/// text; where it shows nothing yet, it says what will be there.
-fn part(id: &str, news: Option<&Html>, meanwhile: &str) -> Html {
+/// A part that the script replaces. Without `content`, the script keeps the previous content and
+/// marks it as outdated, and a new page shows `placeholder`.
+fn part(id: &str, content: Option<&Html>, placeholder: &str) -> Html {
     html! {
-        div id=(id) data-part data-waits[news.is_none()] {
-            @match news {
-                Some(news) => (news),
-                None if meanwhile.is_empty() => {},
-                None => p.quiet { (meanwhile) },
+        div id=(id) data-part data-waits[content.is_none()] {
+            @match content {
+                Some(content) => (content),
+                None if placeholder.is_empty() => {},
+                None => p.quiet { (placeholder) },
             }
         }
     }

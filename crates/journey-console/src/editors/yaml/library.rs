@@ -1,5 +1,4 @@
-//! The published documents that a text needs to run. A version never changes, so each is read once
-//! and kept.
+//! The published documents that a text needs to run. Versions are immutable, so they are cached.
 
 use std::collections::{BTreeMap, HashSet};
 
@@ -16,18 +15,18 @@ use crate::shell::limits::{
 /// Published documents by kind, id and version.
 #[derive(Debug, Default)]
 pub(crate) struct Library {
-    kept: Mutex<Kept>,
+    cache: Mutex<Cache>,
 }
 
 #[derive(Debug, Default)]
-struct Kept {
+struct Cache {
     documents: BTreeMap<(DocumentKind, String, u32), PublishedDocument>,
     size_bytes: usize,
 }
 
 impl Library {
-    /// What a text speaks of and what that needs, without the documents that stand in the text
-    /// themselves.
+    /// The published documents that a text needs, directly or indirectly, except those that it
+    /// defines.
     pub(super) async fn around(
         &self,
         client: &Client,
@@ -49,16 +48,14 @@ impl Library {
                 .partition(|document| is_needed(document, &words));
             left = others;
             let read = self.read_all(client, needed).await?;
-            let speaking = read
-                .iter()
-                .filter(|document| speaks_of_others(document.kind));
-            texts = speaking.map(|document| document.source.clone()).collect();
+            let referring = read.iter().filter(|document| has_references(document.kind));
+            texts = referring.map(|document| document.source.clone()).collect();
             found.extend(read);
         }
         Ok(found)
     }
 
-    /// The newest version of everything.
+    /// The newest version of every document.
     pub(crate) async fn all(&self, client: &Client) -> Result<Vec<PublishedDocument>, ClientError> {
         self.read_all(client, newest(client).await?).await
     }
@@ -86,27 +83,27 @@ impl Library {
             return Ok(None);
         };
         let key = (kind, listed.id.clone(), listed.version);
-        if let Some(kept) = self.kept.lock().documents.get(&key) {
-            return Ok(Some(kept.clone()));
+        if let Some(cached) = self.cache.lock().documents.get(&key) {
+            return Ok(Some(cached.clone()));
         }
         let request = GetDocumentRequest {
             kind: listed.kind,
             id: listed.id,
             version: listed.version,
         };
-        let answer = client.get_document(request).await?;
-        let published = answer.document.and_then(published);
+        let response = client.get_document(request).await?;
+        let published = response.document.and_then(published);
         if let Some(document) = &published {
-            self.kept.lock().keep(document.clone());
+            self.cache.lock().insert(document.clone());
         }
         Ok(published)
     }
 }
 
-impl Kept {
-    fn keep(&mut self, document: PublishedDocument) {
+impl Cache {
+    fn insert(&mut self, document: PublishedDocument) {
         if self.size_bytes + document.source.len() > DOCUMENTS_KEPT_SIZE_BYTES_MAX {
-            // Whoever still writes has the few that are needed read again.
+            // Active editors read their few documents again.
             *self = Self::default();
         }
         self.size_bytes += document.source.len();
@@ -115,7 +112,7 @@ impl Kept {
     }
 }
 
-/// The newest version of everything that is published, without texts.
+/// The newest version of every published document, without its source.
 pub(super) async fn newest(client: &Client) -> Result<Vec<Document>, ClientError> {
     let request = ListDocumentsRequest {
         page_size: LISTED_AT_ONCE,
@@ -125,7 +122,7 @@ pub(super) async fn newest(client: &Client) -> Result<Vec<Document>, ClientError
     Ok(pages.all().await?.documents)
 }
 
-/// A document as the engine takes it; `None` for a kind that this release does not know.
+/// Converts a document. Returns `None` for a kind that this release does not know.
 fn published(document: Document) -> Option<PublishedDocument> {
     Some(PublishedDocument {
         kind: DocumentKind::from_word(&document.kind)?,
@@ -137,8 +134,8 @@ fn published(document: Document) -> Option<PublishedDocument> {
     })
 }
 
-/// Whether a text with these words may need a document. Some hold for every journey; others are
-/// called by their names, and one more than needed does no harm.
+/// Whether a text with these words may need a document. Some kinds apply to every journey, and
+/// others are referenced by id. A false positive is harmless.
 fn is_needed(document: &Document, words: &HashSet<&str>) -> bool {
     match DocumentKind::from_word(&document.kind) {
         Some(
@@ -167,12 +164,12 @@ fn is_needed(document: &Document, words: &HashSet<&str>) -> bool {
     }
 }
 
-/// Whether documents of the kind run only with others that they name.
-const fn speaks_of_others(kind: DocumentKind) -> bool {
+/// Whether documents of this kind need the documents that they name.
+const fn has_references(kind: DocumentKind) -> bool {
     matches!(kind, DocumentKind::Journey | DocumentKind::Segment)
 }
 
-/// Everything in a text that may be an id.
+/// The words of a text that can be ids.
 fn words(text: &str) -> impl Iterator<Item = &str> {
     let is_of_id = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '/');
     text.split(move |c| !is_of_id(c))

@@ -12,7 +12,7 @@ use crate::widgets::email::{self, Frames};
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Cards<'c> {
     pub(crate) frames: &'c Frames,
-    /// Where a test send is posted; `None` in a read-only session.
+    /// The URL for test sends. `None` hides their buttons.
     pub(crate) test_action: Option<&'c str>,
 }
 
@@ -76,7 +76,7 @@ impl Cards<'_> {
     }
 }
 
-/// The fields of a message: its title first, its text last, as people read it.
+/// The fields of a message in reading order: the title first, and the body last.
 pub(crate) fn fields<'f>(fields: impl Iterator<Item = (&'f String, &'f String)>) -> Html {
     let place = |name: &str| match name {
         "subject" | "title" => 0,

@@ -1,4 +1,4 @@
-//! The text with which the page opens: what is published, or a small journey to begin with.
+//! The initial text of the editor: a published document, or a sample journey.
 
 use journey_client::Client;
 
@@ -7,20 +7,20 @@ use crate::editors::drafts::published::{joined, read, with_contents};
 use crate::shell::fault::Fault;
 use crate::shell::visit::Visit;
 
-/// A journey that works, for whoever begins with an empty page.
-pub(super) const BEGINNING: &str = include_str!("opening/beginning.yaml");
+/// A working journey for an empty editor.
+pub(super) const SAMPLE_JOURNEY: &str = include_str!("opening/beginning.yaml");
 
 /// A sample of the document of global variables, which has no id.
 const VARIABLES: &str = "context:\n  call_centre_wait: { type: text, default: short }\n";
 
-/// What the address asks for, and what people call it.
+/// The name and the text of the document that the URL requests.
 pub(super) async fn open(client: &Client, visit: &Visit) -> Result<(String, Draft), Fault> {
     let mut draft = Draft::default();
     draft.example.customer = visit.query("customer").to_owned();
     let (journey, document) = (visit.query("journey"), visit.query("document"));
     let (name, documents) = match (journey, document.split_once(':')) {
         ("", None) if document.is_empty() => {
-            draft.text = BEGINNING.to_owned();
+            draft.text = SAMPLE_JOURNEY.to_owned();
             return Ok((String::new(), draft));
         }
         ("", None) => {

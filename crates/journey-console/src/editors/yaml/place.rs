@@ -1,25 +1,25 @@
-//! Where a finding stands in the text: for people as a piece of its line, for the script as
-//! browsers count.
+//! The position of a diagnostic: an excerpt of its line for the user, and UTF-16 offsets for the
+//! script.
 
 use journey_client::wire::Diagnostic;
 
-/// A piece of a line, with what stands around it.
+/// The marked part of a line, with its context.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Place<'t> {
     pub(super) before: &'t str,
     pub(super) marked: &'t str,
     pub(super) after: &'t str,
-    /// Units of UTF-16 before the marked piece, from the start of the text.
+    /// The UTF-16 offset of the marked part in the text.
     pub(super) from: usize,
-    /// The same up to its end.
+    /// The offset of its end.
     pub(super) to: usize,
 }
 
-/// Characters shown on either side: enough to find the place, few enough for one line of a page.
+/// The context on either side, which is short enough for one line of the page.
 const CHARS_AROUND_MAX: usize = 40;
 
 impl<'t> Place<'t> {
-    /// The place of a finding: the API counts lines, columns and lengths in characters, from 1.
+    /// The API counts lines, columns and lengths in characters, starting at 1.
     pub(super) fn of(finding: &Diagnostic, text: &'t str) -> Self {
         let lines_before = usize::try_from(finding.line.saturating_sub(1)).unwrap_or(usize::MAX);
         let mut lines = text.split_inclusive('\n');

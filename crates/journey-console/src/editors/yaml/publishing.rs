@@ -10,8 +10,8 @@ use journey_client::{Client, ClientError};
 use journey_dry_run::Verdict;
 use maud::{Html, html};
 
+use super::analysis::error_text;
 use super::draft::Draft;
-use super::meaning::error_text;
 use super::seen::Seen;
 use super::state::WriteState;
 use super::{address_of, findings, library};
@@ -21,8 +21,7 @@ use crate::widgets::format::{counted, instant};
 use crate::widgets::links;
 use crate::widgets::prose::prose;
 
-/// Publishes what was written and answers in words. What the author knows of what is published
-/// changes only when it went well.
+/// Publishes the text and returns the result. Only a successful publish updates the seen versions.
 pub(super) async fn publish(
     client: &Client,
     state: &WriteState,
@@ -30,7 +29,7 @@ pub(super) async fn publish(
     accepts_risks: bool,
 ) -> Html {
     match attempt(client, state, draft, accepts_risks).await {
-        Ok(answer) => answer,
+        Ok(result) => result,
         Err(error) if error.is_retryable() => html! {
             p.bad { strong { "Publishing did not finish." } " " (prose(&error_text(error))) }
             p { "Publish again. Documents that are already live stay unchanged." }
@@ -51,7 +50,7 @@ async fn attempt(
         files: draft.files(),
     };
     let (checked, newest) = try_join!(client.check_journeys(request), library::newest(client))?;
-    if findings::are_mistakes(&checked.diagnostics) {
+    if findings::has_errors(&checked.diagnostics) {
         return Ok(html! {
             p.bad {
                 strong { "Nothing was published." } " Fix the listed errors first."
@@ -60,13 +59,13 @@ async fn attempt(
     }
     let unseen = unseen(draft, &checked.documents, &newest);
     if !unseen.is_empty() {
-        return Ok(ask_about(&unseen));
+        return Ok(confirm_overwrite(&unseen));
     }
     if !accepts_risks {
         let tested = state.run_tests(client, &draft.text, &checked.documents);
         let problem = test_problem(tested.await?);
         if problem.is_some() || !checked.risks.is_empty() {
-            return Ok(ask_about_risks(
+            return Ok(confirm_risks(
                 &problem.unwrap_or_default(),
                 &checked.risks,
                 draft,
@@ -85,7 +84,7 @@ async fn attempt(
     Ok(live(&published))
 }
 
-/// Published documents that the text would replace and its author does not know.
+/// The published versions that the text would replace, and that its author has not seen.
 pub(super) fn unseen<'d>(
     draft: &Draft,
     written: &[DocumentSummary],
@@ -118,7 +117,7 @@ fn test_problem(tested: Result<Vec<Verdict>, String>) -> Option<String> {
 }
 
 /// Lets the author publish anyway. The button repeats an earlier decision to overwrite.
-fn ask_about_risks(problem: &str, risks: &[PublishRisk], draft: &Draft) -> Html {
+fn confirm_risks(problem: &str, risks: &[PublishRisk], draft: &Draft) -> Html {
     let action = with_query(routes::YAML_PUBLISH, &[("tests", "ignore")]);
     html! {
         p.bad { strong { "Nothing was published." } " " (prose(problem)) }
@@ -127,8 +126,8 @@ fn ask_about_risks(problem: &str, risks: &[PublishRisk], draft: &Draft) -> Html 
     }
 }
 
-/// Says who would be written over, and lets the author do so.
-fn ask_about(unseen: &[&Document]) -> Html {
+/// Lists the versions that would be overwritten, and lets the author confirm.
+fn confirm_overwrite(unseen: &[&Document]) -> Html {
     let seen: Seen = unseen.iter().copied().collect();
     html! {
         p.bad {
@@ -166,8 +165,8 @@ fn live(published: &PublishJourneysResponse) -> Html {
         @if !published.notes.is_empty() {
             ul { @for note in &published.notes { li { (prose(note)) } } }
         }
-        @for doubt in &published.diagnostics {
-            p.warn { "Line " (doubt.line) ": " (prose(&doubt.message)) }
+        @for warning in &published.diagnostics {
+            p.warn { "Line " (warning.line) ": " (prose(&warning.message)) }
         }
     }
 }

@@ -1,4 +1,4 @@
-//! A text ready to run: its documents, with the published ones that they need around them.
+//! Compiles a text together with the published documents that it needs.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -11,28 +11,28 @@ use journey_types::{CatalogRevision, JourneyId};
 
 use super::draft::FILE;
 
-/// What a dry run runs on.
+/// The input of a dry run.
 #[derive(Debug)]
 pub(super) struct Runnable {
     pub(super) compiled: Compiled,
-    /// Journeys that stand in the text. Others run only where these need them.
+    /// The journeys that the text defines. Others run only if these need them.
     pub(super) journeys: BTreeSet<JourneyId>,
-    /// Contents that stand in the text or that its journeys send.
+    /// The contents that the text defines, or that its journeys send.
     pub(super) contents: BTreeSet<String>,
-    /// The documents of the text that say how delimited files are read.
+    /// The text's `map` documents, which describe delimited files.
     pub(super) maps: Vec<Source>,
 }
 
 impl Runnable {
-    /// Sets it up, or says why the text does not run though the node found no mistake in it.
+    /// Compiles the text. This can fail although the node's check found no errors.
     pub(super) fn new(text: &str, around: Vec<PublishedDocument>) -> Result<Self, String> {
         let cannot_run = |error: CatalogError| error.to_string();
         let revision = CatalogRevision::new(1);
         let published = Catalog::build(revision, &around).map_err(cannot_run)?;
         let report = check(&[Source::new(FILE, text)], &published);
-        let mut mistakes = report.diagnostics.iter();
-        if let Some(mistake) = mistakes.find(|it| it.severity == Severity::Error) {
-            return Err(mistake.to_string());
+        let mut diagnostics = report.diagnostics.iter();
+        if let Some(error) = diagnostics.find(|it| it.severity == Severity::Error) {
+            return Err(error.to_string());
         }
         let written = report.documents.into_iter();
         let written: Vec<PublishedDocument> = written.map(|it| it.published(1)).collect();
@@ -63,7 +63,7 @@ impl Runnable {
     }
 }
 
-/// Published journeys were tested when they were written.
+/// Removes the tests of other journeys, which ran when those were published.
 fn keep_tests_of(journeys: &BTreeSet<JourneyId>, catalog: &mut Catalog) {
     let others = Arc::make_mut(&mut catalog.journeys).iter_mut();
     for (_, versions) in others.filter(|(journey, _)| !journeys.contains(*journey)) {

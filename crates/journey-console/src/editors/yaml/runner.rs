@@ -1,7 +1,6 @@
-//! Runs what may take long where it holds nobody up: on threads of their own, few at a time, and
-//! no longer than anybody waits.
+//! Runs slow work on blocking threads, with a concurrency limit and a timeout.
 //!
-//! A journey may go round for ever, and the node that it is written on serves customers.
+//! A journey can loop forever, and the node also serves customers.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -14,46 +13,46 @@ use tokio::time::timeout;
 
 use crate::shell::limits::DRY_RUN_STOP_MAX;
 
-/// A place for work of one kind.
+/// Limits one kind of work.
 #[derive(Debug)]
 pub(super) struct Runner {
-    seats: Arc<Semaphore>,
-    /// For how long a seat is waited for, and then the work.
-    patience: Duration,
+    permits: Arc<Semaphore>,
+    /// Applies to the wait for a permit, and again to the work.
+    time_limit: Duration,
 }
 
 impl Runner {
-    pub(super) fn new(seats: usize, patience: Duration) -> Self {
+    pub(super) fn new(n_permits: usize, time_limit: Duration) -> Self {
         Self {
-            seats: Arc::new(Semaphore::new(seats)),
-            patience,
+            permits: Arc::new(Semaphore::new(n_permits)),
+            time_limit,
         }
     }
 
-    /// Runs work that asks now and then whether it is over, and ends soon when it is: when time is
-    /// up, or nobody waits any more.
+    /// The work must poll its `IsOver`, which becomes true after the timeout or when the caller is
+    /// dropped.
     pub(super) async fn run<T: Send + 'static>(
         &self,
         work: impl FnOnce(IsOver) -> T + Send + 'static,
     ) -> Result<T, String> {
-        let seat = timeout(self.patience, Arc::clone(&self.seats).acquire_owned()).await;
-        let Ok(Ok(seat)) = seat else {
+        let permit = timeout(self.time_limit, Arc::clone(&self.permits).acquire_owned()).await;
+        let Ok(Ok(permit)) = permit else {
             return Err("The node is busy with other tests or simulations. Try again.".into());
         };
-        let waiting = Waiting::default();
-        let is_over = waiting.is_over();
+        let guard = CancelGuard::default();
+        let is_over = guard.is_over();
         let mut work = spawn_blocking(move || {
             let done = work(is_over);
-            drop(seat);
+            drop(permit);
             done
         });
-        if let Ok(done) = timeout(self.patience, &mut work).await {
+        if let Ok(done) = timeout(self.time_limit, &mut work).await {
             return done.map_err(failed);
         }
-        drop(waiting);
+        drop(guard);
         match timeout(DRY_RUN_STOP_MAX, work).await {
             Ok(done) => done.map_err(failed),
-            Err(_) => Err(format!("Timed out after {} s.", self.patience.as_secs())),
+            Err(_) => Err(format!("Timed out after {} s.", self.time_limit.as_secs())),
         }
     }
 }
@@ -62,18 +61,18 @@ fn failed(error: JoinError) -> String {
     format!("Internal error: {error}")
 }
 
-/// Somebody waits, until this is dropped.
+/// Cancels the work when it is dropped.
 #[derive(Debug, Default)]
-struct Waiting(Arc<AtomicBool>);
+struct CancelGuard(Arc<AtomicBool>);
 
-impl Waiting {
+impl CancelGuard {
     fn is_over(&self) -> IsOver {
         let is_over = Arc::clone(&self.0);
         Arc::new(move || is_over.load(Ordering::Relaxed))
     }
 }
 
-impl Drop for Waiting {
+impl Drop for CancelGuard {
     fn drop(&mut self) {
         self.0.store(true, Ordering::Relaxed);
     }

@@ -1,17 +1,17 @@
-//! Which versions of published documents an author has seen. What is newer is not written over
-//! unasked.
+//! The published versions that an author has seen. Overwriting a newer version needs a
+//! confirmation.
 
 use std::collections::BTreeMap;
 use std::fmt;
 
 use journey_client::wire::Document;
 
-/// Versions by `kind:id`; as text it travels with the form, `journey:hello@3 content:hi@1`.
+/// Versions by `kind:id`. A form carries them as `journey:hello@3 content:hi@1`.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Seen(BTreeMap<String, u32>);
 
 impl Seen {
-    /// Reads what a form brought back; what is none of it says nothing.
+    /// Parses the field of a form, and skips malformed entries.
     pub(super) fn read(text: &str) -> Self {
         let named = text.split_whitespace();
         let read = named.filter_map(|seen| {
@@ -21,7 +21,7 @@ impl Seen {
         Self(read.collect())
     }
 
-    /// Notes that the author knows this version now.
+    /// Records that the author has seen this version.
     pub(super) fn note(&mut self, kind: &str, id: &str, version: u32) {
         self.0.insert(format!("{kind}:{id}"), version);
     }
@@ -31,7 +31,7 @@ impl Seen {
         self.0.get(&format!("{kind}:{id}")).copied()
     }
 
-    /// Whether the author knows what is published.
+    /// Whether the author has seen this version.
     pub(super) fn has(&self, document: &Document) -> bool {
         self.version_of(&document.kind, &document.id) == Some(document.version)
     }

@@ -1,4 +1,4 @@
-//! What would have happened, as a page for people.
+//! The report of a simulation.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +15,6 @@ use crate::widgets::format::{count, counted};
 use crate::widgets::prose::prose;
 use crate::widgets::table::Table;
 
-/// The report of a simulation.
 pub(super) fn report(simulated: &Simulated, frames: &Frames) -> Html {
     let report = &simulated.report;
     html! {
@@ -61,10 +60,10 @@ fn one_journey(journey: &str, steps: &[String], report: &JourneyReport) -> Html 
     .number("Active", |(_, counts)| count(counts.now));
     html! {
         h3 { (journey) }
-        div.cards { @for (what, n) in numbers {
-            @if n > 0 || what == "entered" { div.card { b { (count(n)) } (what) } }
+        div.cards { @for (label, n) in numbers {
+            @if n > 0 || label == "entered" { div.card { b { (count(n)) } (label) } }
         } }
-        @if let Some(why) = &report.why { (in_the_way(why)) }
+        @if let Some(why) = &report.why { (skip_reasons(why)) }
         (table)
         (by_name("Messages", &report.messages))
         (by_name("Messages not sent", &report.messages_not_sent))
@@ -74,18 +73,18 @@ fn one_journey(journey: &str, steps: &[String], report: &JourneyReport) -> Html 
     }
 }
 
-fn in_the_way(why: &Findings) -> Html {
+fn skip_reasons(why: &Findings) -> Html {
     html! {
         ul {
             @for entry in why.entries.iter().filter(|it| it.entered < it.came || it.came == 0) {
-                li { (came(entry)) ", " (count(entry.entered)) " entered." }
+                li { (trigger_count(entry)) ", " (count(entry.entered)) " entered." }
             }
-            @for met in &why.obstacles {
+            @for reason in &why.obstacles {
                 li {
-                    strong.warn { (count(met.count)) " ×" } " "
-                    (met.place) " " (met.name) ": " (prose(&met.text))
-                    @if !met.customer_id.is_empty() {
-                        span.quiet { ", for example " (met.customer_id) }
+                    strong.warn { (count(reason.count)) " ×" } " "
+                    (reason.place) " " (reason.name) ": " (prose(&reason.text))
+                    @if !reason.customer_id.is_empty() {
+                        span.quiet { ", for example " (reason.customer_id) }
                     }
                 }
             }
@@ -93,7 +92,7 @@ fn in_the_way(why: &Findings) -> Html {
     }
 }
 
-fn came(entry: &Entry) -> String {
+fn trigger_count(entry: &Entry) -> String {
     let n = count(entry.came);
     match entry.kind.as_str() {
         "event" => format!("`{}` events: {n}", entry.event),
@@ -102,17 +101,17 @@ fn came(entry: &Entry) -> String {
     }
 }
 
-fn by_name(what: &str, counts: &BTreeMap<String, u64>) -> Html {
+fn by_name(label: &str, counts: &BTreeMap<String, u64>) -> Html {
     html! {
         @if !counts.is_empty() {
-            p { (what) ": " @for (place, (name, n)) in counts.iter().enumerate() {
+            p { (label) ": " @for (place, (name, n)) in counts.iter().enumerate() {
                 @if place > 0 { ", " } (name) " " strong { (count(*n)) }
             } }
         }
     }
 }
 
-/// A name that is written otherwise than in the journey is seen at once.
+/// Shows the event names, so that a misspelled trigger is easy to find.
 fn event_names(names: &BTreeMap<String, u64>) -> Html {
     html! {
         p { "A trigger's event never occurred. The file contains these events:" }

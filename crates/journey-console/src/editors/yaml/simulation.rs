@@ -1,4 +1,4 @@
-//! Plays an uploaded file of events to the journeys of a text.
+//! Replays an uploaded file of events through the journeys of a text.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -10,30 +10,30 @@ use journey_model::{Catalog, PublishedDocument};
 use journey_types::{IsOver, WorkspaceId};
 use maud::Html;
 
+use super::analysis::{error_message, error_text};
 use super::draft::{Draft, EventsFile};
-use super::findings::are_mistakes;
-use super::meaning::{error_text, trouble};
+use super::findings::has_errors;
 use super::runnable::Runnable;
 use super::simulated;
 use super::state::WriteState;
 use crate::shell::app::App;
 use crate::shell::limits::{REMARKS_SHOWN_MAX, SIMULATED_EVENTS_MAX};
 
-/// What came of it.
+/// The result of a simulation.
 #[derive(Debug)]
 pub(super) struct Simulated {
-    /// What people call the file.
+    /// The name of the uploaded file.
     pub(super) file: String,
     pub(super) report: SimulationReport,
     /// Has the layouts of the simulated emails.
     pub(super) catalog: Arc<Catalog>,
     /// Journeys of the text, each with its steps in their order.
     pub(super) journeys: Vec<(String, Vec<String>)>,
-    /// What there is to say of the file and its first lines that were not taken.
+    /// Notices about the file and about its first rejected lines.
     pub(super) remarks: Vec<String>,
 }
 
-/// Simulates and answers with the report, or with the reason why there is none.
+/// Runs a simulation, and returns its report or its error.
 pub(super) async fn simulated(
     state: &WriteState,
     app: &App,
@@ -46,7 +46,7 @@ pub(super) async fn simulated(
             files: draft.files(),
         };
         let checked = client.check_journeys(request).await.map_err(error_text)?;
-        if are_mistakes(&checked.diagnostics) {
+        if has_errors(&checked.diagnostics) {
             return Err("Fix the listed errors first.".to_owned());
         }
         let around = state
@@ -58,12 +58,12 @@ pub(super) async fn simulated(
         state.simulations.run(work).await.flatten()
     };
     played.await.map_or_else(
-        |reason| trouble(&reason),
+        |reason| error_message(&reason),
         |played| simulated::report(&played, &app.frames),
     )
 }
 
-/// Plays the file, or says why it cannot be played.
+/// Replays the file, or returns why that is not possible.
 pub(super) fn play(
     text: &str,
     around: Vec<PublishedDocument>,
@@ -107,7 +107,7 @@ pub(super) fn play(
     })
 }
 
-/// JSON alone, or tables too where the text says how.
+/// JSON, and also tables if the text has a `map` document.
 fn format_of(runnable: &Runnable) -> Result<LineFormat, String> {
     let workspace = WorkspaceId::default_workspace();
     match runnable.maps.as_slice() {

@@ -1,4 +1,4 @@
-//! What all who write share: documents that were read, and room to try journeys out.
+//! The state that all editors share: the document cache, and the runners.
 
 use journey_client::wire::DocumentSummary;
 use journey_client::{Client, ClientError};
@@ -15,9 +15,9 @@ use crate::shell::limits::{
 #[derive(Debug)]
 pub(crate) struct WriteState {
     pub(super) library: Library,
-    /// Messages and tests, while somebody types.
+    /// For the previews and the tests while a user types.
     pub(super) dry_runs: Runner,
-    /// Files of events.
+    /// For replays of event files.
     pub(super) simulations: Runner,
 }
 

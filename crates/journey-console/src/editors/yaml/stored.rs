@@ -1,4 +1,4 @@
-//! The editor's link to drafts on the cluster: saves, copies, and the way to the review.
+//! Saves and copies the text as a draft on the cluster, and starts its review.
 
 use journey_client::{ClientError, wire};
 use maud::{Html, html};
@@ -63,25 +63,22 @@ pub(super) async fn save(app: &App, visit: &Visit, typed: &Draft) -> Result<Stor
     Ok(Stored { draft, conflict })
 }
 
-/// Saves the typed text as a new draft with the same bases, and returns its address.
+/// Saves the typed text as a new draft with the same bases, and returns its URL.
 pub(super) async fn copy(app: &App, visit: &Visit, typed: &Draft) -> Result<String, Fault> {
     let original = drafts::find(app, visit).await?.unwrap_or_default();
     let copy = create(app, &typed.text, original.bases, unique_key()).await?;
     Ok(routes::draft_yaml(&copy.id))
 }
 
-/// Stores the text of the browser's editor as a draft and returns the address of its review.
+/// Stores the text of the browser's editor as a draft and returns the URL of its review.
 /// Returns `None` if the text has errors.
-pub(super) async fn review_address(
-    app: &App,
-    typed: &Draft,
-) -> Result<Option<String>, ClientError> {
+pub(super) async fn review_url(app: &App, typed: &Draft) -> Result<Option<String>, ClientError> {
     let files = typed.files();
     let checked = app
         .client
         .check_journeys(wire::CheckJourneysRequest { files });
     let checked = checked.await?;
-    if findings::are_mistakes(&checked.diagnostics) {
+    if findings::has_errors(&checked.diagnostics) {
         return Ok(None);
     }
     let mut bases = Vec::new();

@@ -1,4 +1,4 @@
-//! Parts of the page as their readers get them, of texts that were written to surprise.
+//! The parts of the editor, rendered from hostile and unusual texts.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -9,12 +9,12 @@ use journey_dry_run::{PreviewReader, never};
 use journey_types::{Timestamp, Value};
 use maud::Html;
 
+use super::analysis::Analysis;
 use super::draft::{Draft, EventsFile};
 use super::dry_run::{DryRun, dry_run};
 use super::example::Example;
-use super::layout::WriteLayout;
-use super::meaning::Meaning;
-use super::opening::BEGINNING;
+use super::layout::EditorPage;
+use super::opening::SAMPLE_JOURNEY;
 use super::publishing::unseen;
 use super::runner::Runner;
 use super::seen::Seen;
@@ -23,7 +23,7 @@ use crate::widgets::email::Frames;
 
 const SCRIPT: &str = "<script>alert(1)</script>";
 
-/// A journey that says it wherever authors may write text of their own.
+/// A journey with a script in every field for free text.
 const TYPED: &str = r#"
 journey: hello
 title: "<script>alert(1)</script>"
@@ -50,7 +50,7 @@ fn dry_run_of(text: &str) -> DryRun {
     dry_run(text, Vec::new(), &reader, &never()).unwrap()
 }
 
-/// What was typed is there, and none of it as a tag.
+/// Asserts that the script appears only as escaped text.
 fn assert_is_text(part: &Html) {
     let html = part.clone().into_string();
     assert!(
@@ -71,13 +71,13 @@ fn a_script_in_messages_and_tests_stays_text() {
     let verdicts = verdicts.unwrap();
     assert!(
         !verdicts[0].differences.is_empty(),
-        "what differs is shown too"
+        "the differences are shown too"
     );
     assert_is_text(&verdicts::list(&verdicts));
 }
 
 #[test]
-fn a_script_in_a_mistake_stays_text() {
+fn a_script_in_a_diagnostic_stays_text() {
     let checked = CheckJourneysResponse {
         diagnostics: vec![Diagnostic {
             severity: Severity::Error.into(),
@@ -111,21 +111,21 @@ fn a_script_in_a_simulation_stays_text() {
 }
 
 #[test]
-fn the_text_comes_back_as_it_was_typed() {
+fn the_typed_text_is_shown_unchanged() {
     let draft = Draft {
         text: format!("\n</textarea>{SCRIPT}"),
         ..Draft::default()
     };
-    let layout = WriteLayout {
+    let layout = EditorPage {
         name: "",
         written: &Written::alone(draft),
-        meaning: &Meaning::unknown(Html::default()),
+        analysis: &Analysis::unknown(Html::default()),
         may_check: true,
         may_save: false,
         may_test: false,
     };
     let html = layout.page().into_main();
-    // Browsers drop the first of both line ends.
+    // Browsers drop the first of the two line breaks.
     assert!(
         html.contains("\n\n&lt;/textarea&gt;&lt;script&gt;"),
         "{html}"
@@ -134,7 +134,7 @@ fn the_text_comes_back_as_it_was_typed() {
 }
 
 #[tokio::test]
-async fn a_journey_that_goes_round_for_ever_ends_by_the_deadline() {
+async fn an_endless_journey_times_out() {
     let text = r"
 journey: for_ever
 entry: [{ event: begun }]
@@ -156,8 +156,8 @@ tests:
 }
 
 #[test]
-fn the_text_to_begin_with_works() {
-    let DryRun { messages, verdicts } = dry_run_of(BEGINNING);
+fn the_sample_journey_passes_its_tests() {
+    let DryRun { messages, verdicts } = dry_run_of(SAMPLE_JOURNEY);
     let verdicts = verdicts.unwrap();
     assert!(
         !verdicts.is_empty() && verdicts.iter().all(|it| it.has_passed()),
@@ -170,7 +170,7 @@ fn the_text_to_begin_with_works() {
 }
 
 #[test]
-fn a_message_reads_as_the_customer_who_is_described_gets_it() {
+fn a_preview_uses_the_typed_test_data() {
     let text = r#"
 journey: order
 entry: [{ event: ordered }]
@@ -196,7 +196,7 @@ variants:
 }
 
 #[test]
-fn what_others_published_meanwhile_is_not_replaced_unasked() {
+fn overwriting_an_unseen_version_needs_a_confirmation() {
     let document = |id: &str, version, hash: &str| Document {
         kind: "journey".to_owned(),
         id: id.to_owned(),
@@ -225,10 +225,10 @@ fn what_others_published_meanwhile_is_not_replaced_unasked() {
     let found = unseen(&draft, &written, &newest);
     let ids: Vec<&str> = found.iter().map(|document| document.id.as_str()).collect();
     assert_eq!(ids, ["changed", "unknown"]);
-    let asked: Seen = found.into_iter().collect();
-    draft.over = Seen::read(&asked.to_string());
+    let confirmed: Seen = found.into_iter().collect();
+    draft.over = Seen::read(&confirmed.to_string());
     assert!(
         unseen(&draft, &written, &newest).is_empty(),
-        "whoever was told may go on"
+        "a confirmed overwrite is allowed"
     );
 }

@@ -1,4 +1,4 @@
-//! The tests that stand in journeys, with what differed and what happened.
+//! The results of journeys' tests, with their differences and timelines.
 
 use journey_dry_run::Verdict;
 use maud::{Html, html};
@@ -6,7 +6,6 @@ use maud::{Html, html};
 use crate::shell::limits::JOURNAL_LINES_SHOWN_MAX;
 use crate::widgets::format::counted;
 
-/// The verdict on each test.
 pub(crate) fn list(verdicts: &[Verdict]) -> Html {
     let n_failed = verdicts
         .iter()

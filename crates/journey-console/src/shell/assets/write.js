@@ -11,13 +11,13 @@ state.setAttribute("role", "status");
 area.after(state);
 
 const TYPING_MS = 500;
-const PAUSE_MS = 3000;
-// Longer texts are seldom typed, and colouring them would be felt at every key.
-const COLOURED_MAX = 200_000;
-const COLOURS = /(?<note>(?<=^|\s)#.*)|(?<said>(?<=^|[\s[{(,:])(?:"(?:[^"\\\n]|\\.)*"|'[^'\n]*'))|(?<name>[\w.$/-]+(?=:(?:\s|$)))/gm;
+const RETRY_MS = 3000;
+// Highlighting a longer text would delay every keystroke.
+const HIGHLIGHTED_CHARS_MAX = 200_000;
+const TOKENS = /(?<note>(?<=^|\s)#.*)|(?<said>(?<=^|[\s[{(,:])(?:"(?:[^"\\\n]|\\.)*"|'[^'\n]*'))|(?<name>[\w.$/-]+(?=:(?:\s|$)))/gm;
 
-/** The text in colours in the place of the plain field, which goes on carrying it; `null` where the browser has none. */
-function colourful() {
+/** Shows a highlighted editor in place of the text area, which still holds the value. `null` without browser support. */
+function createEditor() {
   const editor = document.createElement("div");
   try { editor.contentEditable = "plaintext-only"; } catch { return null; }
   if (!CSS.highlights) return null;
@@ -32,9 +32,9 @@ function colourful() {
   keys.textContent = "Enter keeps the indentation. Ctrl+] indents, Ctrl+[ outdents, and Tab leaves the editor.";
   area.hidden = true;
   area.after(editor, keys);
-  editor.addEventListener("keydown", press);
+  editor.addEventListener("keydown", handleKey);
   editor.addEventListener("beforeinput", (event) => {
-    // Of lines that are pasted, dropped or dictated, browsers would make elements.
+    // Browsers would turn pasted, dropped or dictated lines into elements.
     const text = event.data ?? event.dataTransfer?.getData("text/plain");
     if (!/^insert(Text|From|Replacement)/.test(event.inputType) || !text?.includes("\n")) return;
     event.preventDefault();
@@ -43,29 +43,29 @@ function colourful() {
   return editor;
 }
 
-/** Where a character lies: browsers cut a text into pieces as it is typed. */
-function place(at) {
-  const pieces = document.createTreeWalker(editor, NodeFilter.SHOW_TEXT);
-  for (let piece = pieces.nextNode(); piece; piece = pieces.nextNode()) {
-    if (at <= piece.length) return [piece, at];
-    at -= piece.length;
+/** The text node and the offset of a character. Browsers split a text into nodes while it is typed. */
+function positionOf(at) {
+  const nodes = document.createTreeWalker(editor, NodeFilter.SHOW_TEXT);
+  for (let node = nodes.nextNode(); node; node = nodes.nextNode()) {
+    if (at <= node.length) return [node, at];
+    at -= node.length;
   }
   return [editor, editor.childNodes.length];
 }
 
 function range(from, to) {
   const result = new Range();
-  result.setStart(...place(from));
-  result.setEnd(...place(to));
+  result.setStart(...positionOf(from));
+  result.setEnd(...positionOf(to));
   return result;
 }
 
 const mark = (name, spans) => CSS.highlights.set(name, new Highlight(...spans.map(([from, to]) => range(from, to))));
 
-function colour() {
+function highlight() {
   if (!editor) return;
   const spans = { note: [], said: [], name: [] };
-  const found = area.value.length > COLOURED_MAX ? [] : area.value.matchAll(COLOURS);
+  const found = area.value.length > HIGHLIGHTED_CHARS_MAX ? [] : area.value.matchAll(TOKENS);
   for (const { 0: { length }, index, groups } of found) {
     spans[Object.keys(spans).find((kind) => groups[kind] !== undefined)].push([index, index + length]);
   }
@@ -89,12 +89,12 @@ function select(from, to) {
   editor.scrollIntoView({ block: "nearest" });
 }
 
-/** Writes in the place of what is selected, so that it can be undone. */
+/** Replaces the selection in a way that can be undone. */
 function insert(text) {
   document.execCommand("insertHTML", false, text.replaceAll("&", "&amp;").replaceAll("<", "&lt;"));
 }
 
-function press(event) {
+function handleKey(event) {
   const isShift = event.ctrlKey && !event.altKey && "[]".includes(event.key);
   if (event.isComposing || event.key !== "Enter" && !isShift) return;
   event.preventDefault();
@@ -115,17 +115,17 @@ function press(event) {
   select(start === end ? line + shifted.length : line, line + shifted.length);
 }
 
-/** What the text was when the page came or was last published or saved. */
+/** The text when the page was loaded, or after the last publish or save. */
 let published = { text: area.defaultValue, seen: seen.value };
 const KEY = `journeyd draft ${form.dataset.draft}`;
 
-/** Browsers add line ends where a text is typed. */
+/** Browsers add trailing line breaks to a typed text. */
 const isChanged = () => area.value.trimEnd() !== published.text.trimEnd();
 
 const hasConflict = () => Boolean(document.querySelector("[data-conflict]"));
 
-function tell(text, isTrouble = false) {
-  state.className = isTrouble ? "bad" : "quiet";
+function showStatus(text, isError = false) {
+  state.className = isError ? "bad" : "quiet";
   state.textContent = text;
   if (revision || !isChanged()) return;
   const button = Object.assign(document.createElement("button"), { type: "button", textContent: "Discard changes" });
@@ -138,14 +138,14 @@ function tell(text, isTrouble = false) {
   state.append(" ", button);
 }
 
-function keep() {
-  if (revision) return tell(!isChanged() ? "" : savesToCluster && !hasConflict() ? "Saving…" : "Not saved.");
+function storeLocally() {
+  if (revision) return showStatus(!isChanged() ? "" : savesToCluster && !hasConflict() ? "Saving…" : "Not saved.");
   try {
     if (isChanged()) localStorage.setItem(KEY, JSON.stringify({ text: area.value, seen: seen.value }));
     else localStorage.removeItem(KEY);
-    tell(isChanged() ? "Your draft is saved in this browser until you publish it." : "");
+    showStatus(isChanged() ? "Your draft is saved in this browser until you publish it." : "");
   } catch {
-    tell("Your draft cannot be saved in this browser.", true);
+    showStatus("Your draft cannot be saved in this browser.", true);
   }
 }
 
@@ -154,14 +154,14 @@ let checking;
 
 function change() {
   if (editor) area.value = editor.textContent;
-  keep();
-  colour();
+  storeLocally();
+  highlight();
   clearTimeout(typing);
-  typing = setTimeout(ask, TYPING_MS);
+  typing = setTimeout(submit, TYPING_MS);
 }
 
-/** Shows a part of an answer; what it says nothing of stays, as being of an earlier text. */
-function renew(next) {
+/** Shows a part of a response. If the part is missing, the previous one stays and is marked as outdated. */
+function replacePart(next) {
   const now = document.getElementById(next.id);
   const isOlder = "waits" in next.dataset && !("waits" in now.dataset);
   now.classList.toggle("older", isOlder);
@@ -170,10 +170,10 @@ function renew(next) {
   show(now, next.innerHTML);
 }
 
-/** Says where an answer is looked for why there is none. */
-function fail(address, text) {
-  if (!address) return tell(text, true);
-  const part = document.getElementById(address.endsWith("/simulate") ? "simulated" : "said");
+/** Shows an error in the place of the expected result. */
+function fail(url, text) {
+  if (!url) return showStatus(text, true);
+  const part = document.getElementById(url.endsWith("/simulate") ? "simulated" : "said");
   part.classList.remove("older");
   part.removeAttribute("data-waits");
   part.replaceChildren(Object.assign(document.createElement("p"), { className: "bad", textContent: text }));
@@ -184,7 +184,7 @@ let unanswered;
 let requests = Promise.resolve();
 
 /** Saves run one after another, because each needs the revision that the previous one returned. */
-function ask(button) {
+function submit(button) {
   clearTimeout(typing);
   button?.setAttribute("aria-busy", "true");
   if (!savesToCluster) return send(button);
@@ -195,29 +195,29 @@ function ask(button) {
   return requests;
 }
 
-function leave(address) {
+function leave(url) {
   document.documentElement.setAttribute("data-busy", "");
   published.text = area.value;
-  keep();
-  location.assign(address);
+  storeLocally();
+  location.assign(url);
 }
 
 /** Sends the form as a button would, and shows the response. */
 async function send(button, text = area.value) {
-  const address = button?.getAttribute("formaction");
+  const url = button?.getAttribute("formaction");
   const body = new FormData(form, button?.form ? button : undefined);
   body.set("text", text);
-  if (!address?.endsWith("/simulate")) body.delete("events");
-  if (!address) { checking?.abort(); checking = new AbortController(); }
-  const signal = address ? undefined : checking.signal;
+  if (!url?.endsWith("/simulate")) body.delete("events");
+  if (!url) { checking?.abort(); checking = new AbortController(); }
+  const signal = url ? undefined : checking.signal;
   try {
     if (savesToCluster) unanswered ??= text;
-    const answer = await fetch(address ?? form.action, { method: "POST", body, signal });
-    if (answer.status === 503) throw new Error("unavailable");
-    const page = new DOMParser().parseFromString(await answer.text(), "text/html");
+    const response = await fetch(url ?? form.action, { method: "POST", body, signal });
+    if (response.status === 503) throw new Error("unavailable");
+    const page = new DOMParser().parseFromString(await response.text(), "text/html");
     unanswered = undefined;
-    if (!answer.ok) return fail(address, page.querySelector(".trouble")?.textContent || answer.statusText);
-    if (answer.redirected) return leave(answer.url);
+    if (!response.ok) return fail(url, page.querySelector(".trouble")?.textContent || response.statusText);
+    if (response.redirected) return leave(response.url);
     const isStale = page.querySelector("[data-conflict]");
     if (isStale && !isChanged()) return location.reload();
     if (page.querySelector("[data-published]") || savesToCluster && !isStale) {
@@ -227,14 +227,14 @@ async function send(button, text = area.value) {
     }
     const isOld = area.value !== text;
     const parts = [...page.querySelectorAll("[data-part]")];
-    parts.filter(({ id }) => !isOld || ["said", "simulated", "toolbar", "conflict"].includes(id)).forEach(renew);
-    keep();
+    parts.filter(({ id }) => !isOld || ["said", "simulated", "toolbar", "conflict"].includes(id)).forEach(replacePart);
+    storeLocally();
     if (!isOld) underline();
   } catch {
     if (signal?.aborted) return;
-    fail(address, `The node is not responding. ${revision ? "Your text is not saved yet." : "Your draft is saved in this browser."}`);
+    fail(url, `The node is not responding. ${revision ? "Your text is not saved yet." : "Your draft is saved in this browser."}`);
     clearTimeout(typing);
-    if (!address) typing = setTimeout(ask, PAUSE_MS);
+    if (!url) typing = setTimeout(submit, RETRY_MS);
   } finally {
     button?.removeAttribute("aria-busy");
   }
@@ -246,11 +246,11 @@ async function saveBefore(event) {
   if (!control || !isChanged() || event.ctrlKey || event.metaKey) return;
   if (control.matches("[data-discard]")) return void (published.text = area.value);
   event.preventDefault();
-  const address = control.getAttribute("href");
+  const url = control.getAttribute("href");
   document.documentElement.setAttribute("data-busy", "");
-  await ask();
+  await submit();
   if (isChanged()) return document.documentElement.removeAttribute("data-busy");
-  if (address) location.assign(address);
+  if (url) location.assign(url);
   else control.click();
 }
 
@@ -264,14 +264,14 @@ const kept = revision ? null : JSON.parse(localStorage.getItem(KEY) ?? "null");
 if (kept) [area.value, seen.value] = [kept.text, kept.seen];
 // On a slow connection, the user can be typing in the plain field before this script runs.
 const hadFocus = document.activeElement === area;
-const editor = colourful();
+const editor = createEditor();
 if (editor && hadFocus) select(area.selectionStart, area.selectionEnd);
-colour();
+highlight();
 underline();
 form.addEventListener("input", ({ target }) => ["file", "radio"].includes(target.type) || target.name === "to" || change());
 form.addEventListener("submit", (event) => {
   event.preventDefault();
-  if (event.submitter?.ariaBusy !== "true") ask(event.submitter);
+  if (event.submitter?.ariaBusy !== "true") submit(event.submitter);
 });
 form.addEventListener("click", (event) => {
   const link = event.target.closest("[data-from]");
@@ -280,5 +280,5 @@ form.addEventListener("click", (event) => {
   select(+link.dataset.from, +link.dataset.to);
 });
 // Meanwhile, others may have changed the draft or published, or the user may have signed in.
-document.addEventListener("visibilitychange", () => document.hidden || ask());
-if (kept || area.value !== area.defaultValue) { keep(); ask(); }
+document.addEventListener("visibilitychange", () => document.hidden || submit());
+if (kept || area.value !== area.defaultValue) { storeLocally(); submit(); }

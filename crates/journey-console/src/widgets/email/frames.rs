@@ -1,7 +1,7 @@
 //! Serves the HTML of emails to sandboxed frames.
 //!
 //! A frame with `srcdoc` inherits the console's content security policy, which forbids the inline
-//! styles that emails consist of. Each email therefore gets an address with a policy of its own.
+//! styles that emails consist of. Each email therefore gets a URL with a policy of its own.
 
 use std::collections::VecDeque;
 
@@ -28,7 +28,7 @@ const LINKS_OPEN_TABS: &str = "<base target=\"_blank\">";
 /// The emails that pages have shown recently.
 #[derive(Debug)]
 pub(crate) struct Frames {
-    /// Only a caller who was shown an email knows its address, even if another guesses the HTML.
+    /// Only a caller who was shown an email knows its URL, even if another guesses the HTML.
     key: hmac::Key,
     /// Oldest first.
     kept: Mutex<VecDeque<Frame>>,
@@ -52,10 +52,10 @@ impl Default for Frames {
 }
 
 impl Frames {
-    /// Returns the address of the HTML. It is stable, so a live page does not reload its frames.
+    /// Returns the URL of the HTML. It is stable, so a live page does not reload its frames.
     pub(crate) fn keep(&self, html: &str) -> String {
         let id = HEXLOWER.encode(&hmac::sign(&self.key, html.as_bytes()).as_ref()[..16]);
-        let address = routes::email_frame(&id);
+        let url = routes::email_frame(&id);
         let mut kept = self.kept.lock();
         kept.retain(|frame| frame.id != id && frame.shown_at.elapsed() < FRAME_LIFETIME);
         kept.push_back(Frame {
@@ -69,14 +69,14 @@ impl Frames {
         {
             size_bytes -= oldest.html.len();
         }
-        address
+        url
     }
 
     pub(crate) fn clear(&self) {
         self.kept.lock().clear();
     }
 
-    /// Answers the request of a frame.
+    /// Responds to the request of a frame.
     pub(crate) fn respond(&self, id: &str) -> Response {
         let mut kept = self.kept.lock();
         kept.retain(|frame| frame.shown_at.elapsed() < FRAME_LIFETIME);

@@ -22,7 +22,7 @@ fn html_is_only_in_the_frame_and_other_fields_are_text() {
 }
 
 #[test]
-fn only_web_addresses_in_a_text_become_links() {
+fn only_web_urls_in_a_text_become_links() {
     let text = "Shop (https://shop.example/?a=1&b=\"2\"). javascript:alert(1)";
     assert_eq!(
         linked_text(text).into_string(),

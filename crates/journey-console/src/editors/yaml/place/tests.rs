@@ -1,4 +1,4 @@
-//! Places in texts whose letters count differently in bytes, characters and UTF-16.
+//! Positions in texts whose lengths differ in bytes, characters and UTF-16 units.
 
 use journey_client::wire::Diagnostic;
 
@@ -15,7 +15,7 @@ fn find(text: &str, line: u32, column: u32, length: u32) -> Place<'_> {
 }
 
 #[test]
-fn letters_before_a_mistake_count_as_browsers_count_them() {
+fn offsets_are_in_utf16_units() {
     // `ä` is two bytes and one unit, `🎉` four bytes and two units.
     let text = "title: Grüße 🎉\nnext: ä🎉 rset, x\n";
     let place = find(text, 2, 10, 4);
@@ -31,7 +31,7 @@ fn letters_before_a_mistake_count_as_browsers_count_them() {
 }
 
 #[test]
-fn what_lies_behind_the_text_marks_nothing() {
+fn a_position_after_the_end_marks_nothing() {
     for (line, column, length) in [(9, 1, 1), (1, 99, 3), (2, 1, 1)] {
         let place = find("journey", line, column, length);
         assert_eq!((place.marked, place.to), ("", 7));
@@ -40,7 +40,7 @@ fn what_lies_behind_the_text_marks_nothing() {
 }
 
 #[test]
-fn of_a_long_line_only_what_is_near_is_shown() {
+fn a_long_line_is_truncated_around_the_mark() {
     let text = format!("{}x{}", "ä".repeat(100), "ö".repeat(100));
     let place = find(&text, 1, 101, 1);
     assert_eq!(place.before, "ä".repeat(40));

@@ -1,13 +1,13 @@
-//! The addresses and the bounds of frames.
+//! The URLs and the bounds of frames.
 
 use super::*;
 
-fn status(frames: &Frames, address: &str) -> StatusCode {
-    frames.respond(address.rsplit('/').next().unwrap()).status()
+fn status(frames: &Frames, url: &str) -> StatusCode {
+    frames.respond(url.rsplit('/').next().unwrap()).status()
 }
 
 #[test]
-fn an_address_is_stable_and_cannot_be_derived_from_the_html() {
+fn a_url_is_stable_and_cannot_be_derived_from_the_html() {
     let frames = Frames::default();
     assert_eq!(frames.keep("<p>a</p>"), frames.keep("<p>a</p>"));
     let foreign = Frames::default().keep("<p>a</p>");

@@ -1,4 +1,4 @@
-//! What a text means: mistakes, pictures, messages and tests, each as a part of the page.
+//! The analysis of a text: its problems, diagrams, messages and tests, each as a part of the page.
 
 use futures::future::join;
 use journey_client::ClientError;
@@ -17,16 +17,16 @@ use crate::shell::fault::Fault;
 use crate::widgets::graph::draw_all;
 use crate::widgets::prose::prose;
 
-/// The parts; `None` where there is nothing to say before the mistakes are mended.
+/// A part is `None` while errors in the text prevent it.
 #[derive(Debug)]
-pub(super) struct Meaning {
+pub(super) struct Analysis {
     pub(super) findings: Html,
-    pub(super) pictures: Option<Html>,
+    pub(super) diagrams: Option<Html>,
     pub(super) messages: Option<Html>,
     pub(super) tests: Option<Html>,
 }
 
-impl Meaning {
+impl Analysis {
     /// Checks and dry-runs a text. Emails get a test button if there is a `test_action`.
     pub(super) async fn of(
         app: &App,
@@ -39,22 +39,25 @@ impl Meaning {
         };
         let checked = match app.client.check_journeys(request).await {
             Ok(checked) => checked,
-            Err(error) => return Self::unknown(trouble(&error_text(error))),
+            Err(error) => return Self::unknown(error_message(&error_text(error))),
         };
         let known = Self::unknown(findings::list(&draft.text, &checked));
-        let pictures = pictures(state, &draft.text);
-        if findings::are_mistakes(&checked.diagnostics) {
-            let pictures = pictures.await;
-            return Self { pictures, ..known };
+        let diagrams = diagrams(state, &draft.text);
+        if findings::has_errors(&checked.diagnostics) {
+            let diagrams = diagrams.await;
+            return Self { diagrams, ..known };
         }
         let cards = Cards {
             frames: &app.frames,
             test_action,
         };
-        let (pictures, (messages, tests)) =
-            join(pictures, played(app, state, draft, &checked, cards)).await;
+        let (diagrams, (messages, tests)) = join(
+            diagrams,
+            messages_and_tests(app, state, draft, &checked, cards),
+        )
+        .await;
         Self {
-            pictures,
+            diagrams,
             messages: Some(messages),
             tests: Some(tests),
             ..known
@@ -66,7 +69,7 @@ impl Meaning {
         let findings =
             html! { p.quiet { "Not checked. This needs the role " code { "author" } "." } };
         Self {
-            pictures: pictures(state, text).await,
+            diagrams: diagrams(state, text).await,
             ..Self::unknown(findings)
         }
     }
@@ -74,7 +77,7 @@ impl Meaning {
     pub(super) const fn unknown(findings: Html) -> Self {
         Self {
             findings,
-            pictures: None,
+            diagrams: None,
             messages: None,
             tests: None,
         }
@@ -85,18 +88,18 @@ pub(super) fn error_text(error: ClientError) -> String {
     Fault::from(error).text().to_owned()
 }
 
-/// Why something is not shown.
-pub(super) fn trouble(reason: &str) -> Html {
+/// The error that replaces a part.
+pub(super) fn error_message(reason: &str) -> Html {
     html! { p.bad { (prose(reason)) } }
 }
 
-/// Every journey that can be read, as a picture.
-async fn pictures(state: &WriteState, text: &str) -> Option<Html> {
+/// The diagrams of the journeys that can be parsed.
+async fn diagrams(state: &WriteState, text: &str) -> Option<Html> {
     let text = text.to_owned();
-    let pictures = state.dry_runs.run(move |_| draw_all(&text));
-    pictures
+    let diagrams = state.dry_runs.run(move |_| draw_all(&text));
+    diagrams
         .await
-        .unwrap_or_else(|reason| Some(trouble(&reason)))
+        .unwrap_or_else(|reason| Some(error_message(&reason)))
 }
 
 /// The messages of a text for the chosen customer, or why they cannot be rendered.
@@ -122,8 +125,8 @@ pub(super) async fn previews(
     state.dry_runs.run(work).await.flatten()
 }
 
-/// Messages and tests of a text without mistakes.
-async fn played(
+/// The message previews and the test results of a text without errors.
+async fn messages_and_tests(
     app: &App,
     state: &WriteState,
     draft: &Draft,
@@ -133,7 +136,7 @@ async fn played(
     let around = state
         .library
         .around(&app.client, &draft.text, &checked.documents);
-    let (around, (reader, unlike)) = join(around, draft.example.reader(&app.client)).await;
+    let (around, (reader, customer_error)) = join(around, draft.example.reader(&app.client)).await;
     let outcome = match around {
         Ok(around) => {
             let text = draft.text.clone();
@@ -142,12 +145,12 @@ async fn played(
         }
         Err(error) => Err(error_text(error)),
     };
-    let told = unlike.map(|reason| trouble(&reason));
+    let customer_error = customer_error.map(|reason| error_message(&reason));
     match outcome {
         Ok(DryRun { messages, verdicts }) => (
-            html! { (told.unwrap_or_default()) (cards.all(&messages)) },
-            verdicts.map_or_else(|reason| trouble(&reason), |it| verdicts::list(&it)),
+            html! { (customer_error.unwrap_or_default()) (cards.all(&messages)) },
+            verdicts.map_or_else(|reason| error_message(&reason), |it| verdicts::list(&it)),
         ),
-        Err(reason) => (trouble(&reason), trouble(&reason)),
+        Err(reason) => (error_message(&reason), error_message(&reason)),
     }
 }
