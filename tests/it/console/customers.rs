@@ -1,5 +1,7 @@
 //! A marketer filters the customer list, reads a profile and edits it, and sees no id or expression.
 
+mod privacy;
+
 use journey_types::Value;
 use tests::{Browser, Tab};
 
@@ -47,11 +49,16 @@ async fn filter_read_and_edit_a_profile() -> anyhow::Result<()> {
         return Ok(());
     };
     let world = World::with_journeys(DOCUMENTS).await?;
-    for (id, name, plan) in [(ANN, "Ann Lee", "pro"), ("7002", "Ben Ray", "free")] {
+    for (id, name, plan) in [
+        (ANN, "Ann Lee", "pro"),
+        ("7002", "Ben Ray", "free"),
+        ("7003", "Cem Kaya", "pro"),
+    ] {
         let traits = [
             ("name", Value::text(name)),
             ("plan", Value::text(plan)),
             ("seats", Value::Int(3)),
+            ("tags", Value::List(["Gift", "VIP"].map(Value::text).into())),
         ];
         accept(&world.client, event_with(id, "1", "identify", &traits)).await?;
     }
@@ -75,6 +82,12 @@ async fn filter_read_and_edit_a_profile() -> anyhow::Result<()> {
     tab.wait_for_text("Message “Spring is here” skipped")
         .await?;
     tab.wait_for_text("Not subscribed").await?;
+    let profile = tab.text("main").await?;
+    assert!(profile.contains("Gift, VIP"), "{profile}");
+    assert!(
+        !profile.contains("[\"") && !profile.contains("suppressed"),
+        "{profile}"
+    );
     tab.select("Check journey", "Upgrade offer").await?;
     tab.click("Explain").await?;
     tab.wait_for_text("Enters by a launch or the API if plan is “pro”.")
@@ -85,9 +98,28 @@ async fn filter_read_and_edit_a_profile() -> anyhow::Result<()> {
     edit_profile(&tab, &world).await?;
 
     tab.visit(&filtered).await?;
+    tab.fill("Name, email or phone", "LEE ann@").await?;
+    tab.click("Search").await?;
+    tab.wait_for_text("The segment gets the search text")
+        .await?;
     tab.fill("Segment name", "Pro plan").await?;
     tab.click("Save as segment").await?;
-    tab.wait_for_text("1 customer").await
+    tab.wait_for("document.querySelector('#estimate .size')?.innerText === '1 customer'")
+        .await?;
+    tab.click("Review and publish").await?;
+    tab.click("Publish").await?;
+    super::audiences::wait_for_members(&world, "pro_plan", 1).await?;
+    erased_customer_has_no_link(&tab, &world).await
+}
+
+async fn erased_customer_has_no_link(tab: &Tab<'_>, world: &World) -> anyhow::Result<()> {
+    world.ctl.json(&["customer", "erase", ANN, "--yes"])?;
+    super::unfold_tools(tab).await?;
+    tab.click("Policies").await?;
+    tab.wait_for_text("(erased)").await?;
+    let has_link = tab.evaluate("!!document.querySelector('main a[href*=erased]')")?;
+    assert_eq!(has_link, false);
+    Ok(())
 }
 
 async fn edit_profile(tab: &Tab<'_>, world: &World) -> anyhow::Result<()> {
@@ -102,11 +134,11 @@ async fn edit_profile(tab: &Tab<'_>, world: &World) -> anyhow::Result<()> {
     tab.click("Save profile").await?;
     tab.wait_for_text("Seats cannot be “many”").await?;
     tab.fill("Seats", "12.5").await?;
+    tab.fill("Tags", "VIP, New").await?;
     tab.click("Save profile").await?;
     tab.wait_for_text("Zip was set to “01067”.").await?;
     let shown = world.ctl.json(&["customer", "show", ANN])?;
-    let expected =
-        serde_json::json!({ "name": "Ann Lee-Ray", "plan": "pro", "seats": 12.5, "zip": "01067" });
+    let expected = serde_json::json!({ "name": "Ann Lee-Ray", "plan": "pro", "seats": 12.5, "tags": ["VIP", "New"], "zip": "01067" });
     assert_eq!(shown["customer"]["traits"], expected);
     Ok(())
 }

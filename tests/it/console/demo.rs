@@ -274,7 +274,7 @@ async fn see_why_no_mail_came(tab: &Tab<'_>) -> anyhow::Result<()> {
     let rows = "[...document.querySelectorAll('main tr')].map((row) => row.innerText)
         .find((text) => text.includes('Your cart is waiting'))";
     let row: String = serde_json::from_value(tab.evaluate(rows)?)?;
-    for part in ["Bring back abandoned carts", "suppressed", "no consent"] {
+    for part in ["Bring back abandoned carts", "skipped", "no consent"] {
         assert!(row.contains(part), "{row}");
     }
     Ok(())

@@ -58,9 +58,10 @@ async fn create(app: App, sent: Sent) -> Result<Done, Fault> {
     }
     segment.set("when", when.into());
     let draft = drafts::create(&app, journey_edit::append("", &segment)?).await?;
-    Ok(Done::quiet(drafts::address(
-        &draft.id,
-        Editor::Segment(&id),
+    let url = drafts::address(&draft.id, Editor::Segment(&id));
+    Ok(Done::quiet(with_query(
+        url,
+        &[("workspace", sent.field("workspace"))],
     )))
 }
 

@@ -16,8 +16,14 @@ pub(crate) fn global_holdout(workspace: &str) -> String {
     with_query(routes::GLOBAL_HOLDOUT, &[("workspace", workspace)])
 }
 
+/// The texts that replace a customer's id in statistics, after an erasure or a resize.
+const CUSTOMER_PLACEHOLDERS: [&str; 2] = ["(erased)", "(moved)"];
+
 /// A customer, by id.
 pub(crate) fn customer(workspace: &str, id: &str) -> Html {
+    if CUSTOMER_PLACEHOLDERS.contains(&id) {
+        return html! { span.quiet { (id) } };
+    }
     html! { a href=(routes::customer(workspace, id)) { (identifier(id)) } }
 }
 

@@ -4,6 +4,7 @@ use journey_client::wire::TimelineEntry;
 use journey_types::{Value, read_json};
 use maud::{Html, html};
 
+use super::list::readable;
 use super::timeline_table::{field, words};
 use crate::operations::bulk::Names;
 use crate::widgets::format::{capitalized, channel_label, identifier, with_capital};
@@ -57,7 +58,8 @@ fn changed_trait(entry: &TimelineEntry) -> String {
         [_, "", _] => format!("{name} was removed"),
         [_, value, _] => match read_json(value) {
             Ok(Value::Text(text)) => format!("{name} was set to “{text}”"),
-            Ok(_) | Err(_) => format!("{name} was set to {value}"),
+            Ok(value) => format!("{name} was set to {}", readable(&value)),
+            Err(_) => format!("{name} was set to {value}"),
         },
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use journey_client::wire::{Customer, CustomerEvent, GetCustomerRequest};
+use journey_client::wire::CustomerEvent;
 use journey_model::Normaliser;
 use journey_types::{
     ID_PROPERTIES, IDENTIFY, Value, email, imported_trait_name, json_of_map, read_json, trait_key,
@@ -31,18 +31,8 @@ const TYPES: [(&str, &str); 3] = [
     ("flag", "Yes or no"),
 ];
 
-async fn read(app: &App, visit: &Visit) -> Result<Customer, Fault> {
-    let request = GetCustomerRequest {
-        workspace: visit.param("workspace").to_owned(),
-        customer_id: visit.param("id").to_owned(),
-        read: None,
-    };
-    let found = app.client.get_customer(request).await?;
-    Ok(found.customer.unwrap_or_default())
-}
-
 pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
-    let customer = read(&app, &visit).await?;
+    let customer = one::read(&app, &visit).await?;
     let mut shown = BTreeMap::from(ADDRESSES.map(|(name, ..)| (name.to_owned(), Value::text(""))));
     shown.extend(traits(&customer));
     let title = format!("Edit {}", one::name(&customer));
@@ -52,7 +42,7 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
         form.panel.fields method="post" data-enhance {
             input type="hidden" name="shown" value=(json_of_map(&shown));
             @for (idx, (name, value)) in shown.iter().enumerate() {
-                (field(&capitalized(name), "", &control(&format!("value.{idx}"), value)))
+                (field(&capitalized(name), if tags(value).is_some() { "Separate the items with commas." } else { "" }, &control(&format!("value.{idx}"), value)))
             }
             fieldset {
                 legend { "Add a trait" }
@@ -85,16 +75,27 @@ fn control(name: &str, value: &Value) -> Html {
     }
 }
 
+/// A list of texts as `a, b`, unless that form would lose an item's boundaries.
+fn tags(value: &Value) -> Option<String> {
+    let Value::List(items) = value else {
+        return None;
+    };
+    let is_simple = |text: &&str| !text.is_empty() && text.trim() == *text && !text.contains(',');
+    let texts = items.iter().map(|item| item.as_text().filter(is_simple));
+    Some(texts.collect::<Option<Vec<_>>>()?.join(", "))
+}
+
 /// The text that a browser returns for a value that was not edited.
 fn text_of(value: &Value) -> String {
-    let text = plain(value).replace("\r\n", "\n");
+    let text = tags(value).unwrap_or_else(|| plain(value));
+    let text = text.replace("\r\n", "\n");
     text.replace('\r', "\n").replace('\0', "\u{fffd}")
 }
 
 pub(super) async fn save(app: App, sent: Sent) -> Result<Done, Fault> {
     let changed = changed_traits(&sent)?;
     // An event would create an erased customer again.
-    let customer = read(&app, &sent.visit).await?;
+    let customer = one::read(&app, &sent.visit).await?;
     let next = routes::customer(&customer.workspace, &customer.customer_id);
     if changed.is_empty() {
         return Ok(Done::success(next, "Nothing was changed."));
@@ -197,6 +198,10 @@ fn parse(name: &str, typed: &str, like: &Value) -> Result<Value, Fault> {
             "no" | "false" => Ok(Value::Bool(false)),
             _ => Err(invalid("yes or no")),
         },
+        Value::List(_) if tags(like).is_some() => {
+            let items = typed.split(',').map(str::trim).filter(|it| !it.is_empty());
+            Ok(Value::List(items.map(Value::text).collect()))
+        }
         Value::List(_) | Value::Map(_) => read_json(typed).map_err(|_| invalid("valid JSON")),
     }
 }

@@ -290,3 +290,22 @@ pub(super) fn plain(value: &Value) -> String {
         .as_text()
         .map_or_else(|| value.to_string(), str::to_owned)
 }
+
+/// A value for display: a list as `a, b`, and an object as `name: value` pairs. Deeper levels stay JSON.
+pub(crate) fn readable(value: &Value) -> String {
+    let parts: Vec<String> = if let Value::List(items) = value {
+        items.iter().map(plain).collect()
+    } else if let Value::Map(fields) = value {
+        fields
+            .iter()
+            .map(|(name, value)| format!("{name}: {}", plain(value)))
+            .collect()
+    } else {
+        return plain(value);
+    };
+    if parts.is_empty() {
+        "(empty)".to_owned()
+    } else {
+        parts.join(", ")
+    }
+}

@@ -25,6 +25,18 @@ use crate::widgets::format::{channel_label, instant, message_status};
 use crate::widgets::links;
 use crate::widgets::table::Table;
 
+/// The label of the status `suppressed`, which also covers missing consent and caps. In the console,
+/// “suppressed” means an address on the suppression list.
+const SKIPPED: &str = "skipped";
+
+pub(super) fn status_tag(message: &CustomerMessage) -> Html {
+    if message.status() == MessageStatus::Suppressed {
+        html! { span.tag { (SKIPPED) } }
+    } else {
+        message_status(message.status())
+    }
+}
+
 /// The URL of a customer's log.
 pub(super) fn log_url(workspace: &str, customer: &str) -> String {
     with_query(
@@ -80,8 +92,9 @@ pub(super) async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
             label { "Workspace " input name="workspace" value=(workspace); }
             label { "Status " select name="status" {
                 option value="" { "any" }
-                @for name in all_statuses().map(message_status_name) {
-                    option selected[name == status] { (name) }
+                @for it in all_statuses() {
+                    @let name = message_status_name(it);
+                    option value=(name) selected[name == status] { @if it == MessageStatus::Suppressed { (SKIPPED) } @else { (name) } }
                 }
             } }
             button { "Filter" }
@@ -124,7 +137,7 @@ fn table(workspace: &str, page: &ListMessagesResponse, url: &str, names: &Names)
                 })
                 .text("Customer", |it| links::customer(workspace, &it.customer_id))
                 .text("Journey", |it| names.journey_link(&it.journey))
-                .text("Status", |it| html! { (message_status(it.status())) " " span.quiet { (it.detail) } })
+                .text("Status", |it| html! { (status_tag(it)) " " span.quiet { (it.detail) } })
                 .text("Since", |it| instant(it.since.as_ref())))
         }
         @if !is_last { p { a href=(next) { "Next page" } } }
@@ -164,7 +177,7 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
         h1 { (title(&message, &names)) }
         dl.facts {
             dt { "Status" }
-            dd { (message_status(message.status())) " since " (instant(message.since.as_ref())) }
+            dd { (status_tag(&message)) " since " (instant(message.since.as_ref())) }
             @if !message.detail.is_empty() { dt { "Reason" } dd { (message.detail) } }
             dt { "Customer" } dd { (links::customer(workspace, &message.customer_id)) }
             @if !message.address.is_empty() { dt { "To" } dd { (message.address) } }

@@ -30,6 +30,17 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     Ok(page(&app, &visit, workspace, id).await?)
 }
 
+/// Reads the customer that the URL names.
+pub(super) async fn read(app: &App, visit: &Visit) -> Result<Customer, Fault> {
+    let request = GetCustomerRequest {
+        workspace: visit.param("workspace").to_owned(),
+        customer_id: visit.param("id").to_owned(),
+        read: None,
+    };
+    let found = app.client.get_customer(request).await?;
+    Ok(found.customer.unwrap_or_default())
+}
+
 /// The data of the page.
 pub(super) struct PageData {
     pub(super) customer: Customer,
@@ -211,15 +222,24 @@ pub(super) fn name(customer: &Customer) -> String {
         .unwrap_or_else(|| identifier(&customer.customer_id))
 }
 
+/// The customer's id and all merged identifiers.
+pub(super) fn identifiers(customer: &Customer) -> Vec<String> {
+    let ids = std::iter::once(&customer.customer_id).chain(&customer.identifiers);
+    ids.map(|id| identifier(id)).collect()
+}
+
 fn heading(customer: &Customer, names: &Names) -> Html {
     let (name, address) = (name(customer), name_and_address(customer).1);
-    let ids = [&customer.customer_id]
-        .into_iter()
-        .chain(&customer.identifiers);
-    let mut ids: Vec<String> = ids.map(|id| identifier(id)).collect();
+    let mut ids = identifiers(customer);
     ids.retain(|id| *id != name && Some(id) != address.as_ref());
-    let edit = routes::customer_edit(&customer.workspace, &customer.customer_id);
-    let actions = html! { a.button href=(edit) { (icon(Icon::Edit)) "Edit profile" } };
+    let (workspace, id) = (&customer.workspace, &customer.customer_id);
+    let actions = html! {
+        a.button href=(routes::customer_edit(workspace, id)) { (icon(Icon::Edit)) "Edit profile" }
+        a.button href=(routes::customer_merge(workspace, id)) { "Merge" }
+        form method="post" action=(routes::customer_privacy_link(workspace, id)) { button { "Privacy link" } }
+        a.button href=(routes::customer_export(workspace, id)) download { "Export data" }
+        a.button.danger href=(routes::customer_erase(workspace, id)) { "Erase" }
+    };
     html! {
         (ui::heading(&name, "", &actions))
         p.quiet.about {

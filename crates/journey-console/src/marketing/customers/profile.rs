@@ -4,7 +4,7 @@ use journey_client::wire::Customer;
 use journey_types::Value;
 use maud::{Html, html};
 
-use super::list::{plain, traits};
+use super::list::{readable, traits};
 use crate::shell::limits::TRAITS_SHOWN;
 use crate::widgets::format::{capitalized, count, instant};
 use crate::widgets::table::Table;
@@ -13,7 +13,7 @@ pub(super) fn section(customer: &Customer) -> Html {
     let traits = traits(customer);
     let (first, others) = traits.split_at(traits.len().min(TRAITS_SHOWN));
     let list = |traits: &[(String, Value)]| {
-        html! { dl.facts { @for (name, value) in traits { dt title=(name) { (capitalized(name)) } dd { (plain(value)) } } } }
+        html! { dl.facts { @for (name, value) in traits { dt title=(name) { (capitalized(name)) } dd { (readable(value)) } } } }
     };
     html! {
         h2 { "Profile" }

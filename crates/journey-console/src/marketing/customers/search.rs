@@ -6,6 +6,7 @@ use journey_client::wire::{
 };
 use journey_client::{ClientError, Merge as _, Pages};
 use journey_customer::messaging::Address;
+use journey_edit::condition::{Condition, Row, Subject};
 use maud::{Html, html};
 use tokio::time::Instant;
 
@@ -73,11 +74,14 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     let suggestions = condition::suggestions(&app).await;
     let import =
         html! { a.button href=(routes::IMPORT) { (icon(Icon::Upload)) "Import customers" } };
+    let segment_form = (title == RESULTS)
+        .then(|| search.segment_form())
+        .transpose()?;
     let main = html! {
         (heading(&title, "", &import))
         (search.form(&suggestions))
         div #results { (content) }
-        @if !search.condition.is_empty() { (search.segment_form()) }
+        @if let Some(form) = segment_form { (form) }
         (condition::datalists(&suggestions))
     };
     Ok(Page::new(Section::Customers, title, main))
@@ -180,14 +184,56 @@ impl Search<'_> {
         } }
     }
 
-    fn segment_form(&self) -> Html {
-        let hint = "A segment has the filter's conditions. You can count, export and message it.";
-        html! { form.panel.fields method="post" action=(routes::NEW_SEGMENT) {
-            input type="hidden" name="when" value=(self.condition);
-            (field("Segment name", hint, &html! { input name="name" required autocomplete="off"; }))
-            button { "Save as segment" }
-        } }
+    fn segment_form(&self) -> Result<Html, Fault> {
+        let hint = if self.query.trim().is_empty() {
+            "The segment gets the filter’s conditions. You can count, export and message it."
+        } else {
+            "The segment gets the search text and the filter’s conditions. Unlike the search, it \
+             needs the same accents and punctuation, so check its size on the next page."
+        };
+        let when = segment_condition(self.query, self.condition)?;
+        Ok(
+            html! { form.panel.fields method="post" action=(routes::NEW_SEGMENT) {
+                input type="hidden" name="when" value=(when);
+                input type="hidden" name="workspace" value=(self.filter.workspace);
+                (field("Segment name", hint, &html! { input name="name" required autocomplete="off"; }))
+                button { "Save as segment" }
+            } },
+        )
     }
+}
+
+/// The condition, and for each word of the query a test of the fields that the search reads.
+pub(super) fn segment_condition(query: &str, condition: &str) -> Result<String, Fault> {
+    let words = query.split_whitespace();
+    let tests = words
+        .filter(|word| word.contains(char::is_alphanumeric))
+        .map(|word| {
+            let mut pattern = "(?i)".to_owned();
+            for letter in word.chars() {
+                pattern.extend(r"\.+*?()|[]{}^$".contains(letter).then_some('\\'));
+                pattern.push(letter);
+            }
+            // A JSON string is also a CEL string.
+            let pattern = serde_json::Value::String(pattern);
+            format!(
+                "isTrue(customer.id.matches({pattern}) || customer.traits.exists(name, \
+             name.matches(\"^email$|^phone$|(?i)name$\") && \
+             string(customer.traits[name]).matches({pattern})))"
+            )
+        });
+    let expression = |name| Row {
+        subject: Subject::Expression,
+        name,
+        ..Row::default()
+    };
+    let mut all = Condition::parse(condition);
+    let tests = Vec::from_iter(tests.map(expression));
+    if all.is_any && !tests.is_empty() {
+        (all.is_any, all.rows) = (false, vec![expression(condition.to_owned())]);
+    }
+    all.rows.extend(tests);
+    Ok(all.write(condition)?)
 }
 
 /// Scans until the page is full or the time is up.

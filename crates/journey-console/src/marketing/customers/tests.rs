@@ -11,7 +11,7 @@ use journey_client::{struct_from_map, timestamp_to_wire};
 use journey_types::{Timestamp, Value};
 
 use super::one::PageData;
-use super::{changes, edit, explained, list, one, subscriptions, timeline_table, waiting};
+use super::{changes, edit, explained, list, one, search, subscriptions, timeline_table, waiting};
 use crate::operations::bulk::Names;
 use crate::shell::rights::Rights;
 use crate::shell::visit::Sent;
@@ -179,7 +179,7 @@ fn customer_data_is_escaped_in_every_part_of_the_page() {
 
 #[test]
 fn a_visitor_without_a_session_gets_no_forms_that_change_data() {
-    assert_eq!(render().matches("method=\"post\"").count(), 3);
+    assert_eq!(render().matches("method=\"post\"").count(), 4);
     let restricted = Rights::without_sign_in(false).restrict("", render());
     assert!(!restricted.contains("method=\"post\""), "{restricted}");
 }
@@ -420,5 +420,39 @@ fn an_edit_sends_only_changed_traits_and_keeps_their_types() {
         &[("new.name", "anonymous_id"), ("new.value", "a1")],
     ] {
         assert_eq!(changed(invalid), None, "{invalid:?}");
+    }
+}
+
+#[test]
+fn tags_are_edited_as_text_unless_an_item_has_a_comma() {
+    let shown = r#"{"cities":["Paris, TX"],"tags":["Gift","VIP"]}"#;
+    let fields = [
+        ("shown", shown),
+        ("value.0", r#"["Paris, TX"]"#),
+        ("value.1", "VIP, New,"),
+    ];
+    let fields = fields.map(|(name, value)| (name.to_owned(), value.to_owned()));
+    let changed = edit::changed_traits(&Sent::of(fields.into())).unwrap();
+    assert_eq!(Value::Map(changed).to_string(), r#"{"tags":["VIP","New"]}"#);
+}
+
+#[test]
+fn any_search_text_becomes_a_valid_segment_condition() {
+    use journey_expression::{Expression, Position, Site};
+    let either = "customer.traits.plan == 'pro' || customer.traits.seats > 3";
+    assert_eq!(search::segment_condition(" - ", either).unwrap(), either);
+    for query in [TYPED, r"a\b (c +1", "@example.org Müller"] {
+        let when = search::segment_condition(query, either).unwrap();
+        assert!(when.starts_with(&format!("({either}) && ")), "{when}");
+        let compiled = Expression::compile(&when, &Site::at(Position::Segment));
+        assert!(compiled.is_ok(), "{when}");
+    }
+}
+
+#[test]
+fn the_placeholder_of_a_removed_customer_is_not_a_link() {
+    for id in ["(erased)", "(moved)"] {
+        let html = crate::widgets::links::customer("default", id).into_string();
+        assert!(html.contains(id) && !html.contains("href"), "{html}");
     }
 }

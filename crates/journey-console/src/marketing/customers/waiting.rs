@@ -8,11 +8,11 @@ use journey_customer::kernel::describe_reason;
 use journey_types::Timestamp;
 use maud::{Html, html};
 
-use super::message_log::{log_url, title};
+use super::message_log::{log_url, status_tag, title};
 use super::timeline_table::field;
 use crate::operations::bulk::Names;
 use crate::shell::limits::CUSTOMER_MESSAGES_MAX;
-use crate::widgets::format::{channel_label, count, instant, message_status};
+use crate::widgets::format::{channel_label, count, instant};
 use crate::widgets::prose::with_instants;
 use crate::widgets::table::Table;
 
@@ -61,7 +61,7 @@ fn message_name(journey: &str, message: &CustomerMessage, names: &Names) -> Html
 
 fn status_with_times(message: &CustomerMessage) -> Html {
     html! {
-        (message_status(message.status()))
+        (status_tag(message))
         span.quiet {
             " " (instant(message.since.as_ref()))
             @if message.until.is_some() { ", until " (instant(message.until.as_ref())) }
