@@ -1,5 +1,7 @@
 //! A marketer imports a list and builds a segment, without YAML or a command.
 
+mod mailchimp;
+
 use journey_client::wire;
 use journey_types::Value;
 use tests::{Browser, Tab, wait_until};
@@ -16,7 +18,11 @@ const LIST: &[u8] = b"Name;E-Mail;PLZ;Umsatz;Newsletter;Name;\r\n\
     Nobody;;10115;3,00;ja;;\r\n\
     Cem;cem@example.org;10115;7,00;vielleicht;;\r\n";
 
-async fn wait_for_members(world: &World, id: &str, n_members: u64) -> anyhow::Result<()> {
+pub(super) async fn wait_for_members(
+    world: &World,
+    id: &str,
+    n_members: u64,
+) -> anyhow::Result<()> {
     let has_members = || async {
         let listed = world
             .client
@@ -45,11 +51,11 @@ async fn import_a_list() -> anyhow::Result<()> {
     let tab = open(&browser, &world).await?;
     tab.click("Customers").await?;
     tab.click("Import").await?;
-    let workbook = world.file("Messe.xlsx", "PK\x03\x04")?;
-    tab.upload("CSV file", workbook.as_ref()).await?;
+    let workbook = world.file("Messe.xlsx", &format!("PK\x05\x06{}", "\0".repeat(18)))?;
+    tab.upload("CSV or ZIP file", workbook.as_ref()).await?;
     tab.click("Upload").await?;
-    tab.wait_for_text("Save the sheet as CSV").await?;
-    tab.upload("CSV file", &path).await?;
+    tab.wait_for_text("save the list as CSV").await?;
+    tab.upload("CSV or ZIP file", &path).await?;
     tab.click("Upload").await?;
     tab.wait_for_text("This looks like consent").await?;
     tab.check_accessibility().await?;
@@ -104,7 +110,8 @@ async fn import_a_list() -> anyhow::Result<()> {
     tab.wait_for_text("Jürgen").await?;
     publish_draft(&tab).await?;
     wait_for_members(&world, "spring_fair", 3).await?;
-    import_an_export_and_suppressions(&tab, &world).await
+    import_an_export_and_suppressions(&tab, &world).await?;
+    mailchimp::import(&tab, &world).await
 }
 
 async fn import_an_export_and_suppressions(tab: &Tab<'_>, world: &World) -> anyhow::Result<()> {
@@ -112,7 +119,7 @@ async fn import_an_export_and_suppressions(tab: &Tab<'_>, world: &World) -> anyh
                 7001,dee@example.org,yes,'+14155550131,no\n";
     tab.click("Customers").await?;
     tab.click("Import").await?;
-    tab.upload("CSV file", world.file("shop.csv", shop)?.as_ref())
+    tab.upload("CSV or ZIP file", world.file("shop.csv", shop)?.as_ref())
         .await?;
     tab.click("Upload").await?;
     tab.wait_for_text("is a Shopify export").await?;
@@ -129,7 +136,7 @@ async fn import_an_export_and_suppressions(tab: &Tab<'_>, world: &World) -> anyh
 
     tab.click("Import another file").await?;
     let blocked = world.file("blocked.txt", "eve@example.org\nnobody\n")?;
-    tab.upload("CSV file", blocked.as_ref()).await?;
+    tab.upload("CSV or ZIP file", blocked.as_ref()).await?;
     tab.click("Upload").await?;
     tab.select("Everyone in this file", "Suppression list: complained")
         .await?;
@@ -153,7 +160,7 @@ async fn an_import_hides_an_erased_customer_and_starts_journeys_on_request() -> 
     let tab = open(&browser, &world).await?;
     tab.click("Customers").await?;
     tab.click("Import").await?;
-    tab.upload("CSV file", list.as_ref()).await?;
+    tab.upload("CSV or ZIP file", list.as_ref()).await?;
     tab.click("Upload").await?;
     tab.wait_for_text("Annabel").await?;
     world.ctl.json(&["customer", "erase", "ann", "--yes"])?;

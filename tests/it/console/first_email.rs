@@ -113,7 +113,7 @@ async fn a_tracked_broadcast_takes_fewer_than_sixty_clicks() -> anyhow::Result<(
     n_clicks += 1 + act(&tab, SETTINGS).await?;
     let people = "Email,Newsletter\nbo@mail.example,yes\ncy@mail.example,no\n";
     let people = write_file(directory.path(), "people.csv", people)?;
-    tab.upload("CSV file", people.as_ref()).await?;
+    tab.upload("CSV or ZIP file", people.as_ref()).await?;
     n_clicks += act(&tab, BROADCAST).await?;
 
     let mail = wait_until("the email", async || server.received().pop()).await?;

@@ -39,8 +39,6 @@ use crate::shell::visit::{Sent, Visit};
 
 /// Room for the form's boundaries and headers beside the file.
 const FORM_OVERHEAD_BYTES: usize = 4 * 1024;
-/// The first bytes of `.xlsx`, `.ods` and `.numbers` files, and those of `.xls` files.
-const WORKBOOK_SIGNATURES: [&[u8]; 2] = [b"PK\x03\x04", b"\xd0\xcf\x11\xe0"];
 
 pub(crate) fn routes() -> Router<App> {
     let limit = DefaultBodyLimit::max(LIST_SIZE_BYTES_MAX + FORM_OVERHEAD_BYTES);
@@ -115,11 +113,6 @@ async fn receive(mut form: Multipart) -> Result<InputFile, Fault> {
     let field = field.ok_or_else(|| Fault::bad_request("Choose a file to upload."))?;
     let name = field.file_name().unwrap_or_default().to_owned();
     let bytes = field.bytes().await.map_err(unreadable)?;
-    if WORKBOOK_SIGNATURES.iter().any(|it| bytes.starts_with(it)) {
-        return Err(Fault::bad_request(format!(
-            "{name} is a workbook or an archive. Save the sheet as CSV, and upload that file."
-        )));
-    }
     Ok(InputFile::in_memory(&name, bytes))
 }
 

@@ -9,6 +9,7 @@ use maud::{Html, html};
 use super::columns::doubt;
 use super::tally::{Reading, Tally};
 use super::uploads::{Choices, LIST_SIZE_BYTES_MAX, ROWS_MAX, Stage, Upload, UploadState};
+use crate::marketing::customers::readable;
 use crate::routes;
 use crate::shell::address::with_query;
 use crate::shell::app::App;
@@ -45,16 +46,15 @@ pub(super) async fn start(app: App, visit: Visit) -> Result<Page, Fault> {
     let owner = super::owner(&app, &visit).await?;
     let hint = format!(
         "One customer in each row, with an id or an email address. Up to {} MiB and {} rows. \
-         Save an Excel or Google Sheets file as CSV first.",
+         Upload a Mailchimp export as one ZIP file. Save an Excel or Google Sheets file as CSV first.",
         LIST_SIZE_BYTES_MAX >> 20,
         count(ROWS_MAX as u64)
     );
-    let input =
-        html! { input type="file" name="file" required accept=".csv,.tsv,.txt,.json,.jsonl,.gz"; };
+    let input = html! { input type="file" name="file" required accept=".csv,.tsv,.txt,.json,.jsonl,.gz,.zip"; };
     let uploads = app.uploads.of(&owner);
     let content = html! {
         form.panel.fields method="post" action=(routes::IMPORT) enctype="multipart/form-data" data-enhance {
-            div.drop { (field("CSV file", &hint, &input)) }
+            div.drop { (field("CSV or ZIP file", &hint, &input)) }
             button.first { "Upload" }
         }
         @if !uploads.is_empty() {
@@ -183,7 +183,7 @@ fn review(upload: &Upload, state: &UploadState, erased: &BTreeSet<u64>) -> Html 
             (Table::of(preview)
                 .key("Customer", |(_, event)| event.customer.customer.without_prefix())
                 .plain("Traits", |(_, event)| html! { div.values { @for (name, value) in &event.properties {
-                    span { span.quiet { (name) } " " (value.as_text().map_or_else(|| value.to_string(), str::to_owned)) }
+                    span { span.quiet { (name) } " " (readable(value)) }
                 } } }))
         }
         (start_buttons(upload, state, "Start import"))
