@@ -2,7 +2,7 @@
 
 use super::import::words;
 
-/// What a row proves about its message. The order is that of a message's life.
+/// What a row proves about its message. The order is that of a message's lifecycle.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum SendOutcome {
     /// The message was sent at the row's time.

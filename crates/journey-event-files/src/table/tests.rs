@@ -95,7 +95,7 @@ fn delimited_files_are_read_by_header_names() {
 }
 
 #[test]
-fn bad_lines_say_what_is_wrong_and_the_rest_is_read() {
+fn bad_lines_are_reported_and_the_rest_is_read() {
     let lines = "h h h h\n00001\n00001 19971301 1 1\n00001 19970101 1.5 1\n00001 19970101 1 inf\n00001 19691231 1 1\n00001 19970101 1.0 1e1\n";
     let found = read(CDNOW, lines);
     let expected = [
@@ -121,7 +121,7 @@ fn bad_lines_say_what_is_wrong_and_the_rest_is_read() {
 }
 
 #[test]
-fn a_header_without_a_named_column_is_refused() {
+fn a_header_without_a_named_column_is_rejected() {
     let found = read(SHOP, "order;custmer;when;event;channel;note;paid;due\n");
     assert_eq!(
         found,

@@ -28,7 +28,7 @@ const EMAIL_COLUMNS: [&str; 12] = [
     "emailadresse",
     "indirizzo_email",
 ];
-/// The words that can stand beside `email` in the name of the customer's main address.
+/// The words that can appear beside `email` in the name of the customer's main address.
 const MAIN_ADDRESS_WORDS: &str = "account,addr,address,adres,adress,adresse,client,contact,\
     customer,de,dirección,do,e,email,endereço,id,indirizzo,kontakt,kunde,login,mail,main,member,\
     person,primary,recipient,subscriber,user,your";

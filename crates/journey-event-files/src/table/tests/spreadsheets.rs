@@ -78,7 +78,7 @@ fn one_table_in_many_spellings_gives_the_same_events() {
 }
 
 #[test]
-fn what_may_be_two_numbers_or_days_is_refused_with_the_remedy() {
+fn an_ambiguous_number_or_date_is_rejected_with_a_remedy() {
     let head = "order,customer,day,total,n\n";
     let one = |day: &str, total: &str| {
         read_whole(ORDERS, &format!("{head}o1,ann,{day},\"{total}\",1\n")).remove(0)
@@ -222,7 +222,7 @@ fn a_quote_that_never_closes_costs_one_row() {
 }
 
 #[test]
-fn ids_that_a_spreadsheet_rounded_are_refused() {
+fn ids_that_a_spreadsheet_rounded_are_rejected() {
     let text = "order,customer,day,total,n\no1,1.79529E+18,2026-01-05,1,1\n";
     assert_eq!(
         read_whole(ORDERS, text),
@@ -233,7 +233,7 @@ fn ids_that_a_spreadsheet_rounded_are_refused() {
 }
 
 #[test]
-fn a_row_is_named_by_what_it_holds() {
+fn a_row_id_is_derived_from_its_content() {
     let map = ORDERS.replace("\"{order}\"", "\"r-{row}\"");
     let id = |text: &str, n_equal_before: u64| {
         let mut reader = reader(&map);
