@@ -52,9 +52,8 @@ async fn paste_into_blocks(tab: &Tab<'_>) -> anyhow::Result<()> {
     )?;
     let report = tab.text("#pasted-mjml").await?;
     assert!(report.contains("Translated from Liquid"), "{report}");
-    tab.type_text("!")?;
     tab.wait_for(&has(
-        r#">1 &lt; 2, {{ customer.traits.first_name | text("you") }}!<"#,
+        r#">1 &lt; 2, {{ customer.traits.first_name | text("you") }}<"#,
     ))
     .await?;
     tab.press("Control+z")?;

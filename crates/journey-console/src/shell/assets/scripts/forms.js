@@ -310,7 +310,11 @@ async function saveTypedInput(form) {
     return;
   }
   saveError?.remove();
-  for (const [control, value] of sent) if (control.value === value) edited.delete(control);
+  for (const [control, value] of sent) {
+    // A reset of the form returns to the saved text.
+    control.defaultValue = value;
+    if (control.value === value) edited.delete(control);
+  }
   for (const selector of [".draft-heading", "[data-on-save]"]) {
     const [part, next] = [main, page].map((it) => it.querySelector(selector));
     if (part && next) show(part, next.innerHTML);

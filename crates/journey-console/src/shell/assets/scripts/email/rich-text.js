@@ -133,7 +133,7 @@ function setLink(url, label = url) {
   }
 }
 
-const isBreak = (node) => BLOCK_TAGS.has(node.localName);
+const startsLine = (node) => BLOCK_TAGS.has(node.localName);
 
 /** Turns the lines from one node to another into the items of a list. */
 function wrapLines(list, first, last) {
@@ -144,12 +144,12 @@ function wrapLines(list, first, last) {
   }
   const nodes = [...parent.childNodes];
   const [from, to] = [first, last].map((marker) => nodes.findIndex((it) => it.contains(marker)));
-  const start = isBreak(nodes[from]) ? from : nodes.findLastIndex((it, idx) => idx < from && isBreak(it)) + 1;
-  const next = nodes.find((it, idx) => idx > to && (isBreak(it) || isBreak(nodes[to])));
+  const start = startsLine(nodes[from]) ? from : nodes.findLastIndex((it, idx) => idx < from && startsLine(it)) + 1;
+  const next = nodes.find((it, idx) => idx > to && (startsLine(it) || startsLine(nodes[to])));
   parent.insertBefore(list, next ?? null).append(h("li"));
   for (const node of nodes.slice(start, next && nodes.indexOf(next))) {
     // A line break or a paragraph starts an item.
-    if (isBreak(node)) {
+    if (startsLine(node)) {
       if (node.localName === "br" || list.lastChild.textContent) list.append(h("li"));
       list.lastChild.append(...node.childNodes);
       node.remove();
