@@ -66,8 +66,7 @@ impl Analysis {
 
     /// For a user who may not check a text.
     pub(super) async fn unchecked(state: &WriteState, text: &str) -> Self {
-        let findings =
-            html! { p.quiet { "Not checked. This needs the role " code { "author" } "." } };
+        let findings = html! { p.quiet { "Not checked. Only authors can validate a text." } };
         Self {
             diagrams: diagrams(state, text).await,
             ..Self::unknown(findings)
