@@ -29,7 +29,7 @@ use crate::widgets::ui::{Icon, heading, icon};
 const REFRESH_INTERVAL: Duration = Duration::from_secs(5);
 /// More journeys would not fit on one screen. The list of journeys has the rest.
 const JOURNEYS_SHOWN: usize = 6;
-/// The address, the title and the description of each first step on an empty cluster.
+/// The URL, the title and the description of each first step on an empty cluster.
 const FIRST_STEPS: [(&str, &str, &str); 4] = [
     (
         routes::IMPORT,
@@ -96,8 +96,8 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
 fn first_steps() -> Html {
     html! { section.panel {
         h2 { "Get started" }
-        div.tiles { @for (address, title, text) in FIRST_STEPS {
-            a.tile href=(address) { h3 { (title) } p { (text) } }
+        div.tiles { @for (url, title, text) in FIRST_STEPS {
+            a.tile href=(url) { h3 { (title) } p { (text) } }
         } }
     } }
 }

@@ -12,11 +12,20 @@ use crate::shell::app::App;
 use crate::shell::page::{Page, Section};
 use crate::widgets::ui;
 
-const TABS: [(&str, &str); 4] = [
-    ("Sender and brand", routes::SENDER),
-    ("Providers", routes::PROVIDERS),
-    ("Rules", routes::RULES),
-    ("Team", routes::TEAM),
+/// The name, the URL and the page of the manual of each tab.
+const TABS: [(&str, &str, &str); 4] = [
+    (
+        "Sender and brand",
+        routes::SENDER,
+        "docs/language/content.md#brand",
+    ),
+    (
+        "Providers",
+        routes::PROVIDERS,
+        "docs/channels/delivery.md#add-a-provider",
+    ),
+    ("Rules", routes::RULES, "docs/language/policies.md"),
+    ("Team", routes::TEAM, "docs/operations/security.md#users"),
 ];
 
 pub(crate) fn routes() -> Router<App> {
@@ -25,14 +34,14 @@ pub(crate) fn routes() -> Router<App> {
         .merge(team::routes())
 }
 
-/// The page of the tab at the address `current`.
+/// The page of the tab whose URL is `current`.
 fn page(current: &str, content: &Html) -> Page {
-    let tabs = TABS.map(|(name, address)| (name, address.to_owned(), address == current));
-    let title = tabs.iter().find(|it| it.2).map_or("Settings", |it| it.0);
+    let tabs = TABS.map(|(name, url, _)| (name, url.to_owned(), url == current));
+    let (title, _, help) = TABS.iter().find(|it| it.1 == current).unwrap_or(&TABS[0]);
     let main = html! {
         (ui::heading("Settings", "", &html! {}))
         (ui::tabs("Settings", &tabs))
         (content)
     };
-    Page::new(Section::Settings, title, main)
+    Page::new(Section::Settings, *title, main).help(help)
 }

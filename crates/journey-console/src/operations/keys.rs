@@ -17,11 +17,10 @@ use crate::shell::live::{Done, change, view};
 use crate::shell::page::{Page, Section};
 use crate::shell::visit::{Sent, Visit};
 use crate::widgets::format::instant;
+use crate::widgets::table::Table;
 use crate::widgets::ui::{self, field};
 
-pub(crate) const ADMINS_ONLY: &str = "Only an admin can view and change keys.";
-
-pub(crate) const ROLES: [(Role, &str, &str); 7] = [
+const ROLES: [(Role, &str, &str); 7] = [
     (Role::Viewer, "Viewer", "Reads journeys and reports."),
     (
         Role::Author,
@@ -31,7 +30,7 @@ pub(crate) const ROLES: [(Role, &str, &str); 7] = [
     (
         Role::Operator,
         "Operator",
-        "Launches and steers journeys, and runs the cluster.",
+        "Launches and controls journeys, and runs the cluster.",
     ),
     (Role::Care, "Care", "Sees personal data and works on tasks."),
     (Role::Ingest, "Ingest", "Sends events from a backend."),
@@ -78,13 +77,13 @@ pub(crate) fn needs_role(
     Ok(Page::new(section, title, main))
 }
 
-/// The heading and the tabs. `current` is the address of the tab that is shown.
+/// The heading and the tabs. `current` is the URL of the open tab.
 pub(crate) fn heading(current: &str) -> Html {
     let tabs = [
         ("API tokens", routes::TOKENS),
         ("Write keys", routes::WRITE_KEYS),
     ];
-    let tabs = tabs.map(|(name, address)| (name, address.to_owned(), address == current));
+    let tabs = tabs.map(|(name, url)| (name, url.to_owned(), url == current));
     html! {
         (ui::heading("Keys", "The credentials of your team, backends, sites and apps.", &html! {}))
         (ui::tabs("Kinds of keys", &tabs))
@@ -104,11 +103,7 @@ pub(crate) fn revoke_button(action: &str, id: &str, name: &str, consequence: &st
 }
 
 async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
-    let tokens = match app.client.list_tokens(ListTokensRequest {}).await {
-        Ok(listed) => listed.tokens,
-        Err(error) => return needs_role(error, Section::Keys, "Keys", ADMINS_ONLY),
-    };
-    let may_change = visit.may_change();
+    let tokens = app.client.list_tokens(ListTokensRequest {}).await?.tokens;
     let main = html! {
         (heading(routes::TOKENS))
         @if !app.needs_login() {
@@ -122,37 +117,61 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
                     &html! {},
                 ))
             } @else {
-                div.scroll tabindex="0" { table.stacked {
-                    thead { tr {
-                        @for name in ["Name", "Roles", "Workspaces", "Created", "Expires"] { th { (name) } }
-                        @if may_change { th { "Actions" } }
-                    } }
-                    tbody { @for token in &tokens { (row(token, may_change)) } }
-                } }
+                (table(&tokens, visit.may_post(routes::TOKEN_REVOKE)))
             }
-            @if may_change { (create_form()) }
+            (create_form())
         }
     };
     Ok(Page::new(Section::Keys, "Keys", main))
 }
 
-fn row(token: &Token, may_change: bool) -> Html {
-    let roles = ROLES.iter();
-    let roles = roles.filter(|(role, ..)| token.roles().any(|it| it == *role));
-    html! { tr {
-        th scope="row" { (token.name) small.hint { code { "jd_" (token.id) "_…" } } }
-        td data-label="Roles" { @for (_, name, _) in roles { span.tag { (name) } " " } }
-        td data-label="Workspaces" {
-            @if token.workspaces.is_empty() { "All" } @else { (token.workspaces.join(", ")) }
-        }
-        td data-label="Created" { (instant(token.created_at.as_ref())) }
-        td data-label="Expires" {
-            @if token.expires_at.is_some() { (instant(token.expires_at.as_ref())) } @else { "Never" }
-        }
-        @if may_change {
-            td { (revoke_button(routes::TOKEN_REVOKE, &token.id, &token.name, "Everybody who uses this token loses access.")) }
-        }
+fn table(tokens: &[Token], may_revoke: bool) -> Table<&Token> {
+    let consequence = "Everybody who uses this token loses access.";
+    Table::of(tokens)
+        .key("Name", |it| html! { (it.name) small.hint { code { "jd_" (it.id) "_…" } } })
+        .text("Roles", |it| role_tags(&it.roles))
+        .text("Workspaces", |it| list_or_all(&it.workspaces))
+        .text("Created", |it| instant(it.created_at.as_ref()))
+        .text("Expires", |it| {
+            html! { @if it.expires_at.is_some() { (instant(it.expires_at.as_ref())) } @else { "Never" } }
+        })
+        .when(may_revoke, |table| {
+            table.plain("Actions", |it| revoke_button(routes::TOKEN_REVOKE, &it.id, &it.name, consequence))
+        })
+}
+
+/// The values of a restriction, which allows everything if it is empty.
+pub(crate) fn list_or_all(values: &[String]) -> String {
+    if values.is_empty() {
+        "All".to_owned()
+    } else {
+        values.join(", ")
+    }
+}
+
+pub(crate) fn role_tags(roles: &[i32]) -> Html {
+    html! { @for (role, name, _) in ROLES { @if roles.contains(&role.into()) { span.tag { (name) } " " } } }
+}
+
+/// The checkboxes of the roles that `is_offered` accepts. [`roles_of`] reads them.
+pub(crate) fn role_choice(chosen: &[i32], is_offered: fn(Role) -> bool) -> Html {
+    let is_chosen = |role: Role| chosen.contains(&role.into());
+    html! { fieldset.roles {
+        legend { "Roles" }
+        @for (role, name, text) in ROLES { @if is_offered(role) || is_chosen(role) { div {
+            label { input type="checkbox" name="role" value=(role.as_str_name()) checked[is_chosen(role)]; (name) }
+            small.hint { (text) }
+        } } }
     } }
+}
+
+pub(crate) fn roles_of(sent: &Sent) -> Result<Vec<i32>, Fault> {
+    let roles = sent.all("role").filter_map(Role::from_str_name);
+    let roles: Vec<i32> = roles.map(i32::from).collect();
+    if roles.is_empty() {
+        return Err(Fault::bad_request("Choose at least one role."));
+    }
+    Ok(roles)
 }
 
 fn create_form() -> Html {
@@ -161,13 +180,7 @@ fn create_form() -> Html {
         (field("Name", "The person or system that uses it. The audit log shows this name.", &html! {
             input name="name" required maxlength="64" autocomplete="off";
         }))
-        fieldset.roles {
-            legend { "Roles" }
-            @for (role, name, text) in ROLES { div {
-                label { input type="checkbox" name="role" value=(role.as_str_name()); (name) }
-                small.hint { (text) }
-            } }
-        }
+        (role_choice(&[], |_| true))
         (field("Workspaces", "Separate names with commas. Leave empty for all workspaces.", &html! {
             input name="workspaces";
         }))
@@ -177,13 +190,6 @@ fn create_form() -> Html {
 }
 
 fn request_of(sent: &Sent) -> Result<CreateTokenRequest, Fault> {
-    let roles = sent.all("role").filter_map(Role::from_str_name);
-    let roles: Vec<i32> = roles.map(i32::from).collect();
-    if roles.is_empty() {
-        return Err(Fault::bad_request(
-            "Choose at least one role for the token.",
-        ));
-    }
     let lifetime = Some(sent.field("lifetime")).filter(|it| !it.is_empty());
     let lifetime = lifetime.map(TimeSpan::parse).transpose();
     let lifetime = lifetime.map_err(|_| Fault::bad_request("Choose when the token expires."))?;
@@ -192,7 +198,7 @@ fn request_of(sent: &Sent) -> Result<CreateTokenRequest, Fault> {
     let workspaces = workspaces.filter(|it| !it.is_empty());
     Ok(CreateTokenRequest {
         name: sent.field("name").to_owned(),
-        roles,
+        roles: roles_of(sent)?,
         workspaces: workspaces.map(str::to_owned).collect(),
         expires_at: lifetime.map(|it| timestamp_to_wire(now.plus(it))),
     })

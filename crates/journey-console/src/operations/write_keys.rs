@@ -8,7 +8,7 @@ use journey_client::wire::{
 };
 use maud::{Html, html};
 
-use crate::operations::keys::{ADMINS_ONLY, heading, needs_role, revoke_button};
+use crate::operations::keys::{heading, list_or_all, revoke_button};
 use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
@@ -16,6 +16,7 @@ use crate::shell::live::{Done, change, view};
 use crate::shell::page::{Page, Section};
 use crate::shell::visit::{Sent, Visit};
 use crate::widgets::format::{count, instant};
+use crate::widgets::table::Table;
 use crate::widgets::ui::{self, field};
 
 pub(crate) fn routes() -> Router<App> {
@@ -26,11 +27,11 @@ pub(crate) fn routes() -> Router<App> {
 }
 
 async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
-    let keys = match app.client.list_write_keys(ListWriteKeysRequest {}).await {
-        Ok(listed) => listed.keys,
-        Err(error) => return needs_role(error, Section::Keys, "Keys", ADMINS_ONLY),
-    };
-    let may_change = visit.may_change();
+    let keys = app
+        .client
+        .list_write_keys(ListWriteKeysRequest {})
+        .await?
+        .keys;
     let main = html! {
         (heading(routes::WRITE_KEYS))
         div.keys {
@@ -41,42 +42,36 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
                     &html! {},
                 ))
             } @else {
-                div.scroll tabindex="0" { table.stacked {
-                    thead { tr {
-                        @for name in ["Name", "Scope", "Workspace", "Origins", "Rate limit", "Created"] {
-                            th { (name) }
-                        }
-                        @if may_change { th { "Actions" } }
-                    } }
-                    tbody { @for key in &keys { (row(key, may_change)) } }
-                } }
+                (table(&keys, visit.may_post(routes::WRITE_KEY_REVOKE)))
             }
-            @if may_change { (create_form()) }
+            (create_form())
         }
     };
     Ok(Page::new(Section::Keys, "Write keys", main).help("docs/data/events.md#create-write-keys"))
 }
 
-fn row(key: &WriteKey, may_change: bool) -> Html {
-    let is_browser = key.scope() == WriteKeyScope::Browser;
-    html! { tr {
-        th scope="row" {
-            (key.name)
-            small.hint { code { @if is_browser { (key.public_text) } @else { "jds_" (key.id) "_…" } } }
-        }
-        td data-label="Scope" { @if is_browser { "Browser" } @else { "Server" } }
-        td data-label="Workspace" { (key.workspace) }
-        td data-label="Origins" {
-            @if !is_browser { "–" } @else if key.origins.is_empty() { "All" } @else { (key.origins.join(", ")) }
-        }
-        td data-label="Rate limit" {
-            @if key.events_per_second == 0 { "None" } @else { (count(u64::from(key.events_per_second))) "/s" }
-        }
-        td data-label="Created" { (instant(key.created_at.as_ref())) }
-        @if may_change {
-            td { (revoke_button(routes::WRITE_KEY_REVOKE, &key.id, &key.name, "SDKs that use this key will drop their events.")) }
-        }
-    } }
+fn is_browser(key: &WriteKey) -> bool {
+    key.scope() == WriteKeyScope::Browser
+}
+
+fn table(keys: &[WriteKey], may_revoke: bool) -> Table<&WriteKey> {
+    let consequence = "SDKs that use this key will drop their events.";
+    Table::of(keys)
+        .key("Name", |it| html! {
+            (it.name)
+            small.hint { code { @if is_browser(it) { (it.public_text) } @else { "jds_" (it.id) "_…" } } }
+        })
+        .text("Scope", |it| if is_browser(it) { "Browser" } else { "Server" })
+        .text("Workspace", |it| &it.workspace)
+        .text("Origins", |it| html! { @if is_browser(it) { (list_or_all(&it.origins)) } @else { "–" } })
+        .text("Rate limit", |it| match it.events_per_second {
+            0 => "None".to_owned(),
+            rate => format!("{}/s", count(rate.into())),
+        })
+        .text("Created", |it| instant(it.created_at.as_ref()))
+        .when(may_revoke, |table| {
+            table.plain("Actions", |it| revoke_button(routes::WRITE_KEY_REVOKE, &it.id, &it.name, consequence))
+        })
 }
 
 fn create_form() -> Html {

@@ -1,4 +1,4 @@
-//! Asks before a change locks out the clients that call without a token.
+//! Asks for confirmation before a change locks out the clients that call without a token.
 
 use journey_client::{anonymous_caller_text, wire};
 use maud::{Html, html};
@@ -10,7 +10,7 @@ const FIELD: &str = "confirm_lockout";
 /// The error for a form that was loaded before the first caller appeared.
 pub(crate) const UNCONFIRMED: &str = "Review the callers below, and select Reject these callers.";
 
-/// The part of a form that lists the callers and asks. Without callers, it is empty.
+/// The part of a form that lists the callers. Without callers, it is empty.
 pub(crate) fn confirmation(callers: &[wire::AnonymousCaller]) -> Html {
     html! { @if !callers.is_empty() {
         p.callout.warn {

@@ -29,7 +29,7 @@ use crate::shell::access::{Access, Session};
 use crate::shell::callers::Pages;
 use crate::shell::fault::Fault;
 
-/// Maximum length of the address to return to. It is stored in a cookie during a sign-in.
+/// Maximum length of the URL to return to. It is stored in a cookie during a sign-in.
 const NEXT_SIZE_BYTES_MAX: usize = 2_000;
 /// How long a sign-out waits for the cluster to end the session: longer than an election.
 const SIGN_OUT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -75,7 +75,8 @@ pub(crate) fn is_public(path: &str) -> bool {
 /// The page to show after a sign-in: `next` if it is a page of the console, or else the home page.
 fn destination(next: &str) -> &str {
     let path = next.split('?').next().unwrap_or_default();
-    let is_page = path.starts_with("/console/")
+    let rest = path.strip_prefix(routes::CONSOLE);
+    let is_page = rest.is_some_and(|rest| rest.starts_with('/'))
         && !is_public(path)
         && next.len() <= NEXT_SIZE_BYTES_MAX
         && next.bytes().all(|byte| byte.is_ascii_graphic());
@@ -89,8 +90,8 @@ pub(crate) async fn required(
     request: Request,
     ended: Option<ProviderError>,
 ) -> Response {
-    let asked = request.uri().path_and_query().map_or("", |it| it.as_str());
-    let next = destination(asked).to_owned();
+    let requested = request.uri().path_and_query().map_or("", |it| it.as_str());
+    let next = destination(requested).to_owned();
     if request.method() == Method::POST {
         let form = Form::<Vec<(String, String)>>::from_request(request, &()).await;
         let fields = form.ok().map(|Form(fields)| fields);
@@ -120,12 +121,12 @@ async fn show(State(pages): State<Arc<Pages>>, Query(fields): Query<Fields>) -> 
     let provider = pages.access().provider.as_deref();
     match fields.signed_out.as_str() {
         "" => pages::sign_in(pages.access(), destination(&fields.next), Attempt::None),
-        how => pages::signed_out(provider.filter(|_| how == "sso")),
+        method => pages::signed_out(provider.filter(|_| method == "sso")),
     }
     .into_response()
 }
 
-/// Asks the node whose token this is.
+/// The owner of a token.
 async fn caller_of(pages: &Pages, token: &str) -> Result<wire::Caller, ClientError> {
     let client = pages.client_of(token)?;
     client.get_caller(wire::GetCallerRequest {}).await
@@ -226,13 +227,13 @@ async fn sign_out(
         drop(tokio::time::timeout(SIGN_OUT_TIMEOUT, end).await);
     }
     let renewal = session.and_then(|session| session.renewal);
-    let how = if renewal.is_some() { "sso" } else { "token" };
+    let method = if renewal.is_some() { "sso" } else { "token" };
     let refresh_token = renewal.and_then(|it| it.refresh_token);
     if let Some((provider, token)) = access.provider.clone().zip(refresh_token) {
         // Signing out must also work while the provider is down.
         tokio::spawn(async move { provider.revoke(&token).await });
     }
-    let next = Redirect::to(&format!("{}?signed_out={how}", routes::SIGN_IN));
+    let next = Redirect::to(&format!("{}?signed_out={method}", routes::SIGN_IN));
     (access.remove(&headers), next).into_response()
 }
 

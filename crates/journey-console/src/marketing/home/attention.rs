@@ -23,15 +23,15 @@ const PROBLEMS_SHOWN: usize = 10;
 pub(super) struct Problem {
     title: String,
     text: String,
-    address: String,
+    url: String,
     is_severe: bool,
 }
 
-fn warning(title: impl Into<String>, text: &str, address: impl Into<String>) -> Problem {
+fn warning(title: impl Into<String>, text: &str, url: impl Into<String>) -> Problem {
     Problem {
         title: title.into(),
         text: text.to_owned(),
-        address: address.into(),
+        url: url.into(),
         is_severe: false,
     }
 }
@@ -46,8 +46,8 @@ pub(super) fn of_journey(row: &Row) -> Option<Problem> {
         .as_ref()
         .map(|it| ("Paused", it.reason.as_str()));
     let (state, cause) = row.problem().or(paused)?;
-    let address = routes::journey(&journey.id);
-    Some(warning(format!("{state}: {name}"), cause, address))
+    let url = routes::journey(&journey.id);
+    Some(warning(format!("{state}: {name}"), cause, url))
 }
 
 /// The problems that belong to no single journey.
@@ -115,13 +115,9 @@ async fn of_partitions(app: &App) -> Vec<Problem> {
     }
     let queues = queues.iter().flat_map(|it| &it.queues);
     for (name, queue) in queues.filter(|(_, queue)| queue.overdue > 0) {
-        let address = with_query(routes::QUEUES, &[("queue", name)]);
+        let url = with_query(routes::QUEUES, &[("queue", name)]);
         let text = format!("In the queue {name}");
-        problems.push(warning(
-            counted(queue.overdue, "overdue task"),
-            &text,
-            address,
-        ));
+        problems.push(warning(counted(queue.overdue, "overdue task"), &text, url));
     }
     let n_letters = letters.map_or(0, |it| it.held.unwrap_or_default().count);
     if n_letters > 0 {
@@ -159,7 +155,7 @@ pub(super) fn panel(mut problems: Vec<Problem>) -> Html {
             @for problem in problems.iter().take(PROBLEMS_SHOWN) { li {
                 span.bad[problem.is_severe].warn[!problem.is_severe] { (icon(Icon::Warning)) }
                 div {
-                    a href=(problem.address) { (problem.title) }
+                    a href=(problem.url) { (problem.title) }
                     span.quiet { (prose(&problem.text)) }
                 }
             } }

@@ -14,38 +14,38 @@ use crate::shell::limits::CHECKLIST_TIME_MAX;
 struct Task {
     title: &'static str,
     text: &'static str,
-    address: &'static str,
+    url: &'static str,
 }
 
 const PROVIDER: Task = Task {
     title: "Add an email provider",
     text: "Connect the service that delivers your emails.",
-    address: routes::PROVIDERS,
+    url: routes::PROVIDERS,
 };
 const BRAND: Task = Task {
     title: "Set your sender and brand",
     text: "Marketing email needs your postal address.",
-    address: routes::SENDER,
+    url: routes::SENDER,
 };
 const PUBLIC_URL: Task = Task {
     title: "Set the public URL",
     text: "Unsubscribe links need an https:// address that your customers can reach.",
-    address: routes::SENDER,
+    url: routes::SENDER,
 };
 const TRACKING: Task = Task {
     title: "Turn on tracking",
     text: "Count opens and clicks in your reports.",
-    address: routes::RULES,
+    url: routes::RULES,
 };
 const REPUTATION: Task = Task {
     title: "Protect your reputation",
     text: "Suppression and the safety brake stop email that bounces or is reported as spam.",
-    address: routes::RULES,
+    url: routes::RULES,
 };
 const LOGIN: Task = Task {
     title: "Require a login",
     text: "Only your team can then open the console.",
-    address: routes::TEAM,
+    url: routes::TEAM,
 };
 
 /// The checklist of the caller's workspace. Empty once the setup is complete.
@@ -99,7 +99,7 @@ fn list(checks: &[Check], catalog: Option<&Catalog>, has_login: bool) -> Html {
 
 fn item(task: &Task, is_done: Option<bool>, pending: &str) -> Html {
     html! { @if let Some(is_done) = is_done { li {
-        div { a href=(task.address) { (task.title) } span.quiet { (task.text) } }
+        div { a href=(task.url) { (task.title) } span.quiet { (task.text) } }
         @if is_done { span.tag.good { "Done" } } @else { span.tag.warn { (pending) } }
     } } }
 }

@@ -62,7 +62,7 @@ pub(super) fn routes() -> Router<App> {
 pub(crate) struct Edited {
     kind: &'static str,
     id: String,
-    address: String,
+    url: String,
     pub(crate) text: String,
     pub(crate) draft: Option<OpenDraft>,
     /// The published version, if there is no draft.
@@ -110,7 +110,7 @@ impl Edited {
         };
         Ok(Self {
             kind,
-            address: with_query(address, &[("id", &id)]),
+            url: with_query(address, &[("id", &id)]),
             id,
             text,
             draft,
@@ -219,20 +219,19 @@ async fn show(tab: Tab, app: App, visit: Visit) -> Result<Page, Fault> {
 
 /// The form that edits the document.
 pub(crate) fn editor(edited: &Edited, app: &App, visit: &Visit) -> Result<Html, Fault> {
-    let may_change = visit.may_change();
-    let fields = edited.form(app).fields(may_change)?;
+    let fields = edited.form(app).fields(visit.may_post(&edited.url))?;
     let yaml = match &edited.draft {
         Some(draft) => drafts::address(&draft.id, Editor::Yaml),
         None => yaml::address_of(edited.kind, &edited.id),
     };
     Ok(html! { div.document-form {
-        div { (chooser(edited)) (draft_notice(edited, may_change)) }
-        form.panel.fields method="post" action=(edited.address) data-autosave {
+        div { (chooser(edited)) (draft_notice(edited, visit)) }
+        form.panel.fields method="post" action=(edited.url) data-autosave {
             // Enter submits the first button, which would otherwise remove or move a row.
-            @if may_change { button hidden { "Save draft" } }
+            button hidden { "Save draft" }
             input type="hidden" name="revision" value=(edited.revision());
             (fields)
-            @if may_change { div.actions {
+            @if visit.may_post(&edited.url) { div.actions {
                 button.first name="then" value="review" { "Review and publish" }
                 button name="then" value="stay" { "Save draft" }
                 a href=(yaml) { "Edit as YAML" }
@@ -249,17 +248,17 @@ fn chooser(edited: &Edited) -> Html {
     let names: Vec<String> = edited.choices.iter().map(name).collect();
     let mut tabs = Vec::new();
     for (it, name) in edited.choices.iter().zip(&names) {
-        let address = form_address(edited.kind, &it.id).unwrap_or_default();
-        tabs.push((name.as_str(), address, it.id == edited.id));
+        let url = form_address(edited.kind, &it.id).unwrap_or_default();
+        tabs.push((name.as_str(), url, it.id == edited.id));
     }
     html! { @if tabs.len() > 1 { (ui::tabs(&drafts::kind_name(edited.kind), &tabs)) } }
 }
 
-fn draft_notice(edited: &Edited, may_change: bool) -> Html {
+fn draft_notice(edited: &Edited, visit: &Visit) -> Html {
     html! { @if let Some(draft) = &edited.draft { p.callout.warn {
         "This form shows a draft, which is not published yet. "
         a href=(drafts::address(&draft.id, Editor::Review)) { "Review the changes" }
-        @if may_change {
+        @if visit.may_get(routes::DRAFT_DISCARD) {
             " or " a href=(routes::draft_discard(&draft.id)) { "discard them" }
         }
         "."
@@ -270,14 +269,11 @@ pub(crate) async fn save(tab: Tab, app: App, sent: Sent) -> Result<Done, Fault> 
     let edited = Edited::read(tab, &app, &sent.visit).await?;
     if sent.field("revision") != edited.revision() {
         let text = "These settings were changed elsewhere, so your change was not made.";
-        return Err(Fault::conflict(text).with_link("Load the latest version", edited.address));
+        return Err(Fault::conflict(text).with_link("Load the latest version", edited.url));
     }
     let (mut text, mut added) = (edited.form(&app).apply(&sent)?, None);
     if edited.draft.is_none() && text == edited.text {
-        return Ok(Done::success(
-            edited.address,
-            "You have not changed anything.",
-        ));
+        return Ok(Done::success(edited.url, "You have not changed anything."));
     }
     if sent.field("then") == "review" {
         if tab.kind == "form" {
@@ -288,8 +284,8 @@ pub(crate) async fn save(tab: Tab, app: App, sent: Sent) -> Result<Done, Fault> 
     let draft = edited.store(&app, text, added).await?;
     Ok(match sent.field("then") {
         "review" => Done::quiet(drafts::address(&draft, Editor::Review)),
-        "stay" => Done::success(edited.address, "The draft was saved."),
-        _ => Done::quiet(edited.address),
+        "stay" => Done::success(edited.url, "The draft was saved."),
+        _ => Done::quiet(edited.url),
     })
 }
 

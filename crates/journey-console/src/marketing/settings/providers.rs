@@ -18,7 +18,7 @@ use crate::shell::fault::Fault;
 use crate::shell::live::{Done, change, view};
 use crate::shell::page::Page;
 use crate::shell::visit::{Sent, Visit};
-use crate::widgets::ui;
+use crate::widgets::table::Table;
 
 pub(super) fn routes() -> Router<App> {
     Router::new()
@@ -31,7 +31,7 @@ pub(super) fn routes() -> Router<App> {
 }
 
 fn page(content: &Html) -> Page {
-    super::page(routes::PROVIDERS, content).help("docs/channels/delivery.md#add-a-provider")
+    super::page(routes::PROVIDERS, content)
 }
 
 async fn load(app: &App) -> Result<Vec<wire::Connector>, ClientError> {
@@ -56,34 +56,26 @@ fn title(connector: &wire::Connector) -> &'static str {
     ProviderPreset::of(&connector.settings).map_or("Connector", |provider| provider.preset.title)
 }
 
-fn address_of(name: &str) -> String {
+fn url_of(name: &str) -> String {
     with_query(routes::PROVIDER, &[("name", name)])
 }
 
 async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
-    let connectors = match load(&app).await {
-        Err(error) if error.is_permission_denied() => {
-            let text = "Only an admin can view and change providers.";
-            return Ok(page(&ui::empty(
-                "You do not have access to this page",
-                text,
-                &html! {},
-            )));
-        }
-        loaded => loaded?,
-    };
+    let connectors = load(&app).await?;
+    let table = Table::of(&connectors)
+        .key("Name", |it| html! { a href=(url_of(&it.name)) { (it.name) } })
+        .text("Provider", title)
+        .text("Channels", |it| html! { @if it.channels.is_empty() { "–" } @else { (it.channels.join(", ")) } })
+        .text("Workspace", |it| &it.workspace)
+        .plain("Status", |it| html! {
+            @if it.problem.is_empty() { span.tag { "Active" } } @else { span.tag.bad { "Not running" } }
+            @if it.version == 0 { " " span.tag { "Read-only" } }
+        });
     Ok(page(&html! {
         @if connectors.is_empty() {
             p.panel.quiet.none { "No providers yet. Messages wait until a provider or a worker sends them." }
-        } @else {
-            div.scroll tabindex="0" { table.stacked {
-                thead { tr { @for name in ["Name", "Provider", "Channels", "Workspace", "Status"] {
-                    th scope="col" { (name) }
-                } } }
-                tbody { @for connector in &connectors { (row(connector)) } }
-            } }
-        }
-        @if visit.may_change() {
+        } @else { (table) }
+        @if visit.may_get(routes::NEW_PROVIDER) {
             @for (heading, is_email) in [("Add an email provider", true), ("Add another provider", false)] {
                 h2 { (heading) }
                 div.tiles { @for preset in presets::listed(is_email) {
@@ -97,38 +89,19 @@ async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
     }))
 }
 
-fn row(connector: &wire::Connector) -> Html {
-    html! { tr {
-        th scope="row" { a href=(address_of(&connector.name)) { (connector.name) } }
-        td data-label="Provider" { (title(connector)) }
-        td data-label="Channels" {
-            @if connector.channels.is_empty() { "–" } @else { (connector.channels.join(", ")) }
-        }
-        td data-label="Workspace" { (connector.workspace) }
-        td {
-            @if connector.problem.is_empty() { span.tag { "Active" } } @else { span.tag.bad { "Not running" } }
-            @if connector.version == 0 { " " span.tag { "Read-only" } }
-        }
-    } }
-}
-
-async fn new(app: App, visit: Visit) -> Result<Page, Fault> {
+async fn new(_: App, visit: Visit) -> Result<Page, Fault> {
     let provider = find_preset(visit.query("preset"))?;
-    // Nobody should type credentials into a form that they cannot save.
-    load(&app).await?;
     Ok(page(&html! { div.provider {
         p { a href=(routes::PROVIDERS) { "All providers" } }
         h2 { "Add " (provider.preset.title) }
-        @if visit.may_change() {
-            p.quiet { "Messages that are waiting for this provider are sent as soon as you save." }
-            (form::render(provider, &wire::Connector::default()))
-        }
+        p.quiet { "Messages that are waiting for this provider are sent as soon as you save." }
+        (form::render(provider, &wire::Connector::default()))
     } }))
 }
 
 async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     let connector = find(&app, visit.query("name")).await?;
-    Ok(details::page(&connector, visit.may_change(), "", &[]))
+    Ok(details::page(&connector, &visit, "", &[]))
 }
 
 async fn save(app: App, sent: Sent) -> Result<Done, Fault> {
@@ -147,7 +120,7 @@ async fn save(app: App, sent: Sent) -> Result<Done, Fault> {
     let saved = app.client.save_connector(request).await;
     saved.map_err(|error| form::fault(provider, error))?;
     let text = format!("Provider {name} is saved. Run the test to check it.");
-    Ok(Done::success(address_of(name), text))
+    Ok(Done::success(url_of(name), text))
 }
 
 async fn test(State(app): State<App>, sent: Sent) -> Result<Html, Fault> {
@@ -159,7 +132,7 @@ async fn test(State(app): State<App>, sent: Sent) -> Result<Html, Fault> {
         node: 0,
     };
     let stages = app.client.test_connector(request).await?.stages;
-    let page = details::page(&connector, true, to, &stages);
+    let page = details::page(&connector, &sent.visit, to, &stages);
     Ok(page.for_user(sent.visit.user()).into_html(None, true))
 }
 

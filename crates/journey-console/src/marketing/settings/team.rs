@@ -7,17 +7,16 @@ use journey_client::wire::{self, Role};
 use maud::{Html, html};
 
 use super::page;
-use crate::operations::keys::{ROLES, needs_role};
+use crate::operations::keys::{role_choice, role_tags, roles_of};
 use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::live::{Done, change, view};
 use crate::shell::lockout;
-use crate::shell::page::{Page, Section};
+use crate::shell::page::Page;
 use crate::shell::visit::{Sent, Visit};
+use crate::widgets::table::Table;
 use crate::widgets::ui::{self, field};
-
-const HELP: &str = "docs/operations/security.md#users";
 
 pub(super) fn routes() -> Router<App> {
     Router::new()
@@ -29,90 +28,64 @@ pub(super) fn routes() -> Router<App> {
 }
 
 async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
-    let (users, callers) = match app.client.list_users(wire::ListUsersRequest {}).await {
-        Ok(listed) => (listed.users, listed.anonymous_callers),
-        Err(error) => {
-            return needs_role(
-                error,
-                Section::Settings,
-                "Team",
-                "Only an admin can manage the team.",
-            );
-        }
-    };
+    let listed = app.client.list_users(wire::ListUsersRequest {}).await?;
     let caller = app.client.get_caller(wire::GetCallerRequest {}).await?;
     let own_email = caller.user.unwrap_or_default().email;
-    let may_change = visit.may_change();
+    let table = Table::of(&listed.users)
+        .key("User", |it| html! { (it.name) small.hint { (it.email) } })
+        .text("Roles", |it| role_tags(&it.roles))
+        .text("Sign-in", |it| match (it.has_password, it.has_totp) {
+            (false, _) => "Invited",
+            (true, true) => "Password and code",
+            (true, false) => "Password",
+        })
+        .when(visit.may_post(routes::USER_ROLES), |table| {
+            table.plain(
+                "Actions",
+                |it| html! { @if it.email != own_email { (actions(it)) } },
+            )
+        });
     let content = html! { div.keys {
-        @if users.is_empty() {
+        @if listed.users.is_empty() {
             (ui::empty("No users", "Invite yourself as an admin first. The console then needs a login.", &html! {}))
-        } @else {
-            div.scroll tabindex="0" { table.stacked {
-                thead { tr { @for name in ["User", "Roles", "Sign-in", "Actions"] { th { (name) } } } }
-                tbody { @for user in &users { (row(user, may_change && user.email != own_email)) } }
-            } }
-        }
-        @if may_change {
-            form.panel.fields method="post" action=(routes::USER_INVITE) data-enhance {
-                h2 { "Invite a colleague" }
-                (field("Name", "", &html! { input name="name" required maxlength="64" autocomplete="off"; }))
-                (field("Email", "", &html! { input type="email" name="email" required autocomplete="off"; }))
-                (role_choice(&[]))
-                (lockout::confirmation(&callers))
-                button.first { "Invite" }
-            }
+        } @else { (table) }
+        form.panel.fields method="post" action=(routes::USER_INVITE) data-enhance {
+            h2 { "Invite a colleague" }
+            (field("Name", "", &html! { input name="name" required maxlength="64" autocomplete="off"; }))
+            (field("Email", "", &html! { input type="email" name="email" required autocomplete="off"; }))
+            (role_choice(&[], is_for_people))
+            (lockout::confirmation(&listed.anonymous_callers))
+            button.first { "Invite" }
         }
     } };
-    Ok(page(routes::TEAM, &content).help(HELP))
+    Ok(page(routes::TEAM, &content))
 }
 
-fn role_choice(chosen: &[i32]) -> Html {
-    let is_chosen = |role: Role| chosen.contains(&role.into());
-    let is_offered = |role: Role| !matches!(role, Role::Ingest | Role::Worker) || is_chosen(role);
-    html! { fieldset.roles {
-        legend { "Roles" }
-        @for (role, name, text) in ROLES.into_iter().filter(|it| is_offered(it.0)) { div {
-            label { input type="checkbox" name="role" value=(role.as_str_name()) checked[is_chosen(role)]; (name) }
-            small.hint { (text) }
-        } }
-    } }
+const fn is_for_people(role: Role) -> bool {
+    !matches!(role, Role::Ingest | Role::Worker)
 }
 
-fn row(user: &wire::User, may_change: bool) -> Html {
-    let roles = ROLES.iter().filter(|it| user.roles.contains(&it.0.into()));
-    let action = |label: &str, address: &str, content: Html| {
+fn actions(user: &wire::User) -> Html {
+    let action = |label: &str, url: &str, content: Html| {
         html! { details.team-action {
             summary { (label) span.visually-hidden { " " (user.name) } }
-            form method="post" action=(address) { input type="hidden" name="email" value=(user.email); (content) }
+            form method="post" action=(url) { input type="hidden" name="email" value=(user.email); (content) }
         } }
     };
-    html! { tr {
-        th scope="row" { (user.name) small.hint { (user.email) } }
-        td data-label="Roles" { @for (_, name, _) in roles { span.tag { (name) } " " } }
-        td data-label="Sign-in" {
-            @if !user.has_password { "Invited" } @else if user.has_totp { "Password and code" } @else { "Password" }
-        }
-        td { @if may_change {
-            (action("Change roles", routes::USER_ROLES, html! { (role_choice(&user.roles)) button { "Save roles" } }))
-            (action("Reset", routes::USER_RESET, html! {
-                p { "Removes the password and the second factor, and creates a new link." }
-                button { "Create link" }
-            }))
-            (action("Remove", routes::USER_REMOVE, html! {
-                p { "API tokens that this user has created stay valid." }
-                button.danger { "Remove user" }
-            }))
-        } }
-    } }
-}
-
-fn roles_of(sent: &Sent) -> Result<Vec<i32>, Fault> {
-    let roles = sent.all("role").filter_map(Role::from_str_name);
-    let roles: Vec<i32> = roles.map(i32::from).collect();
-    if roles.is_empty() {
-        return Err(Fault::bad_request("Choose at least one role."));
+    html! {
+        (action("Change roles", routes::USER_ROLES, html! {
+            (role_choice(&user.roles, is_for_people))
+            button { "Save roles" }
+        }))
+        (action("Reset", routes::USER_RESET, html! {
+            p { "Removes the password and the second factor, and creates a new link." }
+            button { "Create link" }
+        }))
+        (action("Remove", routes::USER_REMOVE, html! {
+            p { "API tokens that this user has created stay valid." }
+            button.danger { "Remove user" }
+        }))
     }
-    Ok(roles)
 }
 
 fn address_of(sent: &Sent) -> wire::UserAddress {
@@ -150,7 +123,7 @@ fn link_page(sent: &Sent, link: wire::PasswordLink, text: &str) -> Html {
         code.secret #link { (link.url) }
         div.actions { a.button href=(routes::TEAM) { "Back to the team" } }
     } };
-    let page = page(routes::TEAM, &content).help(HELP);
+    let page = page(routes::TEAM, &content);
     page.for_user(sent.visit.user()).into_html(None, true)
 }
 

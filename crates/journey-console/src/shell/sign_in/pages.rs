@@ -29,7 +29,7 @@ pub(crate) fn reason_of(error: &ClientError) -> String {
         ClientError::Address { .. }
         | ClientError::Unreachable { .. }
         | ClientError::NoAnswer { .. }
-        | ClientError::StreamEnded => error.to_string(),
+        | ClientError::StreamEnded => "the node did not respond; try again in a moment".to_owned(),
     }
 }
 
@@ -53,8 +53,8 @@ pub(super) enum Attempt<'a> {
     Password { email: &'a str, reason: &'a str },
 }
 
-pub(super) fn alert(what: &str, reason: Option<&str>) -> Html {
-    html! { @if let Some(reason) = reason { p.callout.bad role="alert" { (what) ": " (reason) } } }
+pub(super) fn alert(title: &str, reason: Option<&str>) -> Html {
+    html! { @if let Some(reason) = reason { p.callout.bad role="alert" { (title) ": " (reason) } } }
 }
 
 pub(super) fn email_field(email: &str) -> Html {
@@ -121,7 +121,7 @@ pub(super) fn sign_in(access: &Access, next: &str, attempt: Attempt<'_>) -> Html
         }
     };
     let content = html! {
-        p.quiet { "Build journeys, send messages and look after your customers." }
+        p.quiet { "Build journeys, send messages and support your customers." }
         @if let Some(provider) = provider {
             a.button.first href=(start_url(provider, next, false)) { "Continue with " (provider.options.name) }
         }
@@ -183,7 +183,7 @@ pub(super) fn resubmit(action: &str, fields: Option<&[(String, String)]>) -> Res
     (StatusCode::UNAUTHORIZED, page).into_response()
 }
 
-/// A failed sign-in: what the user can do, the details for an admin, and the next action.
+/// A failed sign-in: advice for the user, the details for an admin, and the next action.
 fn failure(status: StatusCode, title: &str, advice: &str, detail: &str, action: &Html) -> Response {
     let content = html! {
         p role="alert" { (advice) }

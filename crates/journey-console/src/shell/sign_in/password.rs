@@ -38,7 +38,7 @@ pub(super) fn routes() -> Router<Arc<Pages>> {
         .route(routes::SET_PASSWORD, get(show_link).post(set_password))
 }
 
-/// The address of the browser, which differs from the peer behind a trusted proxy.
+/// The IP address of the browser, which differs from the peer behind a trusted proxy.
 pub(super) fn client_of(
     pages: &Pages,
     extensions: &Extensions,

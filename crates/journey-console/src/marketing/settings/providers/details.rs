@@ -8,13 +8,15 @@ use super::presets::ProviderPreset;
 use super::{form, title};
 use crate::routes;
 use crate::shell::page::Page;
+use crate::shell::visit::Visit;
 use crate::widgets::prose::prose;
+use crate::widgets::table::Table;
 use crate::widgets::ui;
 
 /// `stages` is empty until a test has run. `to` was that test's recipient.
 pub(super) fn page(
     connector: &wire::Connector,
-    may_change: bool,
+    visit: &Visit,
     to: &str,
     stages: &[wire::ConnectorTestStage],
 ) -> Page {
@@ -25,13 +27,13 @@ pub(super) fn page(
         @if !connector.url_host.is_empty() { p { "Sends to " code { (connector.url_host) } "." } }
         @if !connector.problem.is_empty() {
             p.callout.bad { "This provider is not running: " (prose(&connector.problem)) "." }
-        } @else if may_change {
+        } @else {
             (test(connector, to, stages))
         }
         @if !connector.receipt_url.is_empty() { (receipts(connector)) }
         @if connector.version == 0 {
             p.callout { "This provider is read-only, because it is defined in the node's configuration file." }
-        } @else if may_change {
+        } @else if visit.may_post(routes::PROVIDER_DELETE) {
             @if let Some(provider) = provider { (form::render(provider, connector)) }
             details.revoke {
                 summary { "Delete provider" }
@@ -60,16 +62,13 @@ fn test(connector: &wire::Connector, to: &str, stages: &[wire::ConnectorTestStag
             @if has(Outcome::Failed) { p.callout.bad { "The test failed." } }
             @else if has(Outcome::Warning) { p.callout.warn { "The test passed with warnings." } }
             @else { p.callout.good { "The test passed." } }
-            table.stacked {
-                thead { tr { @for name in ["Stage", "Result", "Details"] { th scope="col" { (name) } } } }
-                tbody { @for stage in stages { (row(stage)) } }
-            }
+            (Table::of(stages).key("Stage", stage_name).plain("Result", result).plain("Details", detail))
         } }
     } }
 }
 
-fn row(stage: &wire::ConnectorTestStage) -> Html {
-    let name = match stage.name.as_str() {
+fn stage_name(stage: &wire::ConnectorTestStage) -> &str {
+    match stage.name.as_str() {
         "credentials" => "Credentials",
         "connect" => "Connection",
         "tls" => "Encryption",
@@ -82,23 +81,25 @@ fn row(stage: &wire::ConnectorTestStage) -> Html {
         "receipts" => "Receipts",
         "workspaces" => "Workspaces",
         unknown => unknown,
-    };
-    // The fix of a skipped test message names a flag of `journeyctl`.
-    let has_fix =
-        !stage.fix.is_empty() && (name, stage.outcome()) != ("Test message", Outcome::Skipped);
-    html! { tr {
-        th scope="row" { (name) }
-        td { @match stage.outcome() {
-            Outcome::Passed => { span.tag.good { "Passed" } }
-            Outcome::Failed => { span.tag.bad { "Failed" } }
-            Outcome::Warning => { span.tag.warn { "Warning" } }
-            Outcome::Skipped | Outcome::Unspecified => { span.tag { "Skipped" } }
-        } }
-        td {
-            div { (prose(&stage.detail)) }
-            @if has_fix { div.quiet { "Fix: " (prose(&stage.fix)) } }
-        }
+    }
+}
+
+fn result(stage: &wire::ConnectorTestStage) -> Html {
+    html! { @match stage.outcome() {
+        Outcome::Passed => { span.tag.good { "Passed" } }
+        Outcome::Failed => { span.tag.bad { "Failed" } }
+        Outcome::Warning => { span.tag.warn { "Warning" } }
+        Outcome::Skipped | Outcome::Unspecified => { span.tag { "Skipped" } }
     } }
+}
+
+fn detail(stage: &wire::ConnectorTestStage) -> Html {
+    // The fix of a skipped test message names a flag of `journeyctl`.
+    let is_skipped_send = stage.name == "send" && stage.outcome() == Outcome::Skipped;
+    html! {
+        div { (prose(&stage.detail)) }
+        @if !stage.fix.is_empty() && !is_skipped_send { div.quiet { "Fix: " (prose(&stage.fix)) } }
+    }
 }
 
 fn receipts(connector: &wire::Connector) -> Html {
