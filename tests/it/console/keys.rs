@@ -3,9 +3,10 @@
 use journey_client::wire::{self, Role};
 use tests::{Browser, Tab, http_post, http_request};
 
+use super::team::reload;
 use crate::security::{ADMIN, ClosedNode, client};
 
-async fn sign_in(tab: &Tab<'_>, token: &str) -> anyhow::Result<()> {
+pub(super) async fn sign_in(tab: &Tab<'_>, token: &str) -> anyhow::Result<()> {
     tab.fill("Token", token).await?;
     tab.press("Enter")?;
     tab.wait_for_text("Sign out").await
@@ -30,8 +31,14 @@ async fn a_token_is_created_used_revoked_and_audited() -> anyhow::Result<()> {
     tab.fill("Workspaces", "shop, club").await?;
     tab.select("Expires after", "30 days").await?;
     tab.click("Create token").await?;
+    tab.wait_for_text("There is no workspace “club”").await?;
+    tab.click("Allow a new workspace").await?;
+    tab.click("Create token").await?;
     let text = tab.text("#token").await?;
+    reload(&tab).await?;
+    assert_eq!(tab.text("#token").await?, text);
     let listed = closed.admin.list_tokens(wire::ListTokensRequest {}).await?;
+    assert_eq!(listed.tokens.len(), 1);
     let token = &listed.tokens[0];
     assert_eq!(token.roles, [Role::Author as i32, Role::Care as i32]);
     assert_eq!(token.workspaces, ["club", "shop"]);
@@ -45,9 +52,9 @@ async fn a_token_is_created_used_revoked_and_audited() -> anyhow::Result<()> {
         words.find(|it| it.starts_with("journeyd-")).unwrap(),
     )];
     for (path, expected) in [
-        ("keys", "Only an admin"),
-        ("write-keys", "Only an admin"),
-        ("audit", "operator or admin role"),
+        ("keys", "role <code>admin</code>"),
+        ("write-keys", "role <code>admin</code>"),
+        ("audit", "<code>operator</code> or <code>admin</code>"),
         ("queues", r#"value="club""#),
         ("queues?workspace=default", "care role for this workspace"),
     ] {

@@ -1,8 +1,9 @@
 //! The Keys page: lists, creates and revokes API tokens. Its second tab has the write keys.
 
+pub(crate) mod secrets;
+pub(crate) mod workspaces;
+
 use axum::Router;
-use axum::extract::State;
-use axum::routing::post;
 use journey_client::wire::{
     CreateTokenRequest, ListTokensRequest, RevokeTokenRequest, Role, Token,
 };
@@ -16,7 +17,7 @@ use crate::shell::fault::Fault;
 use crate::shell::live::{Done, change, view};
 use crate::shell::page::{Page, Section};
 use crate::shell::visit::{Sent, Visit};
-use crate::widgets::format::instant;
+use crate::widgets::format::{capitalized, instant};
 use crate::widgets::table::Table;
 use crate::widgets::ui::{self, field};
 
@@ -56,7 +57,7 @@ const LIFETIMES: [(&str, &str); 5] = [
 pub(crate) fn routes() -> Router<App> {
     Router::new()
         .route(routes::TOKENS, view(show))
-        .route(routes::TOKEN_CREATE, post(create))
+        .route(routes::TOKEN_CREATE, change(create))
         .route(routes::TOKEN_REVOKE, change(revoke))
 }
 
@@ -90,6 +91,18 @@ pub(crate) fn heading(current: &str) -> Html {
     }
 }
 
+/// Names each invalid field as a form labels it.
+pub(crate) fn field_fault(error: ClientError) -> Fault {
+    let violations = error.violations();
+    if violations.is_empty() {
+        return error.into();
+    }
+    let lines = violations
+        .iter()
+        .map(|(field, problem)| format!("{}: {problem}.", capitalized(field)));
+    Fault::bad_request(Vec::from_iter(lines).join("\n"))
+}
+
 /// A button that asks for confirmation before it revokes a key.
 pub(crate) fn revoke_button(action: &str, id: &str, name: &str, consequence: &str) -> Html {
     html! { details.revoke id={ "revoke-" (id) } {
@@ -103,6 +116,9 @@ pub(crate) fn revoke_button(action: &str, id: &str, name: &str, consequence: &st
 }
 
 async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
+    if let Some((name, text)) = secrets::read::<(String, String)>(&app, &visit, routes::TOKENS) {
+        return Ok(created_page(&name, &text));
+    }
     let tokens = app.client.list_tokens(ListTokensRequest {}).await?.tokens;
     let main = html! {
         (heading(routes::TOKENS))
@@ -184,6 +200,7 @@ fn create_form() -> Html {
         (field("Workspaces", "Separate names with commas. Leave empty for all workspaces.", &html! {
             input name="workspaces";
         }))
+        (workspaces::checkbox())
         (field("Expires after", "", &ui::select("lifetime", &LIFETIMES, "90d")))
         button.first { "Create token" }
     } }
@@ -204,20 +221,33 @@ fn request_of(sent: &Sent) -> Result<CreateTokenRequest, Fault> {
     })
 }
 
-/// The token is in the response itself, so that the node never keeps it.
-async fn create(State(app): State<App>, sent: Sent) -> Result<Html, Fault> {
-    let created = app.client.create_token(request_of(&sent)?).await?;
-    let name = created.token.unwrap_or_default().name;
+async fn create(app: App, sent: Sent) -> Result<Done, Fault> {
+    let request = request_of(&sent)?;
+    workspaces::check(&app, &sent, &request.workspaces).await?;
+    let created = app
+        .client
+        .create_token(request)
+        .await
+        .map_err(field_fault)?;
+    let secret = (created.token.unwrap_or_default().name, created.text);
+    Ok(Done::quiet(secrets::url(
+        &app,
+        &sent.visit,
+        routes::TOKENS,
+        &secret,
+    )))
+}
+
+fn created_page(name: &str, text: &str) -> Page {
     let main = html! {
-        (ui::heading("Token created", &name, &html! {}))
+        (ui::heading("Token created", name, &html! {}))
         div.panel.fields {
-            code.secret #token { (created.text) }
-            p.callout.warn { "Copy the token now. It is shown only once." }
+            code.secret #token { (text) }
+            p.callout.warn { "The token is secret. " (secrets::COPY_NOW) }
             div.actions { a.button href=(routes::TOKENS) { "All tokens" } }
         }
     };
-    let page = Page::new(Section::Keys, "Token created", main);
-    Ok(page.for_user(sent.visit.user()).into_html(None, true))
+    Page::new(Section::Keys, "Token created", main)
 }
 
 async fn revoke(app: App, sent: Sent) -> Result<Done, Fault> {

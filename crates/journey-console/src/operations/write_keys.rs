@@ -1,14 +1,17 @@
 //! Lists, creates and revokes the write keys of the tracking API.
 
+mod connect;
+mod snippets;
+
 use axum::Router;
-use axum::extract::State;
-use axum::routing::post;
 use journey_client::wire::{
     CreateWriteKeyRequest, ListWriteKeysRequest, RevokeWriteKeyRequest, WriteKey, WriteKeyScope,
 };
 use maud::{Html, html};
 
-use crate::operations::keys::{heading, list_or_all, revoke_button};
+use crate::operations::keys::{
+    field_fault, heading, list_or_all, revoke_button, secrets, workspaces,
+};
 use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
@@ -19,10 +22,13 @@ use crate::widgets::format::{count, instant};
 use crate::widgets::table::Table;
 use crate::widgets::ui::{self, field};
 
+const HELP: &str = "docs/data/events.md#create-write-keys";
+
 pub(crate) fn routes() -> Router<App> {
     Router::new()
         .route(routes::WRITE_KEYS, view(show))
-        .route(routes::WRITE_KEY_CREATE, post(create))
+        .route(routes::WRITE_KEY, connect::route())
+        .route(routes::WRITE_KEY_CREATE, change(create))
         .route(routes::WRITE_KEY_REVOKE, change(revoke))
 }
 
@@ -47,7 +53,7 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
             (create_form())
         }
     };
-    Ok(Page::new(Section::Keys, "Write keys", main).help("docs/data/events.md#create-write-keys"))
+    Ok(Page::new(Section::Keys, "Write keys", main).help(HELP))
 }
 
 fn is_browser(key: &WriteKey) -> bool {
@@ -58,7 +64,7 @@ fn table(keys: &[WriteKey], may_revoke: bool) -> Table<&WriteKey> {
     let consequence = "SDKs that use this key will drop their events.";
     Table::of(keys)
         .key("Name", |it| html! {
-            (it.name)
+            a href=(routes::write_key(&it.id)) { (it.name) }
             small.hint { code { @if is_browser(it) { (it.public_text) } @else { "jds_" (it.id) "_…" } } }
         })
         .text("Scope", |it| if is_browser(it) { "Browser" } else { "Server" })
@@ -81,9 +87,10 @@ fn create_form() -> Html {
         (field("Name", "The source of the key's events, such as web.", &html! {
             input name="name" required autocomplete="off";
         }))
-        (field("Scope", "A browser key is public. A server key is secret and can send any event.",
+        (field("Scope", "A browser key is public, for sites and mobile apps. A server key is secret, and lets your backend send any event.",
             &ui::select("scope", &scopes, "browser")))
         (field("Workspace", "", &html! { input name="workspace" placeholder="default"; }))
+        (workspaces::checkbox())
         (field("Origins", "The sites that can use a browser key. Leave empty for all.", &html! {
             input name="origins" placeholder="https://shop.example";
         }))
@@ -94,8 +101,7 @@ fn create_form() -> Html {
     } }
 }
 
-/// The secrets are in the response itself, so that the node never keeps them.
-async fn create(State(app): State<App>, sent: Sent) -> Result<Html, Fault> {
+async fn create(app: App, sent: Sent) -> Result<Done, Fault> {
     let scope = match sent.field("scope") {
         "server" => WriteKeyScope::Server,
         "browser" => WriteKeyScope::Browser,
@@ -114,27 +120,21 @@ async fn create(State(app): State<App>, sent: Sent) -> Result<Html, Fault> {
         origins: origins.collect(),
         events_per_second,
     };
-    let created = app.client.create_write_key(request).await?;
-    let main = html! {
-        (ui::heading("Write key created", "", &html! {}))
-        div.panel.fields {
-            h2 { "Write key" }
-            code.secret #write-key { (created.text) }
-            @if created.signing_secret.is_empty() {
-                p.callout.warn { "The key is secret. Copy it now, because it is shown only once." }
-            } @else {
-                h2 { "Signing secret" }
-                code.secret #signing-secret { (created.signing_secret) }
-                p.callout.warn {
-                    "Your backend signs customer tokens with the secret. Copy it now, because it is shown only once."
-                }
-            }
-            div.actions { a.button href=(routes::WRITE_KEYS) { "All write keys" } }
-        }
+    workspaces::check(&app, &sent, std::slice::from_ref(&request.workspace)).await?;
+    let created = app
+        .client
+        .create_write_key(request)
+        .await
+        .map_err(field_fault)?;
+    let key = created.key.unwrap_or_default();
+    let secret = if is_browser(&key) {
+        created.signing_secret
+    } else {
+        created.text
     };
-    let page = Page::new(Section::Keys, "Write key created", main)
-        .help("docs/data/events.md#create-write-keys");
-    Ok(page.for_user(sent.visit.user()).into_html(None, true))
+    let url = secrets::url(&app, &sent.visit, &routes::write_key(&key.id), &secret);
+    connect::watch(app.client, key);
+    Ok(Done::quiet(url))
 }
 
 async fn revoke(app: App, sent: Sent) -> Result<Done, Fault> {

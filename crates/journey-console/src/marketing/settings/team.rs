@@ -1,13 +1,11 @@
 //! The Team tab: invites users, changes their roles and removes them.
 
 use axum::Router;
-use axum::extract::State;
-use axum::routing::post;
 use journey_client::wire::{self, Role};
 use maud::{Html, html};
 
 use super::page;
-use crate::operations::keys::{role_choice, role_tags, roles_of};
+use crate::operations::keys::{field_fault, role_choice, role_tags, roles_of, secrets};
 use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
@@ -21,9 +19,10 @@ use crate::widgets::ui::{self, field};
 pub(super) fn routes() -> Router<App> {
     Router::new()
         .route(routes::TEAM, view(show))
-        .route(routes::USER_INVITE, post(invite))
+        .route(routes::USER_INVITE, change(invite))
         .route(routes::USER_ROLES, change(set_roles))
-        .route(routes::USER_RESET, post(reset))
+        .route(routes::USER_RESET, change(reset))
+        .route(routes::USER_LINK, view(show_link))
         .route(routes::USER_REMOVE, change(remove))
 }
 
@@ -93,7 +92,7 @@ fn address_of(sent: &Sent) -> wire::UserAddress {
     wire::UserAddress { email }
 }
 
-async fn invite(State(app): State<App>, sent: Sent) -> Result<Html, Fault> {
+async fn invite(app: App, sent: Sent) -> Result<Done, Fault> {
     let request = wire::InviteUserRequest {
         email: sent.field("email").to_owned(),
         name: sent.field("name").to_owned(),
@@ -102,40 +101,49 @@ async fn invite(State(app): State<App>, sent: Sent) -> Result<Html, Fault> {
         send_email: true,
         confirm_lockout: lockout::is_confirmed(&sent),
     };
-    let link = app.client.invite_user(request).await?;
+    let link = app.client.invite_user(request).await.map_err(field_fault)?;
     let text = match link.email_error.as_str() {
         "" => "The invitation was sent. You can also pass on this link.".to_owned(),
         reason => format!("The invitation was not sent: {reason}. Pass on this link yourself."),
     };
-    Ok(link_page(&sent, link, &text))
+    Ok(to_link(&app, &sent, link, &text))
 }
 
-async fn reset(State(app): State<App>, sent: Sent) -> Result<Html, Fault> {
+async fn reset(app: App, sent: Sent) -> Result<Done, Fault> {
     let link = app.client.reset_user(address_of(&sent)).await?;
-    Ok(link_page(&sent, link, "Pass on this link to the user."))
+    Ok(to_link(&app, &sent, link, "Pass on this link to the user."))
 }
 
-/// The link is in the response itself, so that the node never keeps it.
-fn link_page(sent: &Sent, link: wire::PasswordLink, text: &str) -> Html {
+fn to_link(app: &App, sent: &Sent, link: wire::PasswordLink, text: &str) -> Done {
+    let secret = (link.user.unwrap_or_default().name, text, link.url);
+    Done::quiet(secrets::url(app, &sent.visit, routes::USER_LINK, &secret))
+}
+
+async fn show_link(app: App, visit: Visit) -> Result<Page, Fault> {
+    let secret = secrets::read::<[String; 3]>(&app, &visit, routes::USER_LINK);
+    let [name, text, url] = secret.ok_or_else(|| {
+        Fault::not_found("The link is no longer shown. Reset the user to get a new one.")
+            .with_link("Team", routes::TEAM)
+    })?;
     let content = html! { div.panel.fields {
-        h2 { "Password link for " (link.user.unwrap_or_default().name) }
+        h2 { "Password link for " (name) }
         p { (text) " It works once, within seven days." }
-        code.secret #link { (link.url) }
+        code.secret #link { (url) }
         div.actions { a.button href=(routes::TEAM) { "Back to the team" } }
     } };
-    let page = page(routes::TEAM, &content);
-    page.for_user(sent.visit.user()).into_html(None, true)
+    Ok(page(routes::TEAM, &content))
 }
 
 async fn set_roles(app: App, sent: Sent) -> Result<Done, Fault> {
     let (email, roles) = (address_of(&sent).email, roles_of(&sent)?);
-    let user = app
-        .client
-        .set_user_roles(wire::SetUserRolesRequest { email, roles });
-    let text = format!(
-        "{} has the new roles, and must sign in again.",
-        user.await?.name
-    );
+    let request = wire::SetUserRolesRequest { email, roles };
+    let user = app.client.set_user_roles(request).await?;
+    let effect = if user.has_password {
+        "and must sign in again"
+    } else {
+        "and the link still works"
+    };
+    let text = format!("{} has the new roles, {effect}.", user.name);
     Ok(Done::success(routes::TEAM, text))
 }
 
