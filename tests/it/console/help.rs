@@ -74,6 +74,8 @@ async fn pages_and_errors_link_to_their_subject() -> anyhow::Result<()> {
     for (page, link, subject) in [
         ("broadcasts", "a.help", "Broadcasts"),
         ("write-keys", "a.help", "Create write keys"),
+        ("settings", "a.help", "Brand"),
+        ("settings/rules", "a.help", "Policies"),
         ("journeys/none", "main p:last-child a", "API errors"),
     ] {
         tab.visit(&format!("{console}/{page}")).await?;

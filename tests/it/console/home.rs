@@ -34,6 +34,7 @@ async fn the_home_page_adds_up_all_journeys_and_lists_their_problems() -> anyhow
     let tab = open(&browser, &world).await?;
     tab.click("Home").await?;
     tab.wait_for_text("Get started").await?;
+    assert!(!tab.text("main").await?.contains("Not checked"));
     tab.check_accessibility().await?;
 
     publish(&world.client, JOURNEYS).await?;

@@ -1,11 +1,26 @@
 //! Providers in the console.
 
-use tests::{Browser, MailServer, Tab, http_get, http_post};
+use journey_client::wire::{self, Role};
+use tests::{Browser, MailServer, Tab, http_get, http_post, wait_until};
 
+use super::keys::sign_in;
 use super::open;
-use crate::world::World;
+use crate::security::client;
+use crate::security::users::{email_of, join};
+use crate::world::{World, accept, event_with, publish};
 
 const SECRET: &str = "hunter2hunter2";
+const BRAND: &str = "brand: main\nname: Tents\nsender: Shop <news@brand.example>\n";
+const WELCOME: &str = "\
+journey: welcome
+entry: [ { event: identify } ]
+policy: { purpose: service }
+steps:
+  greet: { message: { content: hello, channels: [email] } }
+---
+content: hello
+variants: [ { channel: email, subject: Hello, body: Hello } ]
+";
 
 pub(super) async fn check(tab: &Tab<'_>) -> anyhow::Result<()> {
     for (width, scheme) in [(390, "dark"), (1_280, "light")] {
@@ -61,10 +76,15 @@ async fn add_test_edit_and_delete_a_provider() -> anyhow::Result<()> {
     tab.fill("User name", "").await?;
     tab.click("Save").await?;
     tab.wait_for_text("Provider smtp is saved").await?;
+    publish(&world.client, BRAND).await?;
     tab.fill("Test recipient", "ann@shop.example").await?;
     tab.click("Run test").await?;
     tab.wait_for_text("The test passed").await?;
-    assert_eq!(server.received()[0].recipient, "ann@shop.example");
+    tab.wait_for_text("brand.example is reserved").await?;
+    let mail = &server.received()[0];
+    assert_eq!(mail.recipient, "ann@shop.example");
+    assert!(mail.header("From").contains("news@brand.example"));
+    assert!(mail.content.contains("text/html") && mail.content.contains("Tents"));
 
     let delete = "/console/settings/providers/delete";
     assert_eq!(http_post(world.node.http(), delete, "name=smtp")?.code, 403);
@@ -121,4 +141,51 @@ async fn configured_providers_are_read_only_and_a_preset_shows_its_receipt_url()
     tab.wait_for_text("Provider news is saved").await?;
     assert!(!tab.text("main").await?.contains("Receipts are rejected"));
     Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_broken_provider_is_never_reported_as_healthy() -> anyhow::Result<()> {
+    let Some(browser) = Browser::start() else {
+        return Ok(());
+    };
+    let server = MailServer::start()?;
+    server.answer("EHLO", Some("421 closed"));
+    let config = crate::engagement::config(&server, "links.shop.example");
+    let world = World::start_with(&config).await?;
+    let session = join(&world.client, "ann", Role::Admin).await?;
+    let admin = client(world.node.address(), &session).await?;
+    let console = format!("http://{}/console", world.node.http());
+    let providers = format!("{console}/settings/providers");
+    let tab = browser.tab(&format!("{console}/forgot-password")).await?;
+    tab.fill("Email", &email_of("ann")).await?;
+    tab.click("Send link").await?;
+    tab.wait_for_text("cannot send email").await?;
+    let email = email_of("nobody");
+    let reset = admin.request_password_reset(wire::UserAddress { email });
+    assert!(!reset.await?.can_send);
+
+    tab.visit(&providers).await?;
+    tab.click("Use a token").await?;
+    sign_in(&tab, &session).await?;
+    tab.wait_for_text("Not checked").await?;
+    publish(&admin, WELCOME).await?;
+    let traits = [("email", journey_types::Value::text("bob@example.org"))];
+    accept(&admin, event_with("bob", "1", "identify", &traits)).await?;
+    let is_failing = async || {
+        let status = admin.get_delivery_status(Default::default()).await.ok()?;
+        status.connectors[0].failing.then_some(())
+    };
+    wait_until("the provider to fail", is_failing).await?;
+    tab.visit(&providers).await?;
+    tab.wait_for_text("Failing").await?;
+    check(&tab).await?;
+
+    tab.click("Sign out").await?;
+    tab.click("Sign in again").await?;
+    tab.click("Use a token").await?;
+    sign_in(&tab, &join(&admin, "mia", Role::Author).await?).await?;
+    tab.wait_for_text("Not checked: cluster health, providers")
+        .await?;
+    assert!(!tab.text("main").await?.contains("No problems found"));
+    check(&tab).await
 }

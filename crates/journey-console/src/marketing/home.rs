@@ -12,6 +12,7 @@ use jiff::tz::TimeZone;
 use journey_types::report::{Interval, Metric, ReportRange};
 use maud::{Html, html};
 
+use self::attention::Attention;
 use crate::marketing::journeys::list::{Row, first_page};
 use crate::marketing::journeys::report::chart;
 use crate::marketing::trends::{DAYS, Trends};
@@ -47,7 +48,7 @@ const FIRST_STEPS: [(&str, &str, &str); 4] = [
         "Send one message to a segment, now or later.",
     ),
     (
-        routes::TOKENS,
+        routes::WRITE_KEYS,
         "Connect your app",
         "Create a write key and send events over HTTP.",
     ),
@@ -59,15 +60,15 @@ pub(crate) fn routes() -> Router<App> {
 
 async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     let zone = visit.time_zone();
-    let (rows, trends, mut problems, checklist) = join!(
+    let (rows, trends, mut attention, checklist) = join!(
         first_page(&app.client),
         Trends::read(&app.client, "*", zone),
-        attention::of_cluster(&app),
+        Attention::of_cluster(&app),
         Box::pin(checklist::panel(&app)),
     );
     // The cluster's problems matter most when the journeys cannot be read.
     let rows = rows.map_err(Fault::from);
-    problems.extend(rows.iter().flatten().filter_map(attention::of_journey));
+    attention.add_journeys(rows.as_deref().ok());
     let subtitle = format!("All journeys and broadcasts since midnight ({zone}).");
     let actions = html! {
         a.button href=(routes::BROADCASTS) { (icon(Icon::Broadcast)) "Send broadcast" }
@@ -80,22 +81,23 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
         @if let Some(trends) = &trends { (trends.today(zone)) }
         div.split.home {
             div { @match &rows {
-                Ok(rows) if rows.is_empty() => (first_steps()),
+                Ok(rows) if rows.is_empty() => (first_steps(&visit)),
                 Ok(rows) => {
                     @if let Some(trends) = &trends { (messages(trends, zone)) }
                     (busiest(rows))
                 },
                 Err(fault) => { p.callout.bad { (fault.text()) } },
             } }
-            (attention::panel(problems))
+            (attention.panel())
         }
     };
     Ok(Page::new(Section::Home, "Home", main).live_every(REFRESH_INTERVAL))
 }
 
-fn first_steps() -> Html {
+fn first_steps(visit: &Visit) -> Html {
     html! { section.panel {
         h2 { "Get started" }
+        @if !FIRST_STEPS.iter().any(|it| visit.may_get(it.0)) { p.quiet { "No journey is published yet." } }
         div.tiles { @for (url, title, text) in FIRST_STEPS {
             a.tile href=(url) { h3 { (title) } p { (text) } }
         } }

@@ -99,7 +99,7 @@ fn list(checks: &[Check], catalog: Option<&Catalog>, has_login: bool) -> Html {
 
 fn item(task: &Task, is_done: Option<bool>, pending: &str) -> Html {
     html! { @if let Some(is_done) = is_done { li {
-        div { a href=(task.url) { (task.title) } span.quiet { (task.text) } }
+        div { div { a href=(task.url) { (task.title) } } span.quiet { (task.text) } }
         @if is_done { span.tag.good { "Done" } } @else { span.tag.warn { (pending) } }
     } } }
 }

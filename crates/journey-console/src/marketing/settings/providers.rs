@@ -7,6 +7,7 @@ mod presets;
 use axum::Router;
 use axum::extract::State;
 use axum::routing::post;
+use journey_client::wire::connector_status::Breaker;
 use journey_client::{ClientError, wire};
 use maud::{Html, html};
 
@@ -62,19 +63,32 @@ fn url_of(name: &str) -> String {
 
 async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
     let connectors = load(&app).await?;
+    let delivery = app.client.get_delivery_status(Default::default()).await;
+    let delivery = delivery.unwrap_or_default();
     let table = Table::of(&connectors)
-        .key("Name", |it| html! { a href=(url_of(&it.name)) { (it.name) } })
+        .key(
+            "Name",
+            |it| html! { a href=(url_of(&it.name)) { (it.name) } },
+        )
         .text("Provider", title)
-        .text("Channels", |it| html! { @if it.channels.is_empty() { "–" } @else { (it.channels.join(", ")) } })
+        .text(
+            "Channels",
+            |it| html! { @if it.channels.is_empty() { "–" } @else { (it.channels.join(", ")) } },
+        )
         .text("Workspace", |it| &it.workspace)
-        .plain("Status", |it| html! {
-            @if it.problem.is_empty() { span.tag { "Active" } } @else { span.tag.bad { "Not running" } }
-            @if it.version == 0 { " " span.tag { "Read-only" } }
+        .plain("Status", |it| {
+            html! {
+                (status(it, &delivery))
+                @if it.version == 0 { " " span.tag { "Read-only" } }
+            }
         });
     Ok(page(&html! {
         @if connectors.is_empty() {
             p.panel.quiet.none { "No providers yet. Messages wait until a provider or a worker sends them." }
-        } @else { (table) }
+        } @else {
+            (table)
+            p.hint { "The status follows a provider's messages since the nodes started. Open a provider to test it." }
+        }
         @if visit.may_get(routes::NEW_PROVIDER) {
             @for (heading, is_email) in [("Add an email provider", true), ("Add another provider", false)] {
                 h2 { (heading) }
@@ -87,6 +101,26 @@ async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
             }
         }
     }))
+}
+
+/// A provider is active only if it has delivered a message, and no node reports a failure.
+fn status(connector: &wire::Connector, delivery: &wire::DeliveryStatus) -> Html {
+    let on_nodes = || {
+        delivery
+            .connectors
+            .iter()
+            .filter(|it| it.name == connector.name)
+    };
+    let is_failing = |it: &wire::ConnectorStatus| {
+        it.failing || matches!(it.breaker(), Breaker::Open | Breaker::HalfOpen)
+    };
+    let has_delivered = on_nodes().any(|it| it.attempts > it.failed_attempts);
+    html! {
+        @if !connector.problem.is_empty() { span.tag.bad { "Not running" } }
+        @else if on_nodes().any(is_failing) { a.tag.bad href=(routes::DELIVERY) { "Failing" } }
+        @else if has_delivered && delivery.unreported_nodes.is_empty() { span.tag.good { "Active" } }
+        @else { span.tag { "Not checked" } }
+    }
 }
 
 async fn new(_: App, visit: Visit) -> Result<Page, Fault> {
