@@ -81,21 +81,20 @@ async fn users_sign_in_stay_signed_in_and_sign_out() -> anyhow::Result<()> {
         return Ok(());
     };
     let site = Site::start()?;
-    let asked = format!("{}/queues?mine=1", site.console);
-    let tab = browser.tab(&asked).await?;
+    let requested = format!("{}/queues?mine=1", site.console);
+    let tab = browser.tab(&requested).await?;
     tab.check_accessibility().await?;
     fail_in_each_way(&site, &tab).await?;
 
-    // The page that was asked for is kept through all those failures.
+    // The requested page is kept through all these failures.
     tab.click("Use another account").await?;
     tab.click("ann").await?;
     tab.wait_for_text("Ann Lee").await?;
-    assert_eq!(tab.evaluate("location.href")?, asked);
+    assert_eq!(tab.evaluate("location.href")?, requested);
     let workspace = tab.evaluate("document.querySelector('[name=workspace]').value")?;
     assert_eq!(workspace, "shop");
-    super::unfold_tools(&tab).await?;
-    tab.click("Keys").await?;
-    tab.wait_for_text("Only an admin").await?;
+    tab.visit(&format!("{}/keys", site.console)).await?;
+    tab.wait_for_text("This needs the role admin").await?;
 
     // A live page outlasts its token, although each refresh token works only once.
     tab.click("Journeys").await?;
@@ -142,10 +141,11 @@ async fn sign_in_again_without_a_refresh_token(site: &Site, tab: &Tab<'_>) -> an
     tab.click("dan").await?;
     tab.wait_for_text("Sign out").await?;
     assert_eq!(tab.evaluate("location.pathname")?, "/console/home");
+    // A live page would sign in again by itself.
+    tab.visit(&format!("{}/account", site.console)).await?;
     let status = "fetch('/console/keys').then((response) => response.status)";
     let has_expired = async || (tab.evaluate(status).ok()? == 401).then_some(());
     wait_until("the token to expire", has_expired).await?;
-    super::unfold_tools(tab).await?;
-    tab.click("Keys").await?;
-    tab.wait_for_text("Only an admin").await
+    tab.click("Home").await?;
+    tab.wait_for_text("Needs attention").await
 }

@@ -1,9 +1,11 @@
 //! The first administrator, a second factor, a password reset and an invitation, in a browser.
 
+use journey_client::wire;
 use tests::{Browser, MailServer, NodeProcess, Tab, free_address, http_request, wait_until};
 
 use crate::engagement::config;
-use crate::security::users::PASSWORD;
+use crate::security::client;
+use crate::security::users::{PASSWORD, sign_in};
 use crate::world::{programs, write_file};
 
 const NEW_PASSWORD: &str = "a new pass phrase, größer";
@@ -29,6 +31,13 @@ pub(super) async fn create_admin<'b>(
         tab.evaluate("document.querySelector('[name=confirm_lockout]').remove()")?;
         tab.click("Create administrator").await?;
         tab.wait_for_text("Review the callers below").await?;
+        tab.fill("Password", &"long ".repeat(30)).await?;
+        tab.fill("Email", "typo@shop.example").await?;
+        tab.click("Reject these callers").await?;
+        tab.click("Create administrator").await?;
+        tab.wait_for_text("the password must have 12 to 128")
+            .await?;
+        tab.fill("Email", "ann@shop.example").await?;
         tab.fill("Password", PASSWORD).await?;
         tab.click("Reject these callers").await?;
     }
@@ -66,6 +75,12 @@ pub(super) async fn mailed_link(server: &MailServer, to: &str) -> anyhow::Result
         link_in(&text, "/console/password")
     })
     .await
+}
+
+pub(super) async fn reload(tab: &Tab<'_>) -> anyhow::Result<()> {
+    tab.evaluate("window.isLeft = true; location.reload()")?;
+    tab.wait_for("!window.isLeft && document.readyState === 'complete'")
+        .await
 }
 
 async fn check_both_widths(tab: &Tab<'_>) -> anyhow::Result<()> {
@@ -123,24 +138,72 @@ async fn an_admin_is_created_recovers_a_password_and_invites_a_viewer() -> anyho
     let secret = turn_on_totp(&tab).await?;
     recover_password(&tab, &server, &secret).await?;
 
-    let team = format!("http://{}/console/settings/team", node.http());
+    let console = format!("http://{}/console", node.http());
+    invite_viewer(&tab, &server, &console).await?;
+    lose_session_on_account_page(&tab, &node).await
+}
+
+async fn invite_viewer(tab: &Tab<'_>, server: &MailServer, console: &str) -> anyhow::Result<()> {
+    let team = format!("{console}/settings/team");
     tab.visit(&team).await?;
+    assert!(!tab.text("main").await?.contains("typo@"));
     tab.fill("Name", "<Vic>").await?;
     tab.fill("Email", "vic@shop.example").await?;
     tab.click("Viewer").await?;
     tab.click("Invite").await?;
     tab.wait_for_text("The invitation was sent").await?;
-    check_both_widths(&tab).await?;
+    check_both_widths(tab).await?;
+    let invitation = mailed_link(server, "vic@").await?;
+    reload(tab).await?;
+    assert_eq!(tab.text("#link").await?, invitation);
+    tab.click("Back to the team").await?;
+    tab.click("Reset <Vic>").await?;
+    tab.click("Create link").await?;
+    let link = tab.text("#link").await?;
+    reload(tab).await?;
+    assert_eq!(tab.text("#link").await?, link);
     tab.click("Back to the team").await?;
     tab.click("Change roles <Vic>").await?;
-    check_both_widths(&tab).await?;
+    check_both_widths(tab).await?;
+    tab.click("Save roles").await?;
+    tab.wait_for_text("the link still works").await?;
 
-    tab.visit(&mailed_link(&server, "vic@").await?).await?;
+    tab.visit(&invitation).await?;
+    tab.wait_for_text("The link has expired").await?;
+    check_both_widths(tab).await?;
+    tab.visit(&link).await?;
     tab.fill("Password", PASSWORD).await?;
     tab.click("Save and sign in").await?;
     tab.wait_for_text("read-only").await?;
     tab.visit(&team).await?;
-    tab.wait_for_text("Only an admin").await
+    tab.wait_for_text("This needs the role admin").await?;
+    tab.click("Settings").await?;
+    let tabs = "[...document.querySelectorAll('main nav a')].map((it) => it.textContent).join()";
+    assert_eq!(tab.evaluate(tabs)?, "Sender and brand,Rules");
+    Ok(())
+}
+
+/// The node ends the session, and the browser keeps its cookie.
+async fn lose_session_on_account_page(tab: &Tab<'_>, node: &NodeProcess) -> anyhow::Result<()> {
+    let api = journey_client::Client::connect(node.address()).await?;
+    let session = sign_in(&api, "vic", PASSWORD).await?;
+    let request = wire::UpdateAccountRequest {
+        password: PASSWORD.to_owned(),
+        ..Default::default()
+    };
+    tab.click("<Vic>").await?;
+    let vic = client(node.address(), &session).await?;
+    vic.update_account(request).await?;
+    tab.fill("Current password", PASSWORD).await?;
+    tab.fill("New password", NEW_PASSWORD).await?;
+    tab.click("Change password").await?;
+    tab.wait_for_text("Forgot your password?").await?;
+    tab.visit(&format!("http://{}/console/account", node.http()))
+        .await?;
+    tab.fill("Email", "vic@shop.example").await?;
+    tab.fill("Password", PASSWORD).await?;
+    tab.click("Sign in").await?;
+    tab.wait_for_text("Two-factor authentication").await
 }
 
 async fn turn_on_totp(tab: &Tab<'_>) -> anyhow::Result<String> {
@@ -178,6 +241,13 @@ async fn recover_password(tab: &Tab<'_>, server: &MailServer, secret: &str) -> a
     tab.click("Save and sign in").await?;
     tab.wait_for_text("Enter your code").await?;
     check_both_widths(tab).await?;
+    // The console treats an invalid token as an expired one.
+    tab.evaluate("document.querySelector('[name=token]').value = 'old'")?;
+    tab.fill("Code", "123456").await?;
+    tab.click("Sign in").await?;
+    tab.wait_for_text("start again").await?;
+    tab.fill("Password", NEW_PASSWORD).await?;
+    tab.click("Sign in").await?;
     for (n_steps, result) in [(5, "the code is wrong"), (1, "Sign out")] {
         tab.fill("Code", &code_of(secret, n_steps)?).await?;
         tab.click("Sign in").await?;

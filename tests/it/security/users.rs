@@ -112,9 +112,14 @@ async fn an_admin_manages_users_and_each_change_ends_their_sessions() -> anyhow:
         address,
     );
     let ann = "ann@shop.example";
-    let link = ctl.json(&["user", "invite", ann, "--name", "Ann", "--role", "care"])?;
+    let invite = || ctl.json(&["user", "invite", ann, "--name", "Ann", "--role", "care"]);
+    let (replaced, link) = (invite()?, invite()?);
+    let replaced = replaced["token"].as_str().unwrap();
+    assert!(set_password(admin, replaced, PASSWORD).await.is_err());
     let link = link["token"].as_str().unwrap();
     assert!(caller(address, link).await.is_err(), "a link is no session");
+    // The invitation outlasts a change of roles.
+    ctl.json(&["user", "set-roles", ann, "--role", "author"])?;
     assert!(set_password(admin, link, "too short").await.is_err());
     set_password(admin, link, PASSWORD).await?;
     assert!(set_password(admin, link, PASSWORD).await.is_err());
@@ -175,7 +180,7 @@ async fn an_admin_manages_users_and_each_change_ends_their_sessions() -> anyhow:
         .await?
         .entries;
     assert_eq!(
-        (&*entries[1].caller, &*entries[1].call),
+        (&*entries[3].caller, &*entries[3].call),
         ("Ann", "SetPassword")
     );
     assert!(!closed.node.log().concat().contains(PASSWORD));

@@ -92,7 +92,8 @@ pub(crate) async fn required(
 ) -> Response {
     let requested = request.uri().path_and_query().map_or("", |it| it.as_str());
     let next = destination(requested).to_owned();
-    if request.method() == Method::POST {
+    // The forms of the account contain passwords, which no page may repeat.
+    if request.method() == Method::POST && request.uri().path() != routes::ACCOUNT {
         let form = Form::<Vec<(String, String)>>::from_request(request, &()).await;
         let fields = form.ok().map(|Form(fields)| fields);
         return pages::resubmit(&next, fields.as_deref());

@@ -24,6 +24,9 @@ pub(super) fn start_url(provider: &Provider, next: &str, is_switch: bool) -> Str
 
 /// The node's explanation of an error, without the status code.
 pub(crate) fn reason_of(error: &ClientError) -> String {
+    if let Some((field, problem)) = error.violations().first() {
+        return format!("the {} {problem}", field.replace('_', " "));
+    }
     match error {
         ClientError::Refused { status } => status.message().to_owned(),
         ClientError::Address { .. }
@@ -80,7 +83,7 @@ pub(super) fn password_field(label: &str) -> Html {
 pub(super) fn new_password_field(label: &str) -> Html {
     field(
         label,
-        "At least 12 characters.",
+        "12 to 128 characters.",
         &html! {
             input type="password" name="new_password" autocomplete="new-password" minlength="12" required;
         },

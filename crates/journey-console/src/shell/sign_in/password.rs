@@ -28,7 +28,6 @@ const PENDING: &str = "second factor";
 const CODE_SECONDS_MAX: i64 = 10 * 60;
 
 pub(super) fn routes() -> Router<Arc<Pages>> {
-    let show_link = async |Query(fields): Query<Fields>| password_page(&fields.token, None);
     Router::new()
         .route(routes::SETUP, get(show_setup).post(set_up))
         .route(
@@ -56,6 +55,12 @@ pub(super) async fn submit(
 ) -> Response {
     let pending = (pages.access()).decrypt::<(String, i64)>(PENDING, &fields.token);
     let pending = pending.filter(|(_, until)| *until > now());
+    if pending.is_none() && !fields.token.is_empty() {
+        let (email, reason) = (&fields.email, "the time for the code ran out; start again");
+        let attempt = Attempt::Password { email, reason };
+        let page = sign_in(pages.access(), destination(&fields.next), attempt);
+        return (StatusCode::UNAUTHORIZED, page).into_response();
+    }
     let request = wire::SignInRequest {
         device_token: device::token_of(&headers, &fields.email),
         email: fields.email,
@@ -79,7 +84,8 @@ async fn attempt(
             return code_page(pages, &request, next, None).into_response();
         }
         Ok(started) => return begin_user_session(pages, headers, started, next),
-        Err(error) if request.code.is_empty() => {
+        // The password can change while the user looks up the code.
+        Err(error) if request.code.is_empty() || reason_of(&error).contains("password") => {
             let (email, reason) = (&request.email, &reason_of(&error));
             sign_in(pages.access(), next, Attempt::Password { email, reason })
         }
@@ -202,7 +208,13 @@ async fn set_up(
             ..Default::default()
         };
         let link = admin.invite_user(request).await?;
-        use_link(&pages, &headers, client, link.token, &fields.new_password).await
+        let used = use_link(&pages, &headers, client, link.token, &fields.new_password).await;
+        // A rejected password must not leave an invited admin behind.
+        if used.as_ref().is_err_and(|it| !it.violations().is_empty()) {
+            let email = fields.email.clone();
+            admin.remove_user(wire::UserAddress { email }).await?;
+        }
+        used
     };
     let error = match created.await {
         Ok(response) => return response,
@@ -248,9 +260,30 @@ fn password_page(token: &str, error: Option<&str>) -> Html {
             (new_password_field("Password"))
             button.first { "Save and sign in" }
         }
-        a href=(routes::FORGOT_PASSWORD) { "Get a new link" }
     };
     card(Icon::Lock, "Choose your password", &content)
+}
+
+/// A link is checked with an empty password, which the node rejects after it has checked the link.
+async fn show_link(State(pages): State<Arc<Pages>>, Query(fields): Query<Fields>) -> Response {
+    let request = wire::SetPasswordRequest {
+        token: fields.token.clone(),
+        ..Default::default()
+    };
+    match pages.client().set_password(request).await {
+        Err(error) if error.is_unauthenticated() => link_expired(),
+        _ => password_page(&fields.token, None).into_response(),
+    }
+}
+
+fn link_expired() -> Response {
+    let content = html! {
+        p.quiet { "This link was already used, was replaced or is too old." }
+        a.button.first href=(routes::FORGOT_PASSWORD) { "Get a new link" }
+        a href=(routes::SIGN_IN) { "Back to sign-in" }
+    };
+    let page = card(Icon::Lock, "The link has expired", &content);
+    (StatusCode::BAD_REQUEST, page).into_response()
 }
 
 async fn set_password(
@@ -268,6 +301,9 @@ async fn set_password(
         &fields.new_password,
     );
     used.await.unwrap_or_else(|error| {
+        if error.is_unauthenticated() {
+            return link_expired();
+        }
         let page = password_page(&fields.token, Some(&reason_of(&error)));
         (StatusCode::BAD_REQUEST, page).into_response()
     })
