@@ -61,23 +61,6 @@ pub(crate) fn routes() -> Router<App> {
         .route(routes::TOKEN_REVOKE, change(revoke))
 }
 
-/// The page for a caller who lacks a role. Any other error is a fault.
-pub(crate) fn needs_role(
-    error: ClientError,
-    section: Section,
-    title: &str,
-    text: &str,
-) -> Result<Page, Fault> {
-    if !error.is_permission_denied() {
-        return Err(error.into());
-    }
-    let main = html! {
-        (ui::heading(title, "", &html! {}))
-        (ui::empty("You do not have access to this page", text, &html! {}))
-    };
-    Ok(Page::new(section, title, main))
-}
-
 /// The heading and the tabs. `current` is the URL of the open tab.
 pub(crate) fn heading(current: &str) -> Html {
     let tabs = [
