@@ -16,7 +16,7 @@ use std::collections::BTreeSet;
 
 use journey_client::{ClientError, Pages, wire};
 
-pub(crate) use self::editor::{Editor, address, document_names, kind_name, name_of};
+pub(crate) use self::editor::{Editor, address, document_name, document_names, kind_name, name_of};
 pub(crate) use self::toolbar::{edit_button, include_button, revision_field, toolbar};
 use crate::routes;
 use crate::shell::app::App;
@@ -28,14 +28,17 @@ use crate::widgets::format::span;
 /// A draft at one revision.
 pub(crate) type OpenDraft = wire::Draft;
 
-/// Reads the draft that the path part `{draft}` names.
+/// Reads the draft that the path or the query names as `draft`.
 pub(crate) async fn open(app: &App, visit: &Visit) -> Result<OpenDraft, Fault> {
     find(app, visit).await?.ok_or_else(gone)
 }
 
 /// Like [`open`], but `None` if the draft was published or discarded.
 pub(crate) async fn find(app: &App, visit: &Visit) -> Result<Option<OpenDraft>, ClientError> {
-    let id = visit.param("draft").to_owned();
+    let id = match visit.param("draft") {
+        "" => visit.query("draft").to_owned(),
+        id => id.to_owned(),
+    };
     match app.client.get_draft(wire::GetDraftRequest { id }).await {
         Err(error) if error.is_not_found() => Ok(None),
         read => read.map(Some),
@@ -71,8 +74,29 @@ pub(crate) async fn change(
 ) -> Result<OpenDraft, Fault> {
     let draft = open_unchanged(app, sent).await?;
     let text = edit(&draft.text)?;
+    explained(app, &sent.visit, save(app, draft, text).await?).await
+}
+
+/// Changes a published document in its draft, which is created if there is none. Also returns
+/// whether the draft is new.
+pub(crate) async fn change_published(
+    app: &App,
+    (kind, id): (&str, &str),
+    edit: impl FnOnce(&str) -> Result<String, Fault> + Send,
+) -> Result<(OpenDraft, bool), Fault> {
+    let (draft, is_new) = published::open_draft(&app.client, kind, id).await?;
+    let text = edit(&draft.text)?;
+    Ok((save(app, draft, text).await??, is_new))
+}
+
+/// The outer error is an invalid text, and the inner one is the node's.
+async fn save(
+    app: &App,
+    draft: OpenDraft,
+    text: String,
+) -> Result<Result<OpenDraft, ClientError>, Fault> {
     if text == draft.text {
-        return Ok(draft);
+        return Ok(Ok(draft));
     }
     let request = wire::SaveDraftRequest {
         text: in_workspace(text, &draft.workspaces)?,
@@ -80,7 +104,7 @@ pub(crate) async fn change(
         revision: draft.revision,
         bases: Vec::new(),
     };
-    explained(app, &sent.visit, app.client.save_draft(request).await).await
+    Ok(app.client.save_draft(request).await)
 }
 
 /// Deletes the draft, unless it has changed since it was read.

@@ -1,9 +1,12 @@
 //! The archived journeys, segments and contents, and the forms that archive, restore and delete one.
 
 use axum::Router;
-use journey_client::wire::{ChangeDocumentsRequest, GetDocumentRequest, ListDocumentsRequest};
+use journey_client::wire::{
+    ChangeDocumentsRequest, Document, GetDocumentRequest, ListDocumentsRequest,
+};
 use maud::html;
 
+use crate::editors::drafts;
 use crate::routes;
 use crate::shell::address::with_query;
 use crate::shell::app::App;
@@ -19,11 +22,6 @@ pub(crate) fn routes() -> Router<App> {
     Router::new()
         .route(routes::ARCHIVED, view(list))
         .route(routes::ARCHIVE_DOCUMENT, view(choices).merge(change(apply)))
-}
-
-/// The page on which a document is archived, restored or deleted.
-pub(crate) fn address_of(kind: &str, id: &str) -> String {
-    routes::archive_document(kind, id)
 }
 
 async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
@@ -60,6 +58,12 @@ async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
         .help("docs/journeys/live-journeys.md#archive-and-delete"))
 }
 
+/// The title of a document, or else its id.
+fn name_of(document: &Document) -> String {
+    let parsed = journey_edit::document(&document.source, &document.kind, &document.id);
+    parsed.map_or_else(|_| document.id.clone(), |it| drafts::document_name(&it))
+}
+
 async fn choices(app: App, visit: Visit) -> Result<Page, Fault> {
     let (kind, id) = (visit.param("kind"), visit.param("id"));
     let request = GetDocumentRequest {
@@ -68,12 +72,14 @@ async fn choices(app: App, visit: Visit) -> Result<Page, Fault> {
         version: 0,
     };
     let document = app.client.get_document(request).await?.document;
+    let document = document.unwrap_or_default();
     let is_journey = kind == "journey";
+    let title = format!("Manage {kind} {}", name_of(&document));
     let main = html! {
         p { a href=(routes::ARCHIVED) { "All archived documents" } }
-        h1 { "Manage " (kind) " " (id) }
+        h1 { (title) }
         form.choice method="post" {
-            @if document.is_some_and(|it| it.archived) {
+            @if document.archived {
                 input type="hidden" name="choice" value="restore";
                 h2 { "Restore" }
                 p {
@@ -108,10 +114,8 @@ async fn choices(app: App, visit: Visit) -> Result<Page, Fault> {
             }
         }
     };
-    Ok(
-        Page::new(Section::Journeys, format!("Manage {kind} {id}"), main)
-            .help("docs/journeys/live-journeys.md#archive-and-delete"),
-    )
+    Ok(Page::new(Section::Journeys, title, main)
+        .help("docs/journeys/live-journeys.md#archive-and-delete"))
 }
 
 async fn apply(app: App, sent: Sent) -> Result<Done, Fault> {

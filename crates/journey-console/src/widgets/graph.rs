@@ -68,7 +68,7 @@ pub(crate) fn draw_all(text: &str) -> Option<Html> {
     (!journeys.is_empty()).then(|| {
         html! {
             @for journey in journeys {
-                h3 { (journey.id) }
+                h3 { (subjects.title("journey", &journey.id).as_ref().unwrap_or(&journey.id)) }
                 (draw(&Diagram::of(&journey.value, &subjects), &Marks::default()))
             }
         }

@@ -1,6 +1,6 @@
 //! The editors of a draft, their URLs, and the names of the documents that they show.
 
-use journey_edit::{Document, Value};
+use journey_edit::Document;
 
 use super::OpenDraft;
 use crate::routes;
@@ -79,10 +79,9 @@ pub(crate) fn name_of(draft: &OpenDraft) -> String {
     name.unwrap_or_else(|| "Untitled draft".to_owned())
 }
 
-/// The title of a document, or else its id.
-fn document_name(document: &Document) -> String {
-    let title = document.value.get("title").map(Value::scalar_text);
-    let title = title.filter(|it| !it.is_empty());
+/// The title or the subject of a document, or else its id.
+pub(crate) fn document_name(document: &Document) -> String {
+    let title = Subjects::of(std::slice::from_ref(document)).title(&document.kind, &document.id);
     title.unwrap_or_else(|| document.id.clone())
 }
 

@@ -4,7 +4,6 @@ use axum::Router;
 use axum::extract::State;
 use axum::response::Redirect;
 use axum::routing::get;
-use journey_client::wire;
 use maud::html;
 
 use super::editor::{Editor, address, name_of};
@@ -46,18 +45,7 @@ async fn edit(app: App, sent: Sent) -> Result<Done, Fault> {
     {
         return Ok(done);
     }
-    let mut documents = published::with_contents(&app.client, kind, id).await?;
-    // A tenant's draft must not hold a message that other workspaces share.
-    let workspace = documents[0].workspace.clone();
-    documents.retain(|it| it.workspace == workspace);
-    let bases: Vec<_> = documents.into_iter().map(published::base_of).collect();
-    let base = bases[0].clone();
-    let request = wire::CreateDraftRequest {
-        text: published::joined(bases.iter().map(published::editable)),
-        bases,
-        request_id: String::new(),
-    };
-    let response = match app.client.create_draft(request).await {
+    let (draft, is_new) = match published::open_draft(&app.client, kind, id).await {
         Err(error) if error.is_failed_precondition() => {
             let text = format!(
                 "A draft could not be created, so this editor saves in your browser. {}",
@@ -68,17 +56,15 @@ async fn edit(app: App, sent: Sent) -> Result<Done, Fault> {
                 text,
             ));
         }
-        response => response?,
+        opened => opened?,
     };
-    let draft = response.draft.unwrap_or_default();
     let next = address(&draft.id, Editor::of(kind, id));
-    if response.created {
+    if is_new {
         return Ok(Done::quiet(next));
     }
     if journey_edit::documents(&draft.text).is_err() {
         return Ok(Done::quiet(address(&draft.id, Editor::Yaml)));
     }
-    add(&app, &draft, base).await?;
     Ok(Done::success(next, "You are continuing an existing draft."))
 }
 
@@ -86,30 +72,9 @@ async fn include(app: App, sent: Sent) -> Result<Done, Fault> {
     let (kind, id) = (sent.visit.query("kind"), sent.visit.query("id"));
     let draft = open_unchanged(&app, &sent).await?;
     let base = published::base_of(published::read(&app.client, kind, id, 0).await?);
-    explained(&app, &sent.visit, add(&app, &draft, base).await).await?;
+    let added = published::add(&app.client, draft, base).await;
+    let draft = explained(&app, &sent.visit, added).await?;
     Ok(Done::quiet(address(&draft.id, Editor::of(kind, id))))
-}
-
-/// Adds a published document, unless the draft has it.
-async fn add(
-    app: &App,
-    draft: &OpenDraft,
-    base: wire::DraftBase,
-) -> Result<(), journey_client::ClientError> {
-    if journey_edit::document(&draft.text, &base.kind, &base.id).is_ok() {
-        return Ok(());
-    }
-    // A document that was removed from the draft still has its base, and the text must match it.
-    let mut known = draft.bases.iter();
-    let known = known.find(|it| it.kind == base.kind && it.id == base.id);
-    let source = published::editable(known.unwrap_or(&base));
-    let request = wire::SaveDraftRequest {
-        id: draft.id.clone(),
-        revision: draft.revision,
-        text: published::joined([&draft.text, &source]),
-        bases: vec![base],
-    };
-    app.client.save_draft(request).await.map(drop)
 }
 
 async fn undo(app: App, sent: Sent) -> Result<Done, Fault> {

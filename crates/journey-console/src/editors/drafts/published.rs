@@ -67,8 +67,56 @@ pub(crate) async fn with_contents(
     Ok([first].into_iter().chain(contents).collect())
 }
 
+/// Opens the draft of a published document, and creates it if there is none. Also returns whether
+/// the draft is new.
+pub(super) async fn open_draft(
+    client: &Client,
+    kind: &str,
+    id: &str,
+) -> Result<(wire::Draft, bool), ClientError> {
+    let mut documents = with_contents(client, kind, id).await?;
+    // A tenant's draft must not hold a message that other workspaces share.
+    let workspace = documents[0].workspace.clone();
+    documents.retain(|it| it.workspace == workspace);
+    let bases: Vec<_> = documents.into_iter().map(base_of).collect();
+    let base = bases[0].clone();
+    let request = wire::CreateDraftRequest {
+        text: joined(bases.iter().map(editable)),
+        bases,
+        request_id: String::new(),
+    };
+    let response = client.create_draft(request).await?;
+    let draft = response.draft.unwrap_or_default();
+    if response.created || journey_edit::documents(&draft.text).is_err() {
+        return Ok((draft, response.created));
+    }
+    Ok((add(client, draft, base).await?, false))
+}
+
+/// Adds a published document to a draft, unless the draft has it.
+pub(super) async fn add(
+    client: &Client,
+    draft: wire::Draft,
+    base: wire::DraftBase,
+) -> Result<wire::Draft, ClientError> {
+    if journey_edit::document(&draft.text, &base.kind, &base.id).is_ok() {
+        return Ok(draft);
+    }
+    // A document that was removed from the draft still has its base, and the text must match it.
+    let mut known = draft.bases.iter();
+    let known = known.find(|it| it.kind == base.kind && it.id == base.id);
+    let source = editable(known.unwrap_or(&base));
+    let request = wire::SaveDraftRequest {
+        text: joined([&draft.text, &source]),
+        id: draft.id,
+        revision: draft.revision,
+        bases: vec![base],
+    };
+    client.save_draft(request).await
+}
+
 /// The ids of the published and the archived documents of one kind.
-pub(super) async fn ids(client: &Client, kind: &str) -> Result<BTreeSet<String>, ClientError> {
+pub(crate) async fn ids(client: &Client, kind: &str) -> Result<BTreeSet<String>, ClientError> {
     let request = wire::ListDocumentsRequest {
         kind: kind.to_owned(),
         page_size: LISTED_AT_ONCE,
@@ -91,7 +139,7 @@ pub(crate) fn base_of(document: wire::Document) -> wire::DraftBase {
 }
 
 /// The source without its `migrate` section, which applied only to the publish of that version.
-pub(super) fn editable(base: &wire::DraftBase) -> String {
+fn editable(base: &wire::DraftBase) -> String {
     let (source, kind, id) = (&base.source, &base.kind, &base.id);
     let without = journey_edit::document(source, kind, id).and_then(|mut document| {
         document.value.remove("migrate");

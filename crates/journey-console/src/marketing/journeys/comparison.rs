@@ -7,7 +7,7 @@ use journey_client::{Client, ClientError, wire};
 use maud::{Html, html};
 use similar::{ChangeTag, TextDiff};
 
-use super::{counts, marks};
+use super::{counts, marks, title_of};
 use crate::routes;
 use crate::shell::address::with_query;
 use crate::shell::app::App;
@@ -28,8 +28,10 @@ pub(super) async fn versions(app: App, id: String, numbers: [u32; 2]) -> Result<
     let [one, other] = numbers.map(|number| read(&app.client, &id, number));
     let (one, other) = try_join!(one, other)?;
     let title = format!(
-        "{id}: versions {} and {}",
-        one.journey.version, other.journey.version
+        "{}: versions {} and {}",
+        title_of(&one.journey),
+        one.journey.version,
+        other.journey.version
     );
     let (older, newer) = if one.journey.version < other.journey.version {
         (&one, &other)

@@ -144,8 +144,11 @@ pub(super) fn listed(
 pub(super) async fn parked(app: App, visit: Visit) -> Result<Page, Fault> {
     let path = StepPath::of(&visit);
     let parked = retry_pages(&app.client, &path, visit.query("from"), true).await?;
+    let names = Names::load(&app).await;
+    let step = names.step(&path.journey, &path.step);
+    let title = format!("Retry: {}, {step}", names.journey(&path.journey));
     let main = html! {
-        (retry_form(&path, &parked))
+        (retry_form(&path, &title, &parked))
         @if !visit.query("from").is_empty() {
             p.callout {
                 "This page covers only the customers that the last retry did not reach. "
@@ -153,12 +156,15 @@ pub(super) async fn parked(app: App, visit: Visit) -> Result<Page, Fault> {
             }
         }
     };
-    let title = format!("Retry: {}", path.step);
     Ok(Page::new(Section::Journeys, title, main))
 }
 
 /// The form has no `action`, so the retry starts at the same `from` as the count.
-pub(super) fn retry_form(path: &StepPath, parked: &wire::RetryJourneyResponse) -> Html {
+pub(super) fn retry_form(
+    path: &StepPath,
+    title: &str,
+    parked: &wire::RetryJourneyResponse,
+) -> Html {
     let at_least = if parked.next_page_token.is_empty() {
         ""
     } else {
@@ -166,7 +172,7 @@ pub(super) fn retry_form(path: &StepPath, parked: &wire::RetryJourneyResponse) -
     };
     html! {
         p { a href=(path.url()) { "Back to step" } }
-        h1 { "Retry: " (path.journey) ", " (path.step) }
+        h1 { (title) }
         @if parked.instances == 0 && parked.next_page_token.is_empty() {
             p { "No customers are parked at this step." }
         } @else if parked.instances == 0 {

@@ -307,7 +307,7 @@ fn an_unfinished_scan_for_parked_customers_can_be_continued() {
         next_page_token: "7:".to_owned(),
         ..Default::default()
     };
-    let shown = retry_form(&path, &scan).into_string();
+    let shown = retry_form(&path, "Retry", &scan).into_string();
     assert!(!shown.contains("No customers are parked"), "{shown}");
     assert!(shown.contains("<form"), "{shown}");
     assert_eq!(
@@ -316,6 +316,10 @@ fn an_unfinished_scan_for_parked_customers_can_be_continued() {
     );
 
     scan.next_page_token.clear();
-    assert!(!retry_form(&path, &scan).into_string().contains("<form"));
+    assert!(
+        !retry_form(&path, "Retry", &scan)
+            .into_string()
+            .contains("<form")
+    );
     assert_eq!(retried(&path, &scan).next, "/console/journeys/j/steps/wait");
 }

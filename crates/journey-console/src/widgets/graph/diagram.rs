@@ -47,12 +47,15 @@ impl Diagram {
         let mut edges = edges(journey);
         for edge in &mut edges {
             let step = edge.from.as_deref().map(|id| field(steps, id));
-            if let Some(label) = step.and_then(|step| words::branch(step, &edge.port)) {
+            if let Some(label) = step.and_then(|step| words::branch(step, &edge.port, subjects)) {
                 edge.label = label;
+            } else if edge.port.starts_with("experiment.") {
+                edge.label = edge.label.replace('_', " ");
             }
         }
-        let described = |key, describe: fn(&Value) -> String| -> Vec<String> {
-            field(journey, key).items().iter().map(describe).collect()
+        let described = |key, describe: fn(&Value, &Subjects) -> String| -> Vec<String> {
+            let rules = field(journey, key).items().iter();
+            rules.map(|it| describe(it, subjects)).collect()
         };
         let goals = field(journey, "goals").items().iter();
         let ending_goals = goals.filter(|goal| *field(goal, "exit") == Value::Bool(true));

@@ -149,6 +149,31 @@ steps:
 }
 
 #[test]
+fn labels_name_documents_by_their_titles() {
+    let text = "journey: j
+entry: [ { journey: k } ]
+steps:
+  a: { split: [ { when: \"'vip' in customer.segments\", next: b } ] }
+  b: { experiment: { arms: { free_gift: { weight: 1, next: c } } } }
+  c: { start_journey: { journey: k } }
+---
+journey: k
+title: Привет
+---
+segment: vip
+title: Best customers
+";
+    let documents = journey_edit::documents(text).unwrap();
+    let diagram = Diagram::of(&documents[0].value, &Subjects::of(&documents));
+    assert_eq!(diagram.triggers, ["After the journey “Привет”"]);
+    assert_eq!(diagram.steps[2].title, "Start the journey “Привет”");
+    let labels = Vec::from_iter(diagram.edges.iter().map(|it| it.label.as_str()));
+    for label in ["If in segment “Best customers”", "free gift 100%"] {
+        assert!(labels.contains(&label), "{labels:?}");
+    }
+}
+
+#[test]
 fn a_repeated_step_and_a_missing_step_are_named() {
     let text = SURVEY.replace("2d, next: ask", "2d, next: wait");
     let drawn = draw_all(&text.replace("on_error: call", "on_error: cal"))

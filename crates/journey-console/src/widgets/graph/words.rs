@@ -7,7 +7,6 @@ use journey_edit::journey::STEP_KINDS;
 use journey_types::{DurationStyle, TimeSpan, duration_text};
 
 use super::subjects::Subjects;
-use crate::widgets::condition::describe;
 use crate::widgets::format::{capitalized, channel_label, counted};
 
 /// The words for a step.
@@ -68,27 +67,35 @@ fn time(expression: &str) -> String {
     name.unwrap_or("a calculated time").to_owned()
 }
 
-fn filter(rule: &Value) -> Option<String> {
-    given(rule, "where", |it| format!("if {}", describe(it)))
+fn filter(rule: &Value, subjects: &Subjects) -> Option<String> {
+    given(rule, "where", |it| format!("if {}", subjects.describe(it)))
 }
 
-fn event(rule: &Value) -> String {
-    joined([Some(text(rule, "event")), filter(rule)], ", ")
+fn event(rule: &Value, subjects: &Subjects) -> String {
+    joined([Some(text(rule, "event")), filter(rule, subjects)], ", ")
 }
 
-pub(super) fn trigger(rule: &Value) -> String {
+pub(super) fn trigger(rule: &Value, subjects: &Subjects) -> String {
     let anniversary = |name: &str| match text(rule, "days_before").parse::<u64>() {
         Ok(n @ 1..) => format!("Every year, {} before {name}", counted(n, "day")),
         Ok(0) | Err(_) => format!("Every year on {name}"),
     };
     let words = given(rule, "event", |it| format!("Event {it}"))
         .or_else(|| given(rule, "api", |_| "Added by a launch or the API".to_owned()))
-        .or_else(|| given(rule, "qualify", |it| format!("When {}", describe(it))))
+        .or_else(|| {
+            given(rule, "qualify", |it| {
+                format!("When {}", subjects.describe(it))
+            })
+        })
         .or_else(|| given(rule, "schedule", schedule))
         .or_else(|| given(rule, "anniversary", anniversary))
-        .or_else(|| given(rule, "journey", |it| format!("After the journey {it}")))
+        .or_else(|| {
+            given(rule, "journey", |it| {
+                format!("After the journey {}", subjects.journey(it))
+            })
+        })
         .unwrap_or_else(|| "Incomplete trigger".to_owned());
-    joined([Some(words), filter(rule)], ", ")
+    joined([Some(words), filter(rule, subjects)], ", ")
 }
 
 fn schedule(schedule: &str) -> String {
@@ -108,30 +115,43 @@ fn schedule(schedule: &str) -> String {
     }
 }
 
-pub(super) fn exit(rule: &Value) -> String {
-    let condition = given(rule, "when", |it| format!("When {}", describe(it)));
-    condition.unwrap_or_else(|| format!("Event {}", event(rule)))
+pub(super) fn exit(rule: &Value, subjects: &Subjects) -> String {
+    let condition = given(rule, "when", |it| format!("When {}", subjects.describe(it)));
+    condition.unwrap_or_else(|| format!("Event {}", event(rule, subjects)))
 }
 
-pub(super) fn goal(goal: &Value) -> String {
+pub(super) fn goal(goal: &Value, subjects: &Subjects) -> String {
     let within = given(goal, "within", |it| format!("within {}", duration(it)));
     let ends = *field(goal, "exit") == Value::Bool(true);
     let ends = ends.then(|| "(ends the journey)".to_owned());
-    joined([Some(format!("Event {}", event(goal))), within, ends], " ")
+    joined(
+        [
+            Some(format!("Event {}", event(goal, subjects))),
+            within,
+            ends,
+        ],
+        " ",
+    )
 }
 
 /// The label of a branch of a `split` or a `wait_until`. `None` for every other port.
-pub(super) fn branch(step: &Value, port: &str) -> Option<String> {
+pub(super) fn branch(step: &Value, port: &str, subjects: &Subjects) -> Option<String> {
     let (kind, position) = port.split_once('.')?;
     let branch = field(step, kind)
         .items()
         .get(position.parse::<usize>().ok()?)?;
     match kind {
-        "split" => given(branch, "when", |it| format!("If {}", describe(it))),
-        "wait_until" => given(branch, "event", |_| format!("On {}", event(branch)))
-            .or_else(|| given(branch, "when", |it| format!("When {}", describe(it))))
-            .or_else(|| given(branch, "after", |it| format!("After {}", duration(it))))
-            .or_else(|| given(branch, "at", |it| format!("At {}", time(it)))),
+        "split" => given(branch, "when", |it| format!("If {}", subjects.describe(it))),
+        "wait_until" => given(branch, "event", |_| {
+            format!("On {}", event(branch, subjects))
+        })
+        .or_else(|| {
+            given(branch, "when", |it| {
+                format!("When {}", subjects.describe(it))
+            })
+        })
+        .or_else(|| given(branch, "after", |it| format!("After {}", duration(it))))
+        .or_else(|| given(branch, "at", |it| format!("At {}", time(it)))),
         _ => None,
     }
 }
@@ -145,12 +165,14 @@ pub(super) fn step(step: &Value, subjects: &Subjects) -> StepWords {
         "message" | "ask" => message(body, &channels, subjects),
         "delay" => delay(body),
         "wait_until" => wait(body),
-        _ => action(kind, body),
+        _ => action(kind, body, subjects),
     };
     if let Some(own) = given(step, "title", str::to_owned) {
         detail = joined([Some(std::mem::replace(&mut title, own)), detail], " · ").into();
     }
-    let only_if = given(step, "only_if", |it| format!("Only if {}", describe(it)));
+    let only_if = given(step, "only_if", |it| {
+        format!("Only if {}", subjects.describe(it))
+    });
     StepWords {
         kind,
         kind_label: match channels.first() {
@@ -220,8 +242,12 @@ fn wait(body: &Value) -> Lines {
     (title, None)
 }
 
-fn action(kind: &str, body: &Value) -> Lines {
+fn action(kind: &str, body: &Value, subjects: &Subjects) -> Lines {
     let named = |words: &str, key| joined([Some(words.to_owned()), Some(text(body, key))], " ");
+    let with_journey = |words: &str| {
+        let journey = given(body, "journey", |it| subjects.journey(it));
+        joined([Some(words.to_owned()), journey], " ")
+    };
     let title = match kind {
         "split" => "Choose a path".to_owned(),
         "experiment" => "Split at random".to_owned(),
@@ -233,9 +259,9 @@ fn action(kind: &str, body: &Value) -> Lines {
         "call" if body.get("http").is_some() => named("Send a request to", "http"),
         "call" => named("Call the worker", "worker"),
         "emit" => named("Raise the event", "event"),
-        "start_journey" => named("Start the journey", "journey"),
-        "signal_journey" => named("Signal the journey", "journey"),
-        "await_journey" => named("Wait for the journey", "journey"),
+        "start_journey" => with_journey("Start the journey"),
+        "signal_journey" => with_journey("Signal the journey"),
+        "await_journey" => with_journey("Wait for the journey"),
         "update" => {
             let places = body.entries().iter();
             let names = places.map(|(it, _)| it.split_once('.').map_or(&**it, |it| it.1));
