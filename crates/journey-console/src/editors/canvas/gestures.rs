@@ -80,8 +80,9 @@ pub(super) async fn connect(app: App, sent: Sent) -> Result<Done, Fault> {
         port: sent.field("port").to_owned(),
         to: step("to"),
     };
-    apply(&app, &sent, &gesture).await?;
     let (canvas, selection) = (Canvas::of(&sent.visit), Selection::of(&sent.visit));
+    let edit = |text: &str| Ok(journey::apply(text, canvas.journey, &gesture)?.text);
+    drafts::change(&app, &sent, edit).await?;
     Ok(Done::quiet(match selection {
         Selection::Edge { .. } => canvas.closed(&selection),
         Selection::None | Selection::Trigger | Selection::Settings | Selection::Step(_) => {
@@ -90,14 +91,24 @@ pub(super) async fn connect(app: App, sent: Sent) -> Result<Done, Fault> {
     }))
 }
 
-/// Deletes the selected step.
+/// Deletes the selected step, with its message if that exists only in the draft.
 pub(super) async fn delete(app: App, sent: Sent) -> Result<Done, Fault> {
     let Selection::Step(step) = Selection::of(&sent.visit) else {
         return Err(nothing_selected());
     };
-    apply(&app, &sent, &Gesture::DeleteStep { step }).await?;
-    let next = Canvas::of(&sent.visit).closed(&Selection::None);
-    Ok(Done::quiet(next))
+    let canvas = Canvas::of(&sent.visit);
+    let published = drafts::published::ids(&app.client, "content").await?;
+    let is_published = |id: &str| published.contains(id);
+    let edit = |text: &str| {
+        Ok(journey::delete_step(
+            text,
+            canvas.journey,
+            &step,
+            is_published,
+        )?)
+    };
+    drafts::change(&app, &sent, edit).await?;
+    Ok(Done::quiet(canvas.closed(&Selection::None)))
 }
 
 /// Removes the journey test with the index `test`.
@@ -142,12 +153,6 @@ pub(super) fn subject_of(selection: &Selection) -> Option<Subject> {
         Selection::Step(step) => Some(Subject::Step(step.clone())),
         Selection::None | Selection::Edge { .. } => None,
     }
-}
-
-async fn apply(app: &App, sent: &Sent, gesture: &Gesture) -> Result<(), Fault> {
-    let id = sent.visit.query("journey");
-    let edit = |text: &str| Ok(journey::apply(text, id, gesture)?.text);
-    drafts::change(app, sent, edit).await.map(drop)
 }
 
 fn nothing_selected() -> Fault {
