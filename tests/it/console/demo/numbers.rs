@@ -1,6 +1,7 @@
 //! Every page and command that shows a number shows the same one.
 
 use std::cell::RefCell;
+use std::collections::BTreeSet;
 
 use anyhow::Context as _;
 use journey_client::{Client, wire};
@@ -17,6 +18,8 @@ use crate::world::programs;
 enum Place {
     /// A path below `/console`, and the texts that precede the number, in their order.
     Page(String, Vec<String>),
+    /// A path below `/console`, and the step whose box in the diagram has the number.
+    Diagram(String, String),
     /// The arguments of `journeyctl`, and the path in its JSON. In a list, a segment selects the item
     /// that has it as a value, or else the first item.
     Json(String, String),
@@ -43,6 +46,14 @@ impl Place {
                 &http_get(&demo.http, &format!("/console/{path}"))?.body,
                 before,
             ),
+            Self::Diagram(path, step) => {
+                let html = http_get(&demo.http, &format!("/console/{path}"))?.body;
+                // The link is the last element of its box.
+                let link = format!("data-step=\"{step}\"");
+                let before = html.split_once(&link).context("no box")?.0;
+                let of_box = before.rsplit_once("place node").context("no box")?.1;
+                number_in_page(of_box, &["class=\"counts\"".to_owned()])
+            }
             Self::Json(arguments, path) => {
                 number_in_json(&ctl.json(&Vec::from_iter(arguments.split(' ')))?, path)
             }
@@ -205,7 +216,74 @@ pub(super) async fn are_equal_everywhere(demo: &Demo, client: &Client) -> anyhow
         ];
         compare(demo, &places, async || total(client, "*", metric).await).await?;
     }
+    arrivals_are_equal(demo, client).await?;
+    failing_journeys_are_equal(demo).await?;
     drop_off_is_equal(demo, client).await
+}
+
+/// The diagram, its table and the funnel show the same arrivals at each step.
+async fn arrivals_are_equal(demo: &Demo, client: &Client) -> anyhow::Result<()> {
+    let funnel = async || {
+        let request = wire::GetFunnelRequest {
+            journey: "welcome".to_owned(),
+            ..Default::default()
+        };
+        anyhow::Ok(client.funnel(request).await?.steps)
+    };
+    let steps = funnel().await?;
+    assert!(steps.len() > 1, "{steps:?}");
+    for id in steps.iter().filter(|it| it.entered > 0).map(|it| &it.step) {
+        let (link, cell) = (format!("/steps/{id}\""), "data-label=\"Entered\"");
+        let places = [
+            Place::Diagram("journeys/welcome".to_owned(), id.clone()),
+            page("journeys/welcome", &["step-details", &link, cell]),
+            page(
+                "journeys/welcome/report",
+                &["<h2>Funnel", &format!("title=\"{id}\""), cell],
+            ),
+            json("report welcome --funnel", &format!("steps|{id}|entered")),
+        ];
+        let arrivals = async || {
+            let step = funnel().await?.into_iter().find(|it| it.step == *id);
+            Ok(step.context("no such step")?.entered as f64)
+        };
+        compare(demo, &places, arrivals).await?;
+    }
+    Ok(())
+}
+
+/// The journeys whose steps fail or park customers. `item` starts each entry of the page's list.
+fn failing_journeys(
+    demo: &Demo,
+    (path, item, signs): (&str, &str, [&str; 2]),
+) -> anyhow::Result<BTreeSet<String>> {
+    let html = http_get(&demo.http, &format!("/console/{path}"))?.body;
+    let start = format!("<{item}");
+    let items = html.split(&start).skip(1);
+    let items = items.filter_map(|it| Some(it.split_once(&format!("</{item}>"))?.0));
+    let failing = items.filter(|it| signs.iter().any(|sign| it.contains(sign)));
+    let id = |item: &str| {
+        let (id, _) = item.split_once("/console/journeys/")?.1.split_once('"')?;
+        Some(id.to_owned())
+    };
+    Ok(failing.filter_map(id).collect())
+}
+
+async fn failing_journeys_are_equal(demo: &Demo) -> anyhow::Result<()> {
+    let health = ["Steps failing", "Customers parked"];
+    let advice = [" failed for ", " parked until "];
+    let list = ("journeys", "tr", health);
+    for place in [("home", "li", health), ("atlas", "li", advice)] {
+        let both = wait_until("the failing journeys to stay the same", async || {
+            let listed = failing_journeys(demo, list).ok()?;
+            let shown = failing_journeys(demo, place).ok()?;
+            (failing_journeys(demo, list).ok()? == listed).then_some((listed, shown))
+        });
+        let (listed, shown) = both.await?;
+        assert!(!listed.is_empty(), "the demo has no failing journey");
+        assert_eq!(shown, listed, "{place:?}");
+    }
+    Ok(())
 }
 
 async fn drop_off_is_equal(demo: &Demo, client: &Client) -> anyhow::Result<()> {
