@@ -1,5 +1,7 @@
 //! The template gallery and the canvas: a welcome journey from the first step to the delivered email.
 
+mod parallel_run;
+
 use journey_client::wire;
 use journey_types::Value;
 use tests::{Browser, Tab, http_get, wait_until};
@@ -74,6 +76,13 @@ async fn reconnect_delete_and_undo(tab: &Tab<'_>) -> anyhow::Result<()> {
     tab.press("Control+z")?;
     expect_steps(tab, &all).await?;
     tab.wait_for_text("No errors").await?;
+    // A message that only the draft has is deleted with its step.
+    tab.click(SUBJECT).await?;
+    tab.click("Delete step").await?;
+    expect_steps(tab, "Wait 1 second > Choose a path").await?;
+    assert!(!yaml(tab).await?.contains(SUBJECT));
+    tab.click("Undo").await?;
+    expect_steps(tab, &all).await?;
     let yaml = yaml(tab).await?;
     for part in ["event: signed_up", "delay: 1s", "split", "gold", SUBJECT] {
         assert!(yaml.contains(part), "no `{part}` in {yaml}");
@@ -140,13 +149,20 @@ async fn a_welcome_journey_is_built_on_the_canvas_and_sends_its_email() -> anyho
         .collect();
     assert_eq!(emails, [("ann@example.org", SUBJECT)]);
 
-    // A second journey of the same name gets another id.
-    tab.click("Journeys").await?;
-    tab.click("Create journey").await?;
-    tab.click("Abandoned cart").await?;
-    tab.fill("Journey name", "Hello, world").await?;
-    tab.click("Create journey").await?;
-    tab.wait_for_text("No errors").await?;
-    assert!(yaml(&tab).await?.contains("journey: hello_world_2\n"));
+    create_from_templates(&tab).await
+}
+
+/// A taken id gets a number, and a name in another script is transliterated.
+async fn create_from_templates(tab: &Tab<'_>) -> anyhow::Result<()> {
+    for (name, id) in [("Hello, world", "hello_world_2"), ("Корзина", "korzina")] {
+        tab.click("Journeys").await?;
+        tab.click("Create journey").await?;
+        tab.click("Abandoned cart").await?;
+        tab.fill("Journey name", name).await?;
+        tab.click("Create journey").await?;
+        tab.wait_for_text("No errors").await?;
+        assert_eq!(tab.text("h1").await?, name);
+        assert!(yaml(tab).await?.contains(&format!("journey: {id}\n")));
+    }
     Ok(())
 }

@@ -18,6 +18,7 @@ use self::aside::Aside;
 use self::problems::Problems;
 use self::selection::{Canvas, Selection};
 use crate::editors::drafts::{self, Editor, OpenDraft};
+use crate::marketing::journeys::parallel_run;
 use crate::marketing::journeys::report::Rates;
 use crate::routes;
 use crate::shell::app::App;
@@ -51,7 +52,7 @@ async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
         (editor)
         script src=(assets::CANVAS.address()) type="module" {}
     };
-    Ok(Page::new(Section::Drafts, "Canvas", main)
+    Ok(Page::new(Section::Drafts, drafts::name_of(&draft), main)
         .help("docs/journeys/console.md#canvas")
         .wide())
 }
@@ -113,6 +114,7 @@ async fn editor(app: &App, visit: &Visit, draft: &OpenDraft, documents: &[Docume
                     a.button href=(canvas.url(&Selection::Settings)) data-enhance {
                         (icon(Icon::Sliders)) "Journey settings"
                     }
+                    (parallel_run::draft_button(&draft.id, journey))
                     a href=(canvas.url(&Selection::None)) data-enhance { (problems.summary()) }
                 }
                 (picture)

@@ -9,13 +9,13 @@ mod health;
 mod journey;
 pub(crate) mod list;
 mod marks;
-mod parallel_run;
+pub(crate) mod parallel_run;
 mod purpose;
 pub(crate) mod report;
 mod step;
 
 use axum::Router;
-use axum::routing::{get, post};
+use axum::routing::get;
 use journey_client::parallel_run::is_parallel_run;
 use journey_client::wire;
 use maud::{Html, html};
@@ -33,7 +33,7 @@ pub(crate) fn routes() -> Router<App> {
             routes::JOURNEY_CONTROL,
             view(control::page).merge(change(control::apply)),
         )
-        .route(routes::PARALLEL_RUN, post(parallel_run::next_page))
+        .merge(parallel_run::routes())
         .route(routes::JOURNEY_REPORT, view(report::page))
         .route(routes::JOURNEY_REPORT_CSV, get(report::csv))
         .route(routes::REPORTS, view(report::overview::page))

@@ -1,6 +1,7 @@
 //! A journey's page: trends, the diagram with its counts, and results.
 
 use futures::{join, try_join};
+use journey_client::parallel_run::is_parallel_run;
 use journey_client::wire;
 use maud::{Html, html};
 
@@ -106,7 +107,7 @@ pub(super) fn head(journey: &wire::Journey, actions: &Html) -> Html {
     } else {
         "Archive · Delete"
     };
-    let tabs = [
+    let mut tabs = vec![
         ("Overview", routes::journey(&journey.id), true),
         ("Report", routes::journey_report(&journey.id), false),
         ("Message log", log, false),
@@ -117,6 +118,10 @@ pub(super) fn head(journey: &wire::Journey, actions: &Html) -> Html {
             false,
         ),
     ];
+    if !journey.archived && !is_parallel_run(journey) {
+        let start = routes::parallel_run_start(&journey.id);
+        tabs.push(("Start parallel run", start, false));
+    }
     html! {
         (ui::heading(title_of(journey), "", actions))
         p.journey-state {
