@@ -56,7 +56,7 @@ async fn a_token_is_created_used_revoked_and_audited() -> anyhow::Result<()> {
         ("write-keys", "role <code>admin</code>"),
         ("audit", "<code>operator</code> or <code>admin</code>"),
         ("queues", r#"value="club""#),
-        ("queues?workspace=default", "care role for this workspace"),
+        ("queues?workspace=default", "not for default"),
     ] {
         let page = http_request(http, &format!("GET /console/{path}"), &cookie, &[])?.body;
         assert!(page.contains(expected), "{path}: {page}");

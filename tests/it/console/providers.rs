@@ -180,10 +180,11 @@ async fn a_broken_provider_is_never_reported_as_healthy() -> anyhow::Result<()> 
     tab.wait_for_text("Failing").await?;
     check(&tab).await?;
 
+    let author = join(&admin, "mia", Role::Author).await?;
     tab.click("Sign out").await?;
     tab.click("Sign in again").await?;
     tab.click("Use a token").await?;
-    sign_in(&tab, &join(&admin, "mia", Role::Author).await?).await?;
+    sign_in(&tab, &author).await?;
     tab.wait_for_text("Not checked: cluster health, providers")
         .await?;
     assert!(!tab.text("main").await?.contains("No problems found"));
