@@ -98,6 +98,7 @@ async fn each_role_gets_only_the_controls_that_it_can_use() -> anyhow::Result<()
     let is_clean = "!document.querySelector('#review :is(.callout.bad, form[method=post])')";
     tab.wait_for(is_clean).await?;
     tab.click("Sign out").await?;
+    tab.click("Sign in again").await?;
 
     sign_in(&tab, &closed, Role::Author).await?;
     tab.visit(&review).await?;
@@ -106,6 +107,7 @@ async fn each_role_gets_only_the_controls_that_it_can_use() -> anyhow::Result<()
     let actions = tab.text(".heading .actions").await?;
     assert_eq!(actions.trim(), "Duplicate");
     tab.click("Sign out").await?;
+    tab.click("Sign in again").await?;
 
     sign_in(&tab, &closed, Role::Operator).await?;
     tab.visit(&format!("{console}/broadcasts/sale")).await?;
