@@ -95,6 +95,18 @@ async fn a_workspace_has_its_own_images_and_only_an_admin_deletes_them() -> anyh
     let wire::Image { id, path, .. } = upload(&shop).await?;
     assert_eq!(list(&other).await?, []);
     assert_ne!(upload(&other).await?.id, id);
+    let draft = wire::CreateDraftRequest {
+        text: path.clone(),
+        ..Default::default()
+    };
+    shop.create_draft(draft).await?;
+    for (client, n_uses) in [(&shop, 1), (&other, 0), (&closed.admin, 1)] {
+        let request = wire::ListImagesRequest {
+            include_uses: true,
+            ..Default::default()
+        };
+        assert_eq!(client.list_images(request).await?.uses.len(), n_uses);
+    }
     let delete = wire::DeleteImageRequest { id: id.clone() };
     let hide = wire::HideImageRequest { id, unhide: false };
     let foreign = other.hide_image(hide.clone()).await;
@@ -217,7 +229,7 @@ async fn wait_for_attachments(client: &Client, size_bytes: u64) -> anyhow::Resul
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_image_gets_the_public_url_that_is_set_later() -> anyhow::Result<()> {
+async fn an_image_follows_the_public_url() -> anyhow::Result<()> {
     let (server, public) = (MailServer::start()?, free_address()?);
     let world = World::start_with(&format!(
         "[public]\nlisten = '{public}'\n[connectors.mail]\nkind = 'smtp'\nserver = '{}'\n\
@@ -268,5 +280,66 @@ async fn an_image_gets_the_public_url_that_is_set_later() -> anyhow::Result<()> 
     let html = mail.content.replace("=\n", "");
     let url = format!("\"https://l.example{path}\"");
     assert!(html.contains(&url), "{html}");
+    change_public_url(&world, &server, path).await
+}
+
+async fn change_public_url(world: &World, server: &MailServer, path: &str) -> anyhow::Result<()> {
+    // The logo has the URL from the time of its upload.
+    let brand = format!("brand: b\nlogo: https://l.example{path}\npublic_url: https://new.example");
+    publish(&world.client, &brand).await?;
+    let email = [("email", Value::text("ben@shop.example"))];
+    accept(&world.client, event_with("ben", "1", "identify", &email)).await?;
+    let html_of = async |n_earlier: usize| {
+        let mail = wait_until("the email", async || {
+            server.received().into_iter().nth(n_earlier)
+        });
+        anyhow::Ok(mail.await?.content.replace("=\n", ""))
+    };
+    let (html, url) = (html_of(1).await?, format!("\"https://new.example{path}\""));
+    assert_eq!(html.matches(&url).count(), 2, "{html}");
+    assert!(!html.contains("l.example"), "{html}");
+
+    let foreign = format!("https://other.example/m/i/{}.png", "0".repeat(32));
+    let images = format!("<img src=\"https://l.example{path}\"><img src=\"{foreign}\">");
+    let fields = [("subject", "Hi".to_owned()), ("html", images)];
+    let test = wire::SendTestMessageRequest {
+        channel: "email".to_owned(),
+        address: "cat@shop.example".to_owned(),
+        content: "hi".to_owned(),
+        rendered: fields.map(|(name, text)| (name.to_owned(), text)).into(),
+        ..Default::default()
+    };
+    world.client.send_test_message(test).await?;
+    let html = html_of(2).await?;
+    assert!(html.contains(&url) && html.contains(&foreign), "{html}");
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_cli_deletes_an_image_in_use_only_with_force() -> anyhow::Result<()> {
+    let world = World::start_with("").await?;
+    let wire::Image { path, .. } = upload(&world.client).await?;
+    let brand = format!("brand: shop\nlogo: https://old.example{path}");
+    publish(&world.client, &brand).await?;
+    let draft = wire::CreateDraftRequest {
+        text: format!("content: other\n---\ncontent: sale\nvariants: [ '{path}"),
+        ..Default::default()
+    };
+    world.client.create_draft(draft).await?;
+    let uses = "brand shop, draft of content sale";
+    let listed = world.ctl.run(&["image", "list"])?;
+    assert!(listed.stdout.contains(uses), "{listed:?}");
+    for (arguments, error) in [
+        (["logo.png", "--yes"], uses),
+        (["logo.png", "--force"], "add --yes"),
+        (["other.png", "--yes"], "there is no image"),
+    ] {
+        let rejected = world.ctl.run(&[["image", "delete"], arguments].concat())?;
+        assert!(rejected.stderr.contains(error), "{rejected:?}");
+    }
+    expect_logo(world.node.http(), &path)?;
+    let delete = ["image", "delete", &path, "--force", "--yes"];
+    world.ctl.json(&delete)?;
+    assert_eq!(list(&world.client).await?, []);
     Ok(())
 }
