@@ -1,10 +1,11 @@
 //! The image library, and the upload of a logo.
 
-use tests::Browser;
+use journey_client::wire;
+use tests::{Browser, Tab};
 
 use super::open;
 use crate::images::logo;
-use crate::world::World;
+use crate::world::{World, publish};
 
 const DROP_SVG: &str = "{
     const dataTransfer = new DataTransfer();
@@ -45,9 +46,7 @@ async fn an_image_is_uploaded_hidden_deleted_and_used_as_a_logo() -> anyhow::Res
     tab.wait_for_text("The URL is copied.").await?;
     tab.click("Hide").await?;
     tab.click("Hidden images (1)").await?;
-    tab.click("Delete logo.png").await?;
-    tab.click("Delete permanently").await?;
-    tab.wait_for_text("The image is deleted.").await?;
+    delete_image_in_use(&world, &tab).await?;
 
     tab.click("Home").await?;
     tab.click("Set your sender and brand").await?;
@@ -61,4 +60,33 @@ async fn an_image_is_uploaded_hidden_deleted_and_used_as_a_logo() -> anyhow::Res
         "{url}.startsWith('https://links.shop.example/m/i/')"
     ))
     .await
+}
+
+/// Two documents start to use the image while its confirmation is open.
+async fn delete_image_in_use(world: &World, tab: &Tab<'_>) -> anyhow::Result<()> {
+    let path = &world.client.list_images(Default::default()).await?.images[0].path;
+    let content = |id: &str| {
+        format!(
+            "content: {id}\nvariants: [ {{ channel: email, subject: Hi, markdown: '![]({path})' }} ]"
+        )
+    };
+    tab.click("Delete logo.png").await?;
+    tab.wait_for_text("No published document or draft").await?;
+    publish(&world.client, &content("welcome")).await?;
+    let draft = wire::CreateDraftRequest {
+        text: content("sale"),
+        ..Default::default()
+    };
+    world.client.create_draft(draft).await?;
+    tab.click("Delete permanently").await?;
+    for text in [
+        "The image is not deleted",
+        "Message welcome",
+        "Draft: Message sale",
+    ] {
+        tab.wait_for_text(text).await?;
+    }
+    tab.check_accessibility().await?;
+    tab.click("Delete permanently").await?;
+    tab.wait_for_text("The image is deleted.").await
 }

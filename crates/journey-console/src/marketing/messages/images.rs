@@ -18,7 +18,9 @@ use serde_json::{Value, json};
 use tokio::time::{Instant, timeout_at};
 
 use super::tabs::head;
+use crate::editors::{drafts::kind_name, yaml};
 use crate::routes;
+use crate::shell::address::with_query;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::live::{Done, change, view};
@@ -26,7 +28,7 @@ use crate::shell::page::{Page, Section};
 use crate::shell::sign_in::reason_of;
 use crate::shell::visit::{Sent, Visit};
 use crate::widgets::format::{count, size, with_capital};
-use crate::widgets::ui;
+use crate::widgets::{links, ui};
 
 /// How long the page waits for the usage of the workspaces.
 const USAGE_WAIT_MAX: Duration = Duration::from_secs(1);
@@ -41,7 +43,10 @@ pub(super) fn routes() -> Router<App> {
         .route(routes::IMAGE_LIST, get(list))
         .route(routes::IMAGE_UPLOAD, post(upload))
         .route(routes::IMAGE_HIDE, change(hide))
-        .route(routes::IMAGE_DELETE, change(delete))
+        .route(
+            routes::IMAGE_DELETE,
+            view(confirm_delete).merge(change(delete)),
+        )
 }
 
 fn respond(result: Result<Value, Fault>) -> Response {
@@ -114,12 +119,12 @@ async fn receive(body: Body, memory: &MemoryReservation) -> Result<Vec<u8>, Faul
 async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     let request = wire::ListImagesRequest {
         include_hidden: true,
-        ..Default::default()
+        include_uses: false,
     };
     let listed = app.client.list_images(request).await?;
     let (hidden, shown): (Vec<_>, Vec<_>) = listed.images.iter().partition(|it| it.hidden);
     let grid = |images: &[&wire::Image]| {
-        html! { ul.images { @for image in images { (card(image, &visit)) } } }
+        html! { ul.images { @for image in images { (card(image)) } } }
     };
     let usage = usage(&app).await;
     let main = html! {
@@ -168,8 +173,7 @@ fn usage_line(workspace: &wire::Workspace) -> Html {
     } }
 }
 
-fn card(image: &wire::Image, visit: &Visit) -> Html {
-    let id = html! { input type="hidden" name="id" value=(image.id); };
+fn card(image: &wire::Image) -> Html {
     html! { li.panel id={ "image-" (image.id) } {
         img src=(image.path) alt="" loading="lazy";
         b { (image.name) }
@@ -181,18 +185,11 @@ fn card(image: &wire::Image, visit: &Visit) -> Html {
         div.actions {
             button.needs-script type="button" data-copy-url { "Copy URL" }
             form method="post" action=(routes::IMAGE_HIDE) data-enhance {
-                (id)
+                input type="hidden" name="id" value=(image.id);
                 @if image.hidden { button name="unhide" value="on" { "Unhide" } } @else { button { "Hide" } }
             }
+            a.button href=(delete_url(&image.id)) { "Delete" span.visually-hidden { " " (image.name) } }
         }
-        @if visit.may_post(routes::IMAGE_DELETE) { details.revoke {
-            summary { "Delete" span.visually-hidden { " " (image.name) } }
-            form method="post" action=(routes::IMAGE_DELETE) data-enhance {
-                (id)
-                p { "The image also disappears from sent emails. You cannot undo this." }
-                button.danger { "Delete permanently" }
-            }
-        } }
     } }
 }
 
@@ -207,8 +204,72 @@ async fn hide(app: App, sent: Sent) -> Result<Done, Fault> {
     ))
 }
 
+fn delete_url(id: &str) -> String {
+    with_query(routes::IMAGE_DELETE, &[("id", id)])
+}
+
+/// The image, and the published documents and drafts that use it.
+async fn with_uses(app: &App, id: &str) -> Result<(wire::Image, Vec<wire::ImageUse>), Fault> {
+    let request = wire::ListImagesRequest {
+        include_hidden: true,
+        include_uses: true,
+    };
+    let mut listed = app.client.list_images(request).await?;
+    let image = listed.images.into_iter().find(|image| image.id == id);
+    let image = image.ok_or_else(|| {
+        Fault::not_found("The image is not in the library.").with_link("All images", routes::IMAGES)
+    })?;
+    listed.uses.retain(|it| it.image_id == id);
+    Ok((image, listed.uses))
+}
+
+/// The page of the document that uses an image.
+fn url_of(image_use: &wire::ImageUse) -> String {
+    let (kind, id) = (image_use.kind.as_str(), image_use.id.as_str());
+    match kind {
+        _ if !image_use.draft_id.is_empty() => routes::draft(&image_use.draft_id),
+        "content" => routes::message(id),
+        _ => links::form_address(kind, id).unwrap_or_else(|| yaml::address_of(kind, id)),
+    }
+}
+
+async fn confirm_delete(app: App, visit: Visit) -> Result<Page, Fault> {
+    let (image, uses) = with_uses(&app, visit.query("id")).await?;
+    let title = format!("Delete {}?", image.name);
+    let main = html! {
+        h1 { (title) }
+        form method="post" action=(routes::IMAGE_DELETE) {
+            input type="hidden" name="id" value=(image.id);
+            @if uses.is_empty() { p { "No published document or draft uses this image." } } @else {
+                div.callout.warn {
+                    p { strong { "This image is in use." } " It will be missing in:" }
+                    ul { @for image_use in &uses { li {
+                        a href=(url_of(image_use)) {
+                            @if !image_use.draft_id.is_empty() { "Draft: " }
+                            @if image_use.kind.is_empty() { (image_use.draft_id) }
+                            @else { (kind_name(&image_use.kind)) " " (image_use.id) }
+                        }
+                        input type="hidden" name="shown_use" value=(url_of(image_use));
+                    } } }
+                }
+            }
+            p { "The image also disappears from sent emails. You cannot undo this." }
+            div.actions {
+                button.danger { "Delete permanently" }
+                a.button href=(routes::IMAGES) { "Cancel" }
+            }
+        }
+    };
+    Ok(Page::new(Section::Messages, title, main).help("docs/channels/email.md#images"))
+}
+
 async fn delete(app: App, sent: Sent) -> Result<Done, Fault> {
-    let id = sent.field("id").to_owned();
+    let (wire::Image { id, .. }, uses) = with_uses(&app, sent.field("id")).await?;
+    let was_shown = |url: String| sent.all("shown_use").any(|shown| shown == url);
+    if !uses.iter().map(url_of).all(was_shown) {
+        let text = "The image is not deleted, because another document now uses it.";
+        return Ok(Done::failure(delete_url(&id), text));
+    }
     let request = wire::DeleteImageRequest { id };
     app.client.delete_image(request).await?;
     Ok(Done::success(routes::IMAGES, "The image is deleted."))

@@ -9,6 +9,7 @@ use axum::http::StatusCode;
 use axum::http::header::{CONTENT_SECURITY_POLICY, REFERRER_POLICY};
 use axum::response::{Html, IntoResponse as _, Response};
 use data_encoding::HEXLOWER;
+use journey_content::rebase_images;
 use parking_lot::Mutex;
 use ring::hmac;
 use ring::rand::SystemRandom;
@@ -54,13 +55,15 @@ impl Default for Frames {
 impl Frames {
     /// Returns the URL of the HTML. It is stable, so a live page does not reload its frames.
     pub(crate) fn keep(&self, html: &str) -> String {
+        // The console serves uploaded images itself, so their public URL does not matter here.
+        let html = rebase_images(html, "", |_| true);
         let id = HEXLOWER.encode(&hmac::sign(&self.key, html.as_bytes()).as_ref()[..16]);
         let url = routes::email_frame(&id);
         let mut kept = self.kept.lock();
         kept.retain(|frame| frame.id != id && frame.shown_at.elapsed() < FRAME_LIFETIME);
         kept.push_back(Frame {
             id,
-            html: html.to_owned(),
+            html: html.into_owned(),
             shown_at: Instant::now(),
         });
         let mut size_bytes: usize = kept.iter().map(|frame| frame.html.len()).sum();

@@ -15,6 +15,14 @@ fn a_url_is_stable_and_cannot_be_derived_from_the_html() {
 }
 
 #[test]
+fn an_uploaded_image_is_loaded_from_the_console() {
+    let image = |base: &str| format!("<img src='{base}/m/i/{}.png'>", "a".repeat(32));
+    let frames = Frames::default();
+    frames.keep(&image("https://old.example"));
+    assert_eq!(frames.kept.lock()[0].html, image(""));
+}
+
+#[test]
 fn the_frames_that_were_shown_least_recently_are_evicted() {
     let frames = Frames::default();
     let (stale, live) = (frames.keep("stale"), frames.keep("live"));
