@@ -45,11 +45,11 @@ async fn paste_into_blocks(tab: &Tab<'_>) -> anyhow::Result<()> {
         |text: &str| format!("document.querySelector('[name=mjml]').value.includes({text:?})");
     tab.click("Blank").await?;
     tab.click("Add Text").await?;
-    tab.evaluate(
+    let paste =
         "{ const clipboardData = new DataTransfer();
            clipboardData.setData('text/plain', \"1 < 2, {{ customer.first_name | default: 'you' }}\");
-           document.activeElement.dispatchEvent(new ClipboardEvent('paste', { bubbles: true, clipboardData })); }",
-    )?;
+           document.activeElement.dispatchEvent(new ClipboardEvent('paste', { bubbles: true, clipboardData })); }";
+    tab.evaluate(paste)?;
     let report = tab.text("#pasted-mjml").await?;
     assert!(report.contains("Translated from Liquid"), "{report}");
     tab.wait_for(&has(
@@ -59,6 +59,13 @@ async fn paste_into_blocks(tab: &Tab<'_>) -> anyhow::Result<()> {
     tab.press("Control+z")?;
     tab.wait_for(&has("{{ customer.first_name | default: 'you' }}<"))
         .await?;
+
+    // The cursor stays behind the translation.
+    tab.click("Add Text").await?;
+    tab.evaluate(paste)?;
+    tab.settle().await?;
+    tab.type_text("!")?;
+    tab.wait_for(&has(r#"text("you") }}!<"#)).await?;
 
     tab.click("Add HTML").await?;
     tab.fill("HTML source", "").await?;

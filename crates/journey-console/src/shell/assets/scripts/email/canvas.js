@@ -70,7 +70,7 @@ export function draw(tree, node = tree.body) {
     styled(element, { "text-align": attributes.align, "background-color": attributes["container-background-color"] }, ["text-align", "background-color"]);
     element.append(leafContent(tree, node, kind, attributes));
   }
-  const needsLink = kind === "button" && [SAMPLE_URL, ""].includes(attributes.href ?? "");
+  const needsLink = kind === "button" && (!attributes.href || `${attributes.href}/`.startsWith(`${SAMPLE_URL}/`));
   const notes = [node.condition && "Conditional", needsLink && "Needs a link"].filter(Boolean);
   if (notes.length) element.append(h("span.note", { title: node.condition?.expression ?? "" }, notes.join(" · ")));
   if (node.parent) element.append(h("span.handle", { draggable: true, ariaHidden: "true", title: "Drag to move" }, `⠿ ${LABELS[kind]}`));

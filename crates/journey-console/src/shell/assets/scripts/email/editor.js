@@ -112,7 +112,11 @@ function mount(root) {
   store.subscribe((change) => {
     [undo.disabled, redo.disabled] = [!store.canUndo, !store.canRedo];
     status.textContent = "";
-    if (change === "load" || change === "structure") show(false);
+    if (change === "load" || change === "structure") {
+      show(false);
+      // The report of `paste.js` can describe text that is gone.
+      root.querySelector("#pasted-mjml")?.remove();
+    }
     if (change === "load") return;
     // A change can remove the control that had the focus.
     const hasLostFocus = document.activeElement === document.body || document.activeElement.disabled;

@@ -196,6 +196,12 @@ function paste(root, pasted) {
     if (root !== editable() || !root.contains(node) || !node.data.startsWith(pasted)) return false;
     node.before(...splitTags(translation).map((part, idx) => (idx % 2 ? chip(part) : part)).filter(Boolean));
     node.deleteData(0, pasted.length);
+    if (!node.length) {
+      const idx = [...node.parentNode.childNodes].indexOf(node);
+      const parent = node.parentNode;
+      node.remove();
+      if (document.activeElement === root) getSelection().collapse(parent, idx);
+    }
     changed();
     return true;
   };
