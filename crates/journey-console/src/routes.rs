@@ -11,7 +11,7 @@ pub(crate) use self::definition::{Need, need_of};
 
 routes! {
     // Sign-in and the shell
-    ROOT = "/": get Read(ListJourneys);
+    ROOT = "/": get Public;
     CONSOLE = "/console": get Read(ListJourneys);
     ASSET = "/console/assets/{*path}": get Public;
     MANUAL = "/console/docs": get Public;
