@@ -95,6 +95,7 @@ fn decision(entry: &TimelineEntry, names: &Names) -> Option<String> {
         "step" => {
             let (text, next) = (words(entry), field("next"));
             let (_, cause) = text.split_once(&format!(" -> {next}"))?;
+            let cause = cause.replacen("(refused:", "(skipped:", 1);
             match next {
                 "end" => format!("Finished “{}”{cause}", step("step")),
                 _ => format!("Moved from “{}” to “{}”{cause}", step("step"), step("next")),

@@ -116,7 +116,8 @@ pub(super) fn in_words(sentence: &str, journey: &str, names: &Names) -> String {
     }
     let mut text = String::new();
     for pair in pieces.chunks(2) {
-        text.push_str(&pair[0].replace("an enroll call", "a launch or the API"));
+        let words = pair[0].replace("an enroll call", "a launch or the API");
+        text.push_str(&words.replace("has the status suppressed", "has the status skipped"));
         let Some(&id) = pair.get(1) else { break };
         let word = pair[0].rsplit([' ', '(']).nth(1).unwrap_or_default();
         text.push_str(&match word {

@@ -99,11 +99,13 @@ pub(super) async fn create_link(State(app): State<App>, visit: Visit) -> Result<
     let url = format!("{}{}", base.trim_end_matches('/'), link.path);
     let subtitle =
         "On the privacy page, the customer can see, correct, export and erase their data.";
+    let hint =
+        "If the link does not open, ask an operator to forward /me/ to the node’s HTTP port.";
     let title = format!("Privacy link for {}", one::name(&customer));
     let main = html! { div.import {
         (heading(&title, subtitle, &html! {}))
         ul.privacy-link { li.panel.fields {
-            (field("Privacy link", "", &html! { input readonly value=(url); }))
+            (field("Privacy link", hint, &html! { input readonly value=(url); }))
             p.callout.warn {
                 "Anyone who has the link can act as the customer, so send it only to an address in the profile. "
                 "It is valid until " (instant(link.expires_at.as_ref())) "."
@@ -114,6 +116,7 @@ pub(super) async fn create_link(State(app): State<App>, visit: Visit) -> Result<
             } }
             div.actions {
                 button.first.needs-script type="button" data-copy-url { "Copy link" }
+                a.button href=(url) target="_blank" rel="noreferrer" { "Open link" }
                 a.button href=(routes::customer(workspace, id)) { "Back to profile" }
             }
         } }
