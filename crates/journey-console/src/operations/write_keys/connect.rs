@@ -130,11 +130,8 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     };
     let node = client.diagnose(request).await?.settings.unwrap_or_default();
     // With `[auth]`, the console's port accepts no events.
-    let console = if app.asks_for_token {
-        ""
-    } else {
-        visit.origin()
-    };
+    let has_auth = app.asks_for_token || node.auth() == Enforcement::Allow;
+    let console = if has_auth { "" } else { visit.origin() };
     let urls = Urls::of(&node, &key, console);
     let secret: Option<String> = secrets::read(&app, &visit, &routes::write_key(id));
     let (scope, text) = if is_browser(&key) {
