@@ -69,7 +69,7 @@ routes! {
     WIZARD_REVIEW wizard_review(draft) = "/console/drafts/{draft}/broadcast/review": get Read(GetDraft), post Change(PublishJourneys);
     WIZARD_PROOFREAD wizard_proofread(draft) = "/console/drafts/{draft}/broadcast/proofread": post Read(Proofread);
     WIZARD_EXCLUDE wizard_exclude(draft) = "/console/drafts/{draft}/broadcast/exclude": post Change(SaveDraft);
-    WIZARD_COPY wizard_copy(draft) = "/console/drafts/{draft}/broadcast/copy": get Read(Proofread);
+    WIZARD_COPY wizard_copy(draft) = "/console/drafts/{draft}/broadcast/copy": get Read(GetCustomer);
     WIZARD_APPROVE wizard_approve(draft) = "/console/drafts/{draft}/broadcast/approve": post Change(ApproveJourneys);
     WIZARD_DUPLICATE wizard_duplicate(draft) = "/console/drafts/{draft}/broadcast/duplicate": post Change(CreateDraft);
     WIZARD_DISCARD wizard_discard(draft) = "/console/drafts/{draft}/broadcast/discard": post Change(DeleteDraft);
@@ -184,8 +184,8 @@ routes! {
 
     // Operations and policies
     OPERATIONS = "/console/operations": get Read(ListOperations);
-    NEW_OPERATION = "/console/operations/new": get Change(PreviewOperation);
-    OPERATION_DRY_RUN operation_dry_run(key) = "/console/operations/new/{key}": get Change(PreviewOperation), post Change(StartOperation);
+    NEW_OPERATION = "/console/operations/new": get Change(PauseJourney);
+    OPERATION_DRY_RUN operation_dry_run(key) = "/console/operations/new/{key}": get Change(PauseJourney), post Change(PauseJourney);
     OPERATION operation(number) = "/console/operations/{number}": get Read(ListOperations);
     OPERATION_CANCEL operation_cancel(number) = "/console/operations/{number}/cancel": get Change(CancelOperation), post Change(CancelOperation);
     RECOMMENDATIONS = "/console/atlas": get Read(GetAtlas);
@@ -207,7 +207,7 @@ routes! {
     DELIVERY_TEST = "/console/delivery/test": post Change(TestConnector);
     DEAD_LETTERS = "/console/dead-letters": get Read(ListDeadLetters);
     DEAD_LETTER dead_letter(id) = "/console/dead-letters/{id}": get Read(GetDeadLetter);
-    REPLAY_RESULTS = "/console/dead-letters/afterwards": get Read(ListDeadLetters);
+    REPLAY_RESULTS = "/console/dead-letters/afterwards": get Read(GetTimeline);
     QUARANTINE = "/console/quarantine": get Read(ListQuarantined);
     QUARANTINED_COMMAND quarantined_command(id) = "/console/quarantine/{id}": get Read(GetQuarantined);
     DEAD_LETTERS_REPLAY = "/console/dead-letters/replay": post Change(ReplayDeadLetters);

@@ -2,12 +2,7 @@
 
 use std::fmt::Write as _;
 
-/// `/console/customers/default/Ann%2FB`: one path segment for each part, whatever it contains.
-pub(crate) fn path(parts: &[&str]) -> String {
-    String::from_iter(parts.iter().map(|part| format!("/{}", segment(part))))
-}
-
-/// A text as one path segment.
+/// A text as one path segment, whatever it contains.
 pub(crate) fn segment(text: &str) -> String {
     let prefix = needs_escape(text).then_some(ESCAPE);
     String::from_iter(prefix) + &encoded(text)

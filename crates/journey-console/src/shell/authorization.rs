@@ -46,6 +46,8 @@ pub(crate) async fn authorize(
             request.extensions_mut().insert(rights.clone());
             next.run(request).await
         }
+        // Only a script uploads images.
+        Err(fault) if path == routes::IMAGE_UPLOAD => fault.into_json(),
         Err(fault) => fault.into_response(),
     };
     if let Some(fault) = response.extensions_mut().remove::<Fault>() {

@@ -8,6 +8,7 @@ use cookie::{Cookie, CookieBuilder, SameSite};
 use journey_transport::FORWARDED_PROTO;
 
 use super::{Access, Session, now};
+use crate::routes;
 
 /// Browsers drop a cookie whose name and value exceed 4,096 bytes.
 const COOKIE_SIZE_BYTES_MAX: usize = 3_900;
@@ -80,7 +81,7 @@ impl Access {
             if !part.is_empty() || cookie(request, &name).is_some() {
                 let seconds = if part.is_empty() { 0 } else { seconds };
                 let cookie = Cookie::build((name, part))
-                    .path("/console")
+                    .path(routes::CONSOLE)
                     .same_site(SameSite::Strict)
                     .max_age(Duration::seconds(seconds));
                 response.append(SET_COOKIE, self.set_cookie(request, cookie));

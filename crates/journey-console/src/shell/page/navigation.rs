@@ -71,51 +71,51 @@ impl Section {
     }
 }
 
-/// A section with its name, its path below `/console` and its icon.
+/// A section with its name, its route and its icon.
 type Link = (Section, &'static str, &'static str, Icon);
 
 /// The main entries, each with the pages that appear below it while it is open.
 #[rustfmt::skip]
 const ENTRIES: [(Link, &[Link]); 8] = [
-    ((Section::Home, "Home", "home", Icon::Home), &[]),
-    ((Section::Journeys, "Journeys", "journeys", Icon::Journey), &[
-        (Section::Drafts, "Drafts", "drafts", Icon::Edit),
+    ((Section::Home, "Home", routes::HOME, Icon::Home), &[]),
+    ((Section::Journeys, "Journeys", routes::JOURNEYS, Icon::Journey), &[
+        (Section::Drafts, "Drafts", routes::DRAFTS, Icon::Edit),
     ]),
-    ((Section::Broadcasts, "Broadcasts", "broadcasts", Icon::Broadcast), &[]),
-    ((Section::Messages, "Messages", "messages", Icon::Mail), &[]),
-    ((Section::Customers, "Customers", "customers", Icon::Person), &[
-        (Section::Import, "Import", "import", Icon::Upload),
-        (Section::Forms, "Sign-up forms", "forms", Icon::Edit),
-        (Section::Queues, "Support tasks", "queues", Icon::Task),
+    ((Section::Broadcasts, "Broadcasts", routes::BROADCASTS, Icon::Broadcast), &[]),
+    ((Section::Messages, "Messages", routes::MESSAGES, Icon::Mail), &[]),
+    ((Section::Customers, "Customers", routes::CUSTOMERS, Icon::Person), &[
+        (Section::Import, "Import", routes::IMPORT, Icon::Upload),
+        (Section::Forms, "Sign-up forms", routes::FORMS, Icon::Edit),
+        (Section::Queues, "Support tasks", routes::QUEUES, Icon::Task),
     ]),
-    ((Section::Segments, "Segments", "segments", Icon::Filter), &[]),
-    ((Section::Reports, "Reports", "reports", Icon::Map), &[
-        (Section::Forecast, "Forecast", "forecast", Icon::Clock),
-        (Section::Discovery, "Process mining", "discovery", Icon::Spark),
+    ((Section::Segments, "Segments", routes::SEGMENTS, Icon::Filter), &[]),
+    ((Section::Reports, "Reports", routes::REPORTS, Icon::Map), &[
+        (Section::Forecast, "Forecast", routes::FORECAST, Icon::Clock),
+        (Section::Discovery, "Process mining", routes::PROCESS_MAP, Icon::Spark),
     ]),
-    ((Section::Settings, "Settings", "settings", Icon::Sliders), &[]),
+    ((Section::Settings, "Settings", routes::SENDER, Icon::Sliders), &[]),
 ];
 
 /// The pages that are folded under one entry.
 #[rustfmt::skip]
 const OPERATOR_TOOLS: [Link; 11] = [
-    (Section::Events, "Events", "events", Icon::Bolt),
-    (Section::Operations, "Operations", "operations", Icon::Play),
-    (Section::Atlas, "Recommendations", "atlas", Icon::Spark),
-    (Section::Policies, "Policies", "policies", Icon::Shield),
-    (Section::Delivery, "Delivery", "delivery", Icon::Send),
-    (Section::DeadLetters, "Dead letters", "dead-letters", Icon::Warning),
-    (Section::Cluster, "Cluster", "cluster", Icon::Server),
-    (Section::Sources, "Sources", "sources", Icon::Plug),
-    (Section::Backups, "Backups", "backups", Icon::Archive),
-    (Section::Keys, "Keys", "keys", Icon::Key),
-    (Section::Audit, "Audit log", "audit", Icon::List),
+    (Section::Events, "Events", routes::EVENTS, Icon::Bolt),
+    (Section::Operations, "Operations", routes::OPERATIONS, Icon::Play),
+    (Section::Atlas, "Recommendations", routes::RECOMMENDATIONS, Icon::Spark),
+    (Section::Policies, "Policies", routes::POLICIES, Icon::Shield),
+    (Section::Delivery, "Delivery", routes::DELIVERY, Icon::Send),
+    (Section::DeadLetters, "Dead letters", routes::DEAD_LETTERS, Icon::Warning),
+    (Section::Cluster, "Cluster", routes::CLUSTER, Icon::Server),
+    (Section::Sources, "Sources", routes::SOURCES, Icon::Plug),
+    (Section::Backups, "Backups", routes::BACKUPS, Icon::Archive),
+    (Section::Keys, "Keys", routes::TOKENS, Icon::Key),
+    (Section::Audit, "Audit log", routes::AUDIT, Icon::List),
 ];
 
 /// The sidebar. On a narrow screen it is a popover, which needs no script.
 pub(super) fn sidebar(current: Section) -> Html {
     let link = |(section, name, path, picture): Link| {
-        html! { a href={ "/console/" (path) } aria-current=[(section == current).then_some("page")] {
+        html! { a href=(path) aria-current=[(section == current).then_some("page")] {
             (icon(picture)) (name)
         } }
     };

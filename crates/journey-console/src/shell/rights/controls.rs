@@ -63,7 +63,8 @@ impl Rights {
         let mut output = String::with_capacity(html.len());
         let mut open = Vec::<OpenElement<'_>>::new();
         let (mut tag, mut copied_to) = (StartTag::default(), 0);
-        for token in Tokenizer::from_fragment(&html, doctype_size(&html)..html.len()) {
+        let masked = masked(&html);
+        for token in Tokenizer::from_fragment(&masked, doctype_size(&html)..html.len()) {
             let Ok(token) = token else { break };
             let scope = open.last().map(|it| it.scope.clone()).unwrap_or_default();
             let (is_kept, insertion) = if let Token::ElementStart { local, .. } = token {
@@ -96,7 +97,11 @@ impl Rights {
             };
             let span = token.span();
             if is_kept {
-                output.extend([&html[copied_to..span.start()], insertion, span.as_str()]);
+                output.extend([
+                    &html[copied_to..span.start()],
+                    insertion,
+                    &html[span.range()],
+                ]);
             }
             copied_to = span.end();
         }
@@ -146,6 +151,13 @@ impl OpenElement<'_> {
     }
 }
 
+/// The text with the same offsets, but without the characters that the tokenizer rejects. Customers'
+/// data can contain them.
+fn masked(html: &str) -> String {
+    html.replace(|letter: char| letter.is_ascii_control(), " ")
+        .replace(['\u{fffe}', '\u{ffff}'], "   ")
+}
+
 fn doctype_size(html: &str) -> usize {
     html.len() - html.trim_start_matches("<!DOCTYPE html>").len()
 }
@@ -172,7 +184,7 @@ mod tests {
             html! {
                 (DOCTYPE)
                 nav { a href=(routes::CUSTOMERS) { "Customers" } a href=(routes::HOME) { "Home" } }
-                p { "By " a href=(routes::customer("default", "<ann>")) { b { "<ann>" } } br; "." }
+                p { "By\u{1}\u{ffff} " a href=(routes::customer("default", "<ann>")) { b { "<ann>" } } br; "." }
                 a.button href=(routes::IMPORT) { "Import" }
             }
         };
@@ -180,7 +192,7 @@ mod tests {
         let expected = html! {
             (DOCTYPE)
             nav { a href=(routes::HOME) { "Home" } }
-            p { "By " b { "<ann>" } br; "." }
+            p { "By\u{1}\u{ffff} " b { "<ann>" } br; "." }
         };
         assert_eq!(for_role(Role::Viewer, page()), expected.into_string());
     }
