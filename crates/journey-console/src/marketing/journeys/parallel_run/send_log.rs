@@ -6,7 +6,7 @@ use std::time::Duration;
 use axum::extract::multipart::MultipartError;
 use axum::extract::{Multipart, State};
 use axum::http::StatusCode;
-use journey_client::parallel_run::{SendLogError, SendLogReader, SkippedRows};
+use journey_client::parallel_run::{SendLogError, SendLogReader, SkippedRows, is_parallel_run};
 use journey_client::wire::event_result::Status;
 use journey_client::{Client, event_to_wire, wire};
 use journey_event_files::{InputFile, ReadError};
@@ -256,7 +256,7 @@ fn summary(journey: &wire::Journey, totals: &Totals, skipped: &SkippedRows) -> H
         div.cards { @for (label, n) in cards { @if n > 0 { (stat(label, &count(n), &html! {})) } } }
         @if n_known > 0 { div.actions {
             a.button.first href=(routes::journey(&journey.id)) { "See comparison" }
-            @if journey.parallel_run.as_ref().is_some_and(|it| !it.live) {
+            @if is_parallel_run(journey) {
                 a.button href=(routes::parallel_run_go_live(&journey.id)) { "Go live" }
             }
         } }
@@ -264,14 +264,17 @@ fn summary(journey: &wire::Journey, totals: &Totals, skipped: &SkippedRows) -> H
             h3 { "Rejected rows" }
             (Table::of(&totals.rejected)
                 .caption(html! { @if totals.n_rejected > LISTED_MAX as u64 { "The first " (LISTED_MAX) " rows." } })
-                .key("Line", |(line, _)| count(*line))
+                .text("Line", |(line, _)| count(*line))
                 .plain("Reason", |(_, reason)| prose(reason)))
         }
         @if skipped.n_others > 0 {
             h3 { "Other campaigns" }
             p {
-                "No parallel run names these campaigns, so their rows were left out. If one belongs to this journey, "
-                a href=(routes::parallel_run_start(&journey.id)) { "add the campaign" } " and load the file again."
+                "No parallel run names these campaigns, so their rows were left out."
+                @if is_parallel_run(journey) {
+                    " If one belongs to this journey, "
+                    a href=(routes::parallel_run_start(&journey.id)) { "add the campaign" } " and load the file again."
+                }
             }
             (Table::of(skipped.others.iter().take(LISTED_MAX))
                 .key("Campaign", |(campaign, _)| campaign)
