@@ -64,7 +64,11 @@ async fn an_image_is_uploaded_hidden_deleted_and_used_as_a_logo() -> anyhow::Res
 
 /// Two documents start to use the image while its confirmation is open.
 async fn delete_image_in_use(world: &World, tab: &Tab<'_>) -> anyhow::Result<()> {
-    let path = &world.client.list_images(Default::default()).await?.images[0].path;
+    let request = wire::ListImagesRequest {
+        include_hidden: true,
+        include_uses: false,
+    };
+    let path = &world.client.list_images(request).await?.images[0].path;
     let content = |id: &str| {
         format!(
             "content: {id}\nvariants: [ {{ channel: email, subject: Hi, markdown: '![]({path})' }} ]"
