@@ -99,7 +99,7 @@ async fn filter_read_and_edit_a_profile() -> anyhow::Result<()> {
 
     tab.visit(&filtered).await?;
     tab.fill("Name, email or phone", "LEE ann@").await?;
-    tab.click("Search").await?;
+    tab.click("Apply filter").await?;
     tab.wait_for_text("The segment gets the search text")
         .await?;
     tab.fill("Segment name", "Pro plan").await?;
