@@ -11,7 +11,18 @@ use serde_json::Value;
 use tests::{Ctl, http_get, wait_until};
 
 use super::Demo;
-use crate::world::programs;
+use crate::world::{accept, event, programs, publish};
+
+/// The demo's own journeys are healthy. These fail for a customer without points.
+const BROKEN: &str = "
+journey: parking
+entry: [ { event: scored } ]
+steps: { add: { update: { traits.score: 'customer.traits.points + 1' } } }
+---
+journey: failing
+entry: [ { event: scored } ]
+steps: { add: { update: { traits.score: 'customer.traits.points + 1' }, on_error: end } }
+";
 
 /// Where a number appears. The demo is younger than the default period of each page and command.
 #[derive(Debug)]
@@ -217,8 +228,8 @@ pub(super) async fn are_equal_everywhere(demo: &Demo, client: &Client) -> anyhow
         compare(demo, &places, async || total(client, "*", metric).await).await?;
     }
     arrivals_are_equal(demo, client).await?;
-    failing_journeys_are_equal(demo).await?;
-    drop_off_is_equal(demo, client).await
+    drop_off_is_equal(demo, client).await?;
+    failing_journeys_are_equal(demo, client).await
 }
 
 /// The diagram, its table and the funnel show the same arrivals at each step.
@@ -269,18 +280,20 @@ fn failing_journeys(
     Ok(failing.filter_map(id).collect())
 }
 
-async fn failing_journeys_are_equal(demo: &Demo) -> anyhow::Result<()> {
+async fn failing_journeys_are_equal(demo: &Demo, client: &Client) -> anyhow::Result<()> {
+    publish(client, BROKEN).await?;
+    accept(client, event("newcomer", "1", "scored")).await?;
     let health = ["Steps failing", "Customers parked"];
     let advice = [" failed for ", " parked until "];
     let list = ("journeys", "tr", health);
     for place in [("home", "li", health), ("atlas", "li", advice)] {
-        let both = wait_until("the failing journeys to stay the same", async || {
+        let both = wait_until("the list to show both broken journeys", async || {
             let listed = failing_journeys(demo, list).ok()?;
+            (listed.contains("parking") && listed.contains("failing")).then_some(())?;
             let shown = failing_journeys(demo, place).ok()?;
             (failing_journeys(demo, list).ok()? == listed).then_some((listed, shown))
         });
         let (listed, shown) = both.await?;
-        assert!(!listed.is_empty(), "the demo has no failing journey");
         assert_eq!(shown, listed, "{place:?}");
     }
     Ok(())
