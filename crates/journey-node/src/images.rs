@@ -112,14 +112,28 @@ pub async fn describe(
 /// Gives the uploaded images in a text the current public URL. A document has the URL from the time
 /// of the upload, or only the path if the cluster had no public URL.
 pub fn with_current_urls<'t>(node: &Node, text: &'t str) -> Cow<'t, str> {
-    if text.contains(IMAGE_PATH)
-        && let Some(base) = node.public_url()
-    {
-        let metadata = node.metadata().current();
-        let is_own = |id: &str| metadata.setting(SettingKind::Image, id).is_some();
-        return rebase_images(text, &base, is_own);
+    const ESCAPED_PATH: &str = "&#x2f;m&#x2f;i&#x2f;";
+    const DELIMITERS: [char; 6] = ['"', '\'', '<', '>', ' ', '\n'];
+    let has_image = text.contains(IMAGE_PATH) || text.contains(ESCAPED_PATH);
+    let Some(base) = has_image.then(|| node.public_url()).flatten() else {
+        return Cow::Borrowed(text);
+    };
+    let metadata = node.metadata().current();
+    let is_own = |id: &str| metadata.setting(SettingKind::Image, id).is_some();
+    let mut text = rebase_images(text, &base, is_own);
+    // In HTML, a variable such as `brand.logo` has escaped slashes.
+    let mut end = text.len();
+    while let Some(path_start) = text[..end].rfind(ESCAPED_PATH) {
+        let start = text[..path_start].rfind(DELIMITERS).map_or(0, |at| at + 1);
+        let size_bytes = text[start..end].find(DELIMITERS).unwrap_or(end - start);
+        let range = start..start + size_bytes;
+        let url = text[range.clone()].replace("&#x2f;", "/");
+        if let Cow::Owned(url) = rebase_images(&url, &base, is_own) {
+            text.to_mut().replace_range(range, &url);
+        }
+        end = start;
     }
-    Cow::Borrowed(text)
+    text
 }
 
 /// Applies [`with_current_urls`] to every field of a message.

@@ -56,7 +56,9 @@ impl Frames {
     /// Returns the URL of the HTML. It is stable, so a live page does not reload its frames.
     pub(crate) fn keep(&self, html: &str) -> String {
         // The console serves uploaded images itself, so their public URL does not matter here.
-        let html = rebase_images(html, "", |_| true);
+        // A variable such as `brand.logo` has escaped slashes.
+        let html = html.replace("&#x2f;", "/");
+        let html = rebase_images(&html, "", |_| true);
         let id = HEXLOWER.encode(&hmac::sign(&self.key, html.as_bytes()).as_ref()[..16]);
         let url = routes::email_frame(&id);
         let mut kept = self.kept.lock();

@@ -19,7 +19,9 @@ fn an_uploaded_image_is_loaded_from_the_console() {
     let image = |base: &str| format!("<img src='{base}/m/i/{}.png'>", "a".repeat(32));
     let frames = Frames::default();
     frames.keep(&image("https://old.example"));
-    assert_eq!(frames.kept.lock()[0].html, image(""));
+    frames.keep(&image("https://old.example").replace('/', "&#x2f;"));
+    let kept = frames.kept.lock();
+    assert_eq!((kept.len(), &kept[0].html), (1, &image("")));
 }
 
 #[test]
