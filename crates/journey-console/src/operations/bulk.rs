@@ -73,7 +73,7 @@ fn action_buttons(actions: &[Action], journey: &str, step: &str, visit: &Visit) 
     let is_operator = visit.may_post(routes::JOURNEY_OPERATION);
     html! { @for action in actions {
         @if is_operator || !action.proposal(journey, step).needs_operator() {
-            a.button href=(action.address(journey, step)) { (icon(action.icon())) (action.label()) }
+            a.button href=(action.url(journey, step)) { (icon(action.icon())) (action.label()) }
         }
     } }
 }

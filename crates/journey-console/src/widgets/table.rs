@@ -17,8 +17,6 @@ struct Content {
     class: &'static str,
     caption: Option<Html>,
     columns: Vec<Column>,
-    /// One for each row.
-    row_classes: Vec<&'static str>,
 }
 
 struct Column {
@@ -40,12 +38,10 @@ enum Kind {
 
 impl<R: Copy> Table<R> {
     pub(crate) fn of(rows: impl IntoIterator<Item = R>) -> Self {
-        let rows = Vec::from_iter(rows);
-        let content = Content {
-            row_classes: vec![""; rows.len()],
-            ..Content::default()
-        };
-        Self { rows, content }
+        Self {
+            rows: Vec::from_iter(rows),
+            content: Content::default(),
+        }
     }
 
     /// Adds the column that names the rows.
@@ -91,11 +87,6 @@ impl<R: Copy> Table<R> {
         self
     }
 
-    pub(crate) fn row_class(mut self, class: impl Fn(R) -> &'static str) -> Self {
-        self.content.row_classes = self.rows.iter().map(|row| class(*row)).collect();
-        self
-    }
-
     pub(crate) fn caption(mut self, caption: Html) -> Self {
         self.content.caption = Some(caption).filter(has_content);
         self
@@ -114,20 +105,18 @@ impl<R: Copy> Table<R> {
 
 impl<R> ToHtml for Table<R> {
     fn append_html_to(&self, output: &mut Output) {
-        self.content.render().append_html_to(output);
+        self.content.render(self.rows.len()).append_html_to(output);
     }
 }
 
 impl Content {
-    fn render(&self) -> Html {
+    fn render(&self, n_rows: usize) -> Html {
         let class = format!("stacked {}", self.class);
         html! { div.scroll tabindex="0" { table class=(class.trim_end()) {
             @if let Some(caption) = &self.caption { caption { (caption) } }
             thead { tr { @for column in &self.columns { (column.heading()) } } }
-            tbody { @for (idx, class) in self.row_classes.iter().enumerate() {
-                tr class=[Some(class).filter(|class| !class.is_empty())] {
-                    @for column in &self.columns { (column.cell(idx)) }
-                }
+            tbody { @for idx in 0..n_rows {
+                tr { @for column in &self.columns { (column.cell(idx)) } }
             } }
         } } }
     }

@@ -104,5 +104,8 @@ pub(super) async fn release(app: App, sent: Sent) -> Result<Done, Fault> {
     } else {
         "The customer was not parked."
     };
-    Ok(Done::success(routes::customer(workspace, id), text))
+    // An operator can release a customer, but cannot read the profile.
+    let profile = Some(routes::customer(workspace, id)).filter(|url| sent.visit.may_get(url));
+    let next = profile.unwrap_or_else(|| routes::QUARANTINE.to_owned());
+    Ok(Done::success(next, text))
 }

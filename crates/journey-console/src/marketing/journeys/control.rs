@@ -43,7 +43,7 @@ pub(super) fn tiles(journey: &wire::Journey, is_operator: bool) -> Html {
         @for filter in &journey.filters { p.callout.warn { (prose(filter)) } }
         div.tiles.operations { @for action in actions.filter(|it| it.applies_to(journey)) {
             div.tile {
-                h2 { a href=(action.address(&journey.id, "")) { (icon(action.icon())) (action.label()) } }
+                h2 { a href=(action.url(&journey.id, "")) { (icon(action.icon())) (action.label()) } }
                 p { (action.summary()) }
             }
         } }

@@ -148,7 +148,7 @@ impl Action {
     }
 
     /// The URL of the action's button. An action that needs no input skips its form.
-    pub(crate) fn address(self, journey: &str, step: &str) -> String {
+    pub(crate) fn url(self, journey: &str, step: &str) -> String {
         let proposal = self.proposal(journey, step);
         match self {
             Self::Pause | Self::Resume | Self::Migrate | Self::Promote => proposal.url(),
