@@ -20,7 +20,7 @@ const EXPORT: [(&str, &str); 5] = [
     ),
     (
         "cleaned_members_export_1.csv",
-        "CLEAN_TIME,Email Address\n2025-06-02,eve@x.example\n",
+        "CLEAN_TIME, EMAIL_ADDRESS\n2025-06-02,eve@x.example\n",
     ),
     (
         "nonsubscribed_members_export_1.csv",

@@ -14,6 +14,7 @@ use super::role::words;
 use super::values::{is_email, unguarded};
 use super::vendors::Vendor;
 use super::{ImportTable, json};
+use crate::table::layout::loose;
 
 /// Maximum number of columns in all files. Each row gets a cell for every column.
 const COLUMNS_MAX: usize = 1_000;
@@ -184,19 +185,23 @@ impl ImportTable {
         Ok(())
     }
 
-    /// Returns the table's position for each column of a file. A name can occur several times.
+    /// Returns the table's position for each column of a file. A name can occur several times,
+    /// and a spreadsheet can change its spelling in one of the files.
     fn add_columns(&mut self, header: &[String]) -> Result<Vec<usize>, LineProblem> {
+        let mut names: Vec<String> = self.joined_header.iter().map(|it| loose(it)).collect();
         let mut positions = Vec::new();
-        for name in header {
-            let mut known = self.joined_header.iter().enumerate();
-            let known = known.find(|(idx, it)| *it == name && !positions.contains(idx));
+        for original in header {
+            let name = loose(original);
+            let mut known = names.iter().enumerate();
+            let known = known.find(|(idx, it)| **it == name && !positions.contains(idx));
             let idx = known.map_or(self.joined_header.len(), |(idx, _)| idx);
             if idx == COLUMNS_MAX {
                 let message = format!("the files have more than {COLUMNS_MAX} columns");
                 return Err(LineProblem::new("bad_header", message));
             }
             if idx == self.joined_header.len() {
-                self.joined_header.push(name.clone());
+                self.joined_header.push(original.clone());
+                names.push(name);
             }
             positions.push(idx);
         }
