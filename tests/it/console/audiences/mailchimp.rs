@@ -67,6 +67,8 @@ pub(super) async fn import(tab: &Tab<'_>, world: &World) -> anyhow::Result<()> {
     tab.click("Review import").await?;
     tab.click("Start import").await?;
     tab.wait_for_text("8 of 9 rows imported").await?;
+    let error = tab.text("main tbody").await?;
+    assert!(error.contains("export_1a2b.csv\t5\t"), "{error}");
     tab.check_accessibility().await?;
 
     let everyone = ["--everyone", "consent.marketing.email"];

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use journey_edit::condition::{Condition, Row};
-use journey_event_files::{ImportDoubt, ImportRole};
+use journey_event_files::{ImportDoubt, ImportFiles, ImportRole};
 use maud::{Html, html};
 
 use super::columns::doubt;
@@ -143,7 +143,7 @@ fn review(upload: &Upload, state: &UploadState, erased: &BTreeSet<u64>) -> Html 
                 "channel, including transactional ones. No customers are created."
             }
             (start_buttons(upload, state, "Suppress addresses"))
-            (problems(tally, erased))
+            (problems(tally, &state.reading.files, erased))
         };
     }
     let is_shown = |doubt: &ImportDoubt| {
@@ -187,7 +187,7 @@ fn review(upload: &Upload, state: &UploadState, erased: &BTreeSet<u64>) -> Html 
                 } } }))
         }
         (start_buttons(upload, state, "Start import"))
-        (problems(tally, erased))
+        (problems(tally, &state.reading.files, erased))
     }
 }
 
@@ -225,7 +225,7 @@ fn result(state: &UploadState, erased: &BTreeSet<u64>) -> Html {
             a.button href=(with_query(routes::CUSTOMERS, &[("workspace", state.reading.options.workspace.as_str())])) { "Show customers" }
             a.button href=(routes::IMPORT) { "Import another file" }
         }
-        (problems(tally, erased))
+        (problems(tally, &state.reading.files, erased))
     }
 }
 
@@ -239,7 +239,7 @@ fn totals(tally: &Tally, label: &str) -> Html {
     html! { div.cards { @for (label, n) in cards { (stat(label, &count(n), &html! {})) } } }
 }
 
-fn problems(tally: &Tally, erased: &BTreeSet<u64>) -> Html {
+fn problems(tally: &Tally, files: &ImportFiles, erased: &BTreeSet<u64>) -> Html {
     html! { @if !tally.problems.is_empty() {
         h2 { "Rows with errors" }
         p.quiet {
@@ -249,7 +249,8 @@ fn problems(tally: &Tally, erased: &BTreeSet<u64>) -> Html {
             @if tally.has_more_problems { " Only the first " (tally.problems.len()) " errors are listed." }
         }
         (Table::of(&tally.problems)
-            .number("Line", |(line, _)| line)
+            .when(files.locate(u64::MAX).0.is_some(), |table| table.text("File", |(line, _)| files.locate(*line).0.map_or("", |name| name)))
+            .number("Line", |(line, _)| files.locate(*line).1)
             .plain("Error", |(line, message)| prose(if erased.contains(line) { "This customer was erased." } else { message })))
     } }
 }

@@ -95,6 +95,7 @@ pub(super) async fn check(
         let mut reading = Reading {
             columns: plan.columns().to_vec(),
             id_idx: plan.id_idx(),
+            files: plan.files().clone(),
             remarks,
             ..Reading::new(options)
         };

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use journey_event_files::{ImportColumn, ImportOptions};
+use journey_event_files::{ImportColumn, ImportFiles, ImportOptions};
 use journey_types::{CustomerEvent, CustomerId, IDENTIFY, Value};
 
 /// Maximum number of listed errors. One wrong column repeats in every row.
@@ -14,6 +14,7 @@ pub(super) struct Reading {
     pub(super) options: ImportOptions,
     pub(super) columns: Vec<ImportColumn>,
     pub(super) id_idx: usize,
+    pub(super) files: ImportFiles,
     pub(super) remarks: Vec<String>,
     /// The traits of the first customers, each with its line number.
     pub(super) preview: Vec<(u64, CustomerEvent)>,
@@ -28,6 +29,7 @@ impl Reading {
             options,
             columns: Vec::new(),
             id_idx: 0,
+            files: ImportFiles::default(),
             remarks: Vec::new(),
             preview: Vec::new(),
             shown: BTreeMap::new(),
