@@ -11,6 +11,7 @@ mod conditions;
 mod customers;
 mod delivery;
 mod demo;
+mod double_click;
 mod email_report;
 mod emails;
 mod events;

@@ -95,12 +95,12 @@ routes! {
 
     // The YAML editor
     YAML = "/console/write": get Read(ListDocuments), post Read(ListDocuments);
-    YAML_SIMULATE = "/console/write/simulate": post Read(ListDocuments);
+    YAML_SIMULATE = "/console/write/simulate": post Read(CheckJourneys);
     YAML_TEST = "/console/write/test": post Change(SendTestMessage);
     YAML_REVIEW = "/console/write/review": post Change(CreateDraft);
     YAML_PUBLISH = "/console/write/publish": post Change(PublishJourneys);
     DRAFT_YAML draft_yaml(draft) = "/console/drafts/{draft}/yaml": get Read(GetDraft), post Read(GetDraft);
-    DRAFT_YAML_SIMULATE draft_yaml_simulate(draft) = "/console/drafts/{draft}/yaml/simulate": post Read(GetDraft);
+    DRAFT_YAML_SIMULATE draft_yaml_simulate(draft) = "/console/drafts/{draft}/yaml/simulate": post Read(CheckJourneys);
     DRAFT_YAML_TEST draft_yaml_test(draft) = "/console/drafts/{draft}/yaml/test": post Change(SendTestMessage);
     DRAFT_YAML_COPY draft_yaml_copy(draft) = "/console/drafts/{draft}/yaml/copy": post Change(CreateDraft);
 
@@ -122,7 +122,7 @@ routes! {
     IMAGES = "/console/images": get Read(ListImages);
     IMAGE_LIST = "/console/images/list": get Read(ListImages);
     IMAGE_UPLOAD = "/console/images/upload": post Change(UploadImage);
-    IMAGE_HIDE = "/console/images/hide": get Change(HideImage), post Change(HideImage);
+    IMAGE_HIDE = "/console/images/hide": post Change(HideImage);
     IMAGE_DELETE = "/console/images/delete": get Change(DeleteImage), post Change(DeleteImage);
 
     // Customers

@@ -154,6 +154,7 @@ async fn page(state: &WriteState, app: &App, visit: &Visit, name: &str, written:
         may_check,
         may_save: visit.may_post(routes::CANVAS_SAVE),
         may_test,
+        may_read_customers: visit.may_get(routes::CUSTOMERS),
     };
     layout.page()
 }

@@ -64,7 +64,7 @@ async fn list(app: App, _: Visit) -> Result<Page, Fault> {
     let main = html! {
         (heading("Sign-up forms", "Collect subscribers with a link or on your website.", &create))
         @if rows.is_empty() {
-            (empty("No forms yet", "Enter a name, such as Newsletter, to create one.", &html! {}))
+            (empty("No forms yet", "An author can create one, such as a newsletter sign-up.", &html! {}))
         } @else { (table) }
     };
     Ok(Page::new(Section::Forms, "Sign-up forms", main))

@@ -43,7 +43,7 @@ const FIRST_STEPS: [(&str, &str, &str); 4] = [
         "Start from a template, such as a welcome series.",
     ),
     (
-        routes::BROADCASTS,
+        routes::NEW_BROADCAST,
         "Send a broadcast",
         "Send one message to a segment, now or later.",
     ),
@@ -71,7 +71,7 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     attention.add_journeys(rows.as_deref().ok());
     let subtitle = format!("All journeys and broadcasts since midnight ({zone}).");
     let actions = html! {
-        a.button href=(routes::BROADCASTS) { (icon(Icon::Broadcast)) "Send broadcast" }
+        a.button href=(routes::NEW_BROADCAST) { (icon(Icon::Broadcast)) "Send broadcast" }
         a.button.first href=(routes::GALLERY) { (icon(Icon::Plus)) "Create journey" }
     };
     let main = html! {

@@ -59,11 +59,11 @@ impl Example {
     }
 
     /// The form's inputs.
-    pub(crate) fn fields(&self) -> Html {
+    pub(crate) fn fields(&self, may_read_customers: bool) -> Html {
         html! {
-            p { label { "Customer id "
+            @if may_read_customers { p { label { "Customer id "
                 input name="customer" value=(self.customer) autocomplete="off" placeholder="sample customer";
-            } }
+            } } }
             p { label { "Workspace " input name="workspace" value=(self.workspace) placeholder="default"; } }
             p { label for="traits" { "Test data (one value per line)" } }
             textarea #traits name="traits" rows="4" spellcheck="false"

@@ -21,6 +21,7 @@ pub(super) struct EditorPage<'s> {
     pub(super) may_check: bool,
     pub(super) may_save: bool,
     pub(super) may_test: bool,
+    pub(super) may_read_customers: bool,
 }
 
 const NEEDS_VALID_TEXT: &str = "Shown when there are no errors.";
@@ -112,7 +113,7 @@ impl EditorPage<'_> {
         html! {
             details.example open[!example.customer.is_empty() || !example.traits.is_empty()] {
                 summary { "Preview as customer" }
-                (example.fields())
+                (example.fields(self.may_read_customers))
             }
             @if self.may_test { (TestSend::recipient_field(&self.written.draft.test.to)) }
         }

@@ -123,6 +123,7 @@ fn the_typed_text_is_shown_unchanged() {
         may_check: true,
         may_save: false,
         may_test: false,
+        may_read_customers: true,
     };
     let html = layout.page().into_main();
     // Browsers drop the first of the two line breaks.

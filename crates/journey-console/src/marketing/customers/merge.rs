@@ -68,13 +68,18 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
 fn comparison(customer: &Customer, other: &Customer) -> Html {
     let both = [customer, other];
     let row = |label: &str, cell: fn(&Customer) -> Html| (label.to_owned(), both.map(cell));
+    let choices = both.map(subscriptions::summary);
+    let choices_differ = choices[0].clone().into_string() != choices[1].clone().into_string();
     let mut rows = vec![
         row("Customer", list::link),
         row(
             "Identifiers",
             |it| html! { (one::identifiers(it).join(", ")) },
         ),
-        row("Subscriptions", subscriptions::summary),
+        (
+            "Subscriptions".to_owned(),
+            choices.map(|choice| html! { (choice) (differs_tag(choices_differ)) }),
+        ),
         row(
             "Active journeys",
             |it| html! { (count(it.instances.into())) },
@@ -88,7 +93,7 @@ fn comparison(customer: &Customer, other: &Customer) -> Html {
         let differs = matches!(values, [Some(own), Some(other)] if own != other);
         let cells = values.map(|value| {
             html! { @if let Some(value) = value {
-                (list::readable(value)) @if differs { " " span.tag.warn { "differs" } }
+                (list::readable(value)) (differs_tag(differs))
             } }
         });
         rows.push((capitalized(name), cells));
@@ -102,6 +107,10 @@ fn comparison(customer: &Customer, other: &Customer) -> Html {
     }
 }
 
+fn differs_tag(differs: bool) -> Html {
+    html! { @if differs { " " span.tag.warn { "differs" } } }
+}
+
 fn confirmation(customer: &Customer, other: &Customer) -> Html {
     let ids = [customer, other].map(|it| CustomerId::new(&it.customer_id));
     let is_weaker = matches!(&ids, [Ok(own), Ok(other)] if own.is_weaker_than(other));
@@ -110,7 +119,7 @@ fn confirmation(customer: &Customer, other: &Customer) -> Html {
         input type="hidden" name="other" value=(other.customer_id);
         ul {
             li { "The merged customer has the id " b { (identifier(&survivor.customer_id)) } ". All other identifiers lead to it." }
-            li { "Where a trait or a consent choice differs, the newer one is kept." }
+            li { "Where a trait or a consent choice differs, the newer one is kept. Values from one import can be equally old, so check the merged profile." }
             li { "The events and journeys of both customers are combined." }
             li { "For 30 days, " code { "journeyctl customer split" } " can undo the merge." }
         }

@@ -93,7 +93,7 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
             div {
                 (version.navigation(id))
                 h2 { "Preview as customer" }
-                (example.fields())
+                (example.fields(visit.may_get(routes::CUSTOMERS)))
                 p { button { "Preview" } }
                 @if may_test { (TestSend::recipient_field(visit.query("to"))) }
             }

@@ -104,7 +104,7 @@ impl Confirmation {
         let is_revert = matches!(verb, Verb::Revert(_));
         let undone = self.reverted.iter().map(|it| &it.verb);
         html! {
-            (ui::heading(&self.title(), "Review the dry run. Nothing has changed yet.", &html! {}))
+            (ui::heading(&self.title(), "Nothing has changed yet.", &html! {}))
             div.split.operation-review {
                 div.stack {
                     section.panel { (self.summary(visit)) }

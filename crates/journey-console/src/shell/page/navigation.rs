@@ -112,23 +112,26 @@ const OPERATOR_TOOLS: [Link; 11] = [
     (Section::Audit, "Audit log", routes::AUDIT, Icon::List),
 ];
 
-/// The sidebar. On a narrow screen it is a popover, which needs no script.
+/// The sidebar. On a narrow screen it is a popover, which needs no script. A closed group is hidden
+/// by its style, so that its pages appear for a role that may not open the group's main entry.
 pub(super) fn sidebar(current: Section) -> Html {
     let link = |(section, name, path, picture): Link| {
         html! { a href=(path) aria-current=[(section == current).then_some("page")] {
             (icon(picture)) (name)
         } }
     };
-    let list = |links: &[Link]| html! { ul.nested { @for it in links { li { (link(*it)) } } } };
+    let list = |links: &[Link], is_closed: bool| {
+        html! { ul.nested.closed[is_closed] { @for it in links { li { (link(*it)) } } } }
+    };
     let has_current = |links: &[Link]| links.iter().any(|it| it.0 == current);
     html! { nav #sections aria-label="Sections" popover {
         ul { @for (entry, pages) in ENTRIES { li {
             (link(entry))
-            @if has_current(pages) || (entry.0 == current && !pages.is_empty()) { (list(pages)) }
+            @if !pages.is_empty() { (list(pages, entry.0 != current && !has_current(pages))) }
         } } }
         details open[has_current(&OPERATOR_TOOLS)] {
             summary { (icon(Icon::Code)) "Operator tools" }
-            (list(&OPERATOR_TOOLS))
+            (list(&OPERATOR_TOOLS, false))
         }
     } }
 }
@@ -147,7 +150,9 @@ mod tests {
         ] {
             let html = sidebar(section).into_string();
             assert_eq!(html.matches("aria-current").count(), 1, "{html}");
-            assert_eq!(html.contains(routes::IMPORT), has_import, "{html}");
+            let before_import = html.split(routes::IMPORT).next().unwrap();
+            let group = before_import.rsplit("<ul").next().unwrap();
+            assert_eq!(!group.contains("closed"), has_import, "{html}");
             assert_eq!(html.contains("<details open"), has_open_tools, "{html}");
         }
     }

@@ -52,7 +52,7 @@ pub(crate) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
     let table = if visit.may_get(routes::CUSTOMERS) {
         (table.await).unwrap_or_else(|it| html! { p.callout.warn { (Fault::from(it).text()) } })
     } else {
-        html! { p.callout { "The list has personal data, so only the support team can see it." } }
+        html! { p.callout { "The list has personal data, so it needs the role " code { "care" } "." } }
     };
     let label = metric.map_or_else(|| "Dropped off".to_owned(), metric_title);
     let (name, section, links) = context(journey, label, &names);
@@ -63,7 +63,7 @@ pub(crate) async fn page(app: App, visit: Visit) -> Result<Page, Fault> {
         @if !filter.is_empty() { p.tools.labels { @for (dimension, label) in &filter {
             span.tag { (dimension) ": " (label) }
         } } }
-        (forms(&choice, &name, segment.and_then(|metric| condition(journey, metric, &filter))))
+        (forms(&choice, &visit, &name, segment.and_then(|metric| condition(journey, metric, &filter))))
         (table)
         p.hint {
             "The list can be shorter than the number. It covers one workspace, shows each customer "
@@ -87,7 +87,7 @@ fn context(journey: &str, label: String, names: &Names) -> (String, Section, Htm
     (format!("{label}: {name}"), section, links)
 }
 
-fn forms(choice: &CustomerFilter, name: &str, condition: Option<String>) -> Html {
+fn forms(choice: &CustomerFilter, visit: &Visit, name: &str, condition: Option<String>) -> Html {
     html! { div.recipient-forms {
         @if let Some(condition) = condition {
             form.inline method="post" action=(routes::NEW_SEGMENT) data-enhance {
@@ -96,11 +96,11 @@ fn forms(choice: &CustomerFilter, name: &str, condition: Option<String>) -> Html
                 button.first { "Save as segment" }
             }
         }
-        form.inline action=(routes::RECIPIENTS) {
+        @if visit.may_get(routes::CUSTOMERS) { form.inline action=(routes::RECIPIENTS) {
             @for (name, value) in choice.message_parameters() { input type="hidden" name=(name) value=(value); }
             (field("Workspace", "", &html! { input name="workspace" value=(choice.workspace_name()); }))
             button { "Show" }
-        }
+        } }
     } }
 }
 

@@ -178,7 +178,9 @@ function submitOnce(event) {
 
 // A fast response can arrive between the clicks of a double click, with another button under the pointer.
 document.addEventListener("click", (event) => {
-  if (event.detail > 1 && event.target.closest("button")?.type === "submit") event.preventDefault();
+  if (event.detail !== 2 || !event.target.closest("button")) return;
+  event.preventDefault();
+  event.stopPropagation();
 }, { capture: true });
 addEventListener("pageshow", () => { lastSubmit = undefined; });
 
