@@ -21,7 +21,8 @@ async fn a_double_click_creates_one_draft() -> anyhow::Result<()> {
     for (n_drafts, is_enhanced) in [(1, true), (2, false)] {
         let url = format!("http://{}/console/new", world.node.http());
         tab.visit(&url).await?;
-        tab.fill("Name", &format!("Welcome {n_drafts}")).await?;
+        tab.fill("Journey name", &format!("Welcome {n_drafts}"))
+            .await?;
         tab.evaluate(&format!(
             "document.querySelector('main form').toggleAttribute('data-enhance', {is_enhanced})"
         ))?;

@@ -64,6 +64,8 @@ export function show(element, html, onPatched) {
   localise(next);
   patched = onPatched;
   morph(element, next);
+  // The title of an erased customer's page has the name.
+  if (element === main && main.querySelector("h1")?.textContent === "Not found") document.title = "Not found · journeyd";
   begin(element);
   element.dispatchEvent(new Event("shown", { bubbles: true }));
 }
