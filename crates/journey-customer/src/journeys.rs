@@ -4,8 +4,8 @@
 //! `arms_of`, `clear_conditions`, `control`, `count_affected_at`, `defers_to_release`,
 //! `drop_savepoints_awaiting`, `end`, `fail`, `go_to`, `hold_instance`, `init_conditions`,
 //! `init_new_customer`, `match_event`, `match_pending`, `match_recent`, `match_recent_for_ended`,
-//! `matches_as`, `overdue_since`, `park`, `priority_of`, `read_input`, `reason_locale`,
-//! `record_reason`, `run_to_message`, `satisfies`, `schedule_first_review`,
+//! `matches_as`, `order_amount`, `overdue_since`, `park`, `priority_of`, `read_input`,
+//! `reason_locale`, `record_reason`, `run_to_message`, `satisfies`, `schedule_first_review`,
 //! `skip_earlier_operations`, `skips_as_duplicate`, `start_goal_windows`, `store_all_conditions`, `store_conditions`,
 //! `store_conditions_not_due`, `store_predicted_conditions`, `wait_on`, `write_variable`.
 
@@ -45,7 +45,7 @@ pub use self::segments::pending::PendingFact;
 // For the kernel and the areas above this one.
 pub(crate) use self::entry::dry_run::{DryRun, EntryStatus, is_underway, run_to_message};
 pub(crate) use self::entry::fact::forget_goals;
-pub(crate) use self::goals::{currency_of, micros_of, order_id_of, start_goal_windows};
+pub(crate) use self::goals::{micros_of, order_amount, order_id_of, start_goal_windows};
 pub(crate) use self::instance::fact::ending_text;
 pub(crate) use self::instance::retry;
 pub(crate) use self::operations::controls::{may_resume, must_end, waits_for_condition};

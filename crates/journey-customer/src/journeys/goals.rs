@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use journey_model::{Goal, Plan, StepKind};
+use journey_model::{Goal, OrderRule, Plan, StepKind};
 use journey_types::{
     Amount, Currency, CustomerEvent, InstanceNumber, MessageStatus, StoredFormat, Timestamp, Value,
 };
@@ -116,6 +116,60 @@ pub(super) fn precedes_window(goal: &Goal, until: Timestamp, event: &CustomerEve
             || event.occurred_at.plus(ARRIVAL_ORDER_TOLERANCE) < started_at)
 }
 
+/// Whether an earlier event of the same name has reported this order. Such a repeat reaches no goal.
+pub(super) fn is_repeated_order(turn: &Turn<'_>, event: &CustomerEvent) -> bool {
+    let id = order_id_of(event);
+    let mut orders = turn.state.contact.orders.iter();
+    if id.is_empty() || !orders.any(|order| order.id == id) {
+        return false;
+    }
+    let rules = turn.context.catalog.order_rules.get(&event.name);
+    let is_this_order = |other: &CustomerEvent| {
+        let amount = || order_amount(turn, rules?, other);
+        other.name == event.name
+            && order_id_of(other) == id
+            && amount().is_some_and(|(micros, _)| micros >= 0)
+    };
+    let recent = turn.state.identity.merges.recent.iter();
+    let mut earlier = recent.take_while(|recent| !recent.is_copy_of(event));
+    is_this_order(event) && earlier.any(|recent| is_this_order(&recent.event))
+}
+
+/// The value of an order in millionths, with the currency that its event names for it.
+pub(crate) fn order_amount(
+    turn: &Turn<'_>,
+    rules: &[OrderRule],
+    event: &CustomerEvent,
+) -> Option<(i64, Option<Currency>)> {
+    let subject = EvaluationSubject::default().with_event(event);
+    let by_rule = rules.iter().find_map(|rule| match rule {
+        OrderRule::Property { path, is_refund } => {
+            let mut names = path.split('.');
+            let first = names.next().and_then(|name| event.properties.get(name));
+            let value = names.fold(first, |value, name| value?.field(name));
+            let micros = value.and_then(|value| micros_of(value).ok()).unwrap_or(0);
+            let micros = if *is_refund { -micros.abs() } else { micros };
+            (micros != 0 || !is_refund).then(|| (micros, currency_of(event)))
+        }
+        OrderRule::Goal(goal) if !turn.passes(goal.reached_by.condition.as_ref(), subject) => None,
+        OrderRule::Goal(goal) => Some(match goal.value_expression() {
+            Some(value) => (
+                micros_of(&turn.evaluate(value, subject).ok()?).ok()?,
+                currency_of(event),
+            ),
+            None => (goal.constant_value_micros(), None),
+        }),
+    });
+    // A goal that reads its instance has a value only if the event has reached it.
+    by_rule.or_else(|| {
+        let recent = turn.state.identity.merges.recent.last();
+        let reached = &recent.filter(|recent| recent.is_copy_of(event))?.goals;
+        let valued = reached.iter().find(|goal| goal.value_micros != 0)?;
+        let is_by_goals = matches!(rules, [OrderRule::Goal(_), ..]);
+        is_by_goals.then(|| (valued.value_micros, currency_of(event)))
+    })
+}
+
 /// The `order_id` of an event; empty if it has none.
 pub(crate) fn order_id_of(event: &CustomerEvent) -> String {
     let value = event.properties.get("order_id");
@@ -129,7 +183,7 @@ pub(crate) fn order_id_of(event: &CustomerEvent) -> String {
 }
 
 /// The currency that an event names.
-pub(crate) fn currency_of(event: &CustomerEvent) -> Option<Currency> {
+fn currency_of(event: &CustomerEvent) -> Option<Currency> {
     let value = event.properties.get("currency")?;
     let text = value.as_text();
     if matches!(value, Value::Null) || text.is_some_and(|text| text.trim().is_empty()) {

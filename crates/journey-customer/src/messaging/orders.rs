@@ -7,15 +7,14 @@ mod attribution;
 
 use std::sync::Arc;
 
-use journey_model::OrderRule;
-use journey_types::{Currency, CustomerEvent, StoredFormat};
+use journey_types::{CustomerEvent, StoredFormat};
 
 pub(crate) use self::attribution::attribute_after_merge;
 pub(super) use self::attribution::record_touch;
 use super::contact::fact::ContactFact;
 use super::contact::order::Order;
-use crate::journeys::{currency_of, micros_of, order_id_of};
-use crate::kernel::{EvaluationSubject, Turn};
+use crate::journeys::{order_amount, order_id_of};
+use crate::kernel::Turn;
 
 impl Order {
     /// The order that this refund belongs to: the one with its id, or without an id the last before it.
@@ -34,7 +33,7 @@ pub(crate) fn record_order(turn: &mut Turn<'_>, event: &CustomerEvent) {
     let catalog = turn.context.catalog;
     let rules = catalog.order_rules.get(&event.name);
     let rules = rules.filter(|_| turn.context.stored_format >= StoredFormat::ATTRIBUTION);
-    let Some((value_micros, currency)) = rules.and_then(|rules| amount_of(turn, rules, event))
+    let Some((value_micros, currency)) = rules.and_then(|rules| order_amount(turn, rules, event))
     else {
         return;
     };
@@ -70,58 +69,4 @@ pub(crate) fn record_order(turn: &mut Turn<'_>, event: &CustomerEvent) {
         order: Arc::new(order),
     });
     attribution::attribute_newest(turn);
-}
-
-/// Whether an earlier event of the same name has reported this order. Such a repeat reaches no goal.
-pub(crate) fn is_repeated_order(turn: &Turn<'_>, event: &CustomerEvent) -> bool {
-    let id = order_id_of(event);
-    let mut orders = turn.state.contact.orders.iter();
-    if id.is_empty() || !orders.any(|order| order.id == id) {
-        return false;
-    }
-    let rules = turn.context.catalog.order_rules.get(&event.name);
-    let is_this_order = |other: &CustomerEvent| {
-        let amount = || amount_of(turn, rules?, other);
-        other.name == event.name
-            && order_id_of(other) == id
-            && amount().is_some_and(|(micros, _)| micros >= 0)
-    };
-    let recent = turn.state.identity.merges.recent.iter();
-    let mut earlier = recent.take_while(|recent| !recent.is_copy_of(event));
-    is_this_order(event) && earlier.any(|recent| is_this_order(&recent.event))
-}
-
-/// The value of an order in millionths, with the currency that its event names for it.
-fn amount_of(
-    turn: &Turn<'_>,
-    rules: &[OrderRule],
-    event: &CustomerEvent,
-) -> Option<(i64, Option<Currency>)> {
-    let subject = EvaluationSubject::default().with_event(event);
-    let by_rule = rules.iter().find_map(|rule| match rule {
-        OrderRule::Property { path, is_refund } => {
-            let mut names = path.split('.');
-            let first = names.next().and_then(|name| event.properties.get(name));
-            let value = names.fold(first, |value, name| value?.field(name));
-            let micros = value.and_then(|value| micros_of(value).ok()).unwrap_or(0);
-            let micros = if *is_refund { -micros.abs() } else { micros };
-            (micros != 0 || !is_refund).then(|| (micros, currency_of(event)))
-        }
-        OrderRule::Goal(goal) if !turn.passes(goal.reached_by.condition.as_ref(), subject) => None,
-        OrderRule::Goal(goal) => Some(match goal.value_expression() {
-            Some(value) => (
-                micros_of(&turn.evaluate(value, subject).ok()?).ok()?,
-                currency_of(event),
-            ),
-            None => (goal.constant_value_micros(), None),
-        }),
-    });
-    // A goal that reads its instance has a value only if the event has reached it.
-    by_rule.or_else(|| {
-        let recent = turn.state.identity.merges.recent.last();
-        let reached = &recent.filter(|recent| recent.is_copy_of(event))?.goals;
-        let valued = reached.iter().find(|goal| goal.value_micros != 0)?;
-        let is_by_goals = matches!(rules, [OrderRule::Goal(_), ..]);
-        is_by_goals.then(|| (valued.value_micros, currency_of(event)))
-    })
 }

@@ -13,13 +13,12 @@ use journey_model::{
 use journey_types::{CustomerEvent, InstanceNumber, Timestamp};
 
 use crate::journeys::entry::WatchedGoal;
-use crate::journeys::goals::{OpenGoal, precedes_window};
+use crate::journeys::goals::{OpenGoal, is_repeated_order, precedes_window};
 use crate::journeys::instance::fact::InstanceFact;
 use crate::journeys::instance::{Departure, Ending, Instance, key};
 use crate::journeys::step::wait_until;
 use crate::kernel::limits::ATTRIBUTION_WINDOW;
 use crate::kernel::{ConditionPlace, EvaluationSubject, InstanceRef, Position, SkipReason, Turn};
-use crate::messaging::orders::is_repeated_order;
 use crate::profile::RecentEvent;
 
 /// An event pattern with its place in the journey, where evaluation errors are reported.

@@ -289,6 +289,7 @@ fn a_repeated_order_reaches_no_goal_of_a_later_instance() {
     shop.go_to_hour(10);
     let metrics = [Metric::Sent, Metric::Goals];
     assert_eq!(shop.totals("cart", &metrics, &[]), ["sent 1"]);
+    shop.send("ann", "added", &[("sku", "b")]);
     shop.send("ann", "bought", &[("order_id", "2"), ("total", "40")]);
     assert_eq!(shop.totals("cart", &metrics, &[]), ["sent 1", "goals 1"]);
 }
