@@ -81,7 +81,8 @@ pub(crate) async fn change(
 /// whether the draft is new.
 pub(crate) async fn change_published(
     app: &App,
-    (kind, id): (&str, &str),
+    kind: &str,
+    id: &str,
     edit: impl FnOnce(&str) -> Result<String, Fault> + Send,
 ) -> Result<(OpenDraft, bool), Fault> {
     let (draft, is_new) = published::open_draft(&app.client, kind, id).await?;

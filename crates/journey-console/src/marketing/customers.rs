@@ -10,6 +10,7 @@ mod inbox;
 mod list;
 mod merge;
 mod message_log;
+mod names;
 mod now;
 mod one;
 mod predictions;

@@ -31,7 +31,7 @@ use self::json::Nested;
 pub use self::mapping::ImportMapping;
 pub(crate) use self::parts::ContactStatus;
 pub use self::parts::ImportFiles;
-use self::parts::Parts;
+use self::parts::{Body, Parts};
 pub use self::plan::ImportPlan;
 pub(super) use self::role::words;
 pub use self::role::{ImportRole, ImportScope};
@@ -331,9 +331,10 @@ impl ImportTable {
             }
         }
 
-        let (options, rows) = (self.options, (rows, self.parts));
+        let (options, parts) = (self.options, self.parts);
+        let body = Body { rows, parts };
         Ok(ImportPlan::new(
-            options, &layout, vendor, columns, nested, id_idx, rows,
+            options, &layout, vendor, columns, nested, id_idx, body,
         ))
     }
 }

@@ -266,7 +266,9 @@ async fn arrivals_are_equal(demo: &Demo, client: &Client) -> anyhow::Result<()> 
 /// The journeys whose steps fail or park customers. `item` starts each entry of the page's list.
 fn failing_journeys(
     demo: &Demo,
-    (path, item, signs): (&str, &str, [&str; 2]),
+    path: &str,
+    item: &str,
+    signs: [&str; 2],
 ) -> anyhow::Result<BTreeSet<String>> {
     let html = http_get(&demo.http, &format!("/console/{path}"))?.body;
     let start = format!("<{item}");
@@ -285,13 +287,13 @@ async fn failing_journeys_are_equal(demo: &Demo, client: &Client) -> anyhow::Res
     accept(client, event("newcomer", "1", "scored")).await?;
     let health = ["Steps failing", "Customers parked"];
     let advice = [" failed for ", " parked until "];
-    let list = ("journeys", "tr", health);
-    for place in [("home", "li", health), ("atlas", "li", advice)] {
+    let list = || failing_journeys(demo, "journeys", "tr", health).ok();
+    for (place, signs) in [("home", health), ("atlas", advice)] {
         let both = wait_until("the list to show both broken journeys", async || {
-            let listed = failing_journeys(demo, list).ok()?;
+            let listed = list()?;
             (listed.contains("parking") && listed.contains("failing")).then_some(())?;
-            let shown = failing_journeys(demo, place).ok()?;
-            (failing_journeys(demo, list).ok()? == listed).then_some((listed, shown))
+            let shown = failing_journeys(demo, place, "li", signs).ok()?;
+            (list()? == listed).then_some((listed, shown))
         });
         let (listed, shown) = both.await?;
         assert_eq!(shown, listed, "{place:?}");

@@ -10,7 +10,7 @@ use journey_types::{
 use maud::{Html, html};
 
 use super::list::{plain, traits};
-use super::{changes, one};
+use super::{changes, names, one};
 use crate::routes;
 use crate::shell::app::App;
 use crate::shell::fault::Fault;
@@ -35,7 +35,7 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     let customer = one::read(&app, &visit).await?;
     let mut shown = BTreeMap::from(ADDRESSES.map(|(name, ..)| (name.to_owned(), Value::text(""))));
     shown.extend(traits(&customer));
-    let title = format!("Edit {}", one::name(&customer));
+    let title = format!("Edit {}", names::name(&customer));
     let subtitle = "Clear a field to remove its trait. A change can start a journey.";
     let main = html! { div.import {
         (heading(&title, subtitle, &html! {}))

@@ -7,7 +7,7 @@ use journey_types::{Timestamp, Value};
 use maud::{Html, html};
 use tokio::time::Instant;
 
-use super::one::{name, name_and_address};
+use super::names::{name, name_and_address};
 use super::subscriptions;
 use crate::operations::bulk::Names;
 use crate::routes;

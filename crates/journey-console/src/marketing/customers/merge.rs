@@ -6,7 +6,7 @@ use journey_client::wire::{Customer, FindCustomersRequest, MergeRequest};
 use journey_types::CustomerId;
 use maud::{Html, html};
 
-use super::{list, one, subscriptions};
+use super::{list, names, one, subscriptions};
 use crate::routes;
 use crate::shell::address::with_query;
 use crate::shell::app::App;
@@ -36,7 +36,7 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     let chosen = found
         .iter()
         .find(|it| it.customer_id == query || found.len() == 1);
-    let title = format!("Merge {}", one::name(&customer));
+    let title = format!("Merge {}", names::name(&customer));
     let main = html! { div.import {
         (heading(&title, "Combine two profiles of the same person into one.", &html! {}))
         form.inline action=(url) {
@@ -74,7 +74,7 @@ fn comparison(customer: &Customer, other: &Customer) -> Html {
         row("Customer", list::link),
         row(
             "Identifiers",
-            |it| html! { (one::identifiers(it).join(", ")) },
+            |it| html! { (names::identifiers(it).join(", ")) },
         ),
         (
             "Subscriptions".to_owned(),

@@ -9,10 +9,11 @@ use journey_client::wire::{
 };
 use journey_client::wire::{CustomerInbox, GetInboxRequest};
 use journey_client::wire::{GetCustomerJourneyMapRequest, GetCustomerJourneyMapResponse};
-use journey_client::{Client, ClientError, read_map};
-use journey_model::{Normaliser, Policies};
+use journey_client::{Client, ClientError};
+use journey_model::Policies;
 use maud::{Html, html};
 
+use super::names::{identifiers, name, name_and_address};
 use super::{contact, emotion, explained, inbox, now, profile, subscriptions, timeline, waiting};
 use crate::operations::bulk::Names;
 use crate::operations::policies::rules;
@@ -21,7 +22,7 @@ use crate::shell::app::App;
 use crate::shell::fault::Fault;
 use crate::shell::page::{Page, Section};
 use crate::shell::visit::Visit;
-use crate::widgets::format::{identifier, instant};
+use crate::widgets::format::instant;
 use crate::widgets::links;
 use crate::widgets::ui::{self, Icon, icon};
 
@@ -204,28 +205,6 @@ pub(super) fn render(data: &PageData, visit: &Visit) -> Html {
             div { (timeline::latest(customer, &data.latest, data.journeys.as_deref(), names)) }
         }
     }
-}
-
-/// The customer's name and email address or phone number, if the traits contain them.
-pub(super) fn name_and_address(customer: &Customer) -> (Option<String>, Option<String>) {
-    let traits = read_map(customer.traits.clone(), &customer.traits_json).unwrap_or_default();
-    let address = ["email", "phone"]
-        .iter()
-        .find_map(|it| Normaliser::text_of(traits.get(*it)?));
-    (Normaliser::display_name(&traits), address)
-}
-
-/// The customer's name, or else an address, or else the id.
-pub(super) fn name(customer: &Customer) -> String {
-    let (name, address) = name_and_address(customer);
-    name.or(address)
-        .unwrap_or_else(|| identifier(&customer.customer_id))
-}
-
-/// The customer's id and all merged identifiers.
-pub(super) fn identifiers(customer: &Customer) -> Vec<String> {
-    let ids = std::iter::once(&customer.customer_id).chain(&customer.identifiers);
-    ids.map(|id| identifier(id)).collect()
 }
 
 fn heading(customer: &Customer, names: &Names) -> Html {

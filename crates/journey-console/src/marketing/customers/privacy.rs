@@ -7,7 +7,7 @@ use journey_client::wire::{CreateLinkRequest, IdentifierRequest};
 use journey_types::WorkspaceId;
 use maud::{Html, html};
 
-use super::one;
+use super::{names, one};
 use crate::routes;
 use crate::shell::address::with_query;
 use crate::shell::app::App;
@@ -43,14 +43,14 @@ pub(super) async fn export(
 pub(super) async fn confirm_erasure(app: App, visit: Visit) -> Result<Page, Fault> {
     let customer = one::read(&app, &visit).await?;
     let (workspace, id) = (&customer.workspace, &customer.customer_id);
-    let title = format!("Erase {}?", one::name(&customer));
+    let title = format!("Erase {}?", names::name(&customer));
     let main = html! { div.import {
         (heading(&title, "", &html! {}))
         form.panel.fields method="post" {
             p.callout.bad { "An erasure cannot be undone, even from a backup." }
             dl.facts {
-                @if let Some(address) = one::name_and_address(&customer).1 { dt { "Address" } dd { (address) } }
-                dt { "Identifiers" } dd { (one::identifiers(&customer).join(", ")) }
+                @if let Some(address) = names::name_and_address(&customer).1 { dt { "Address" } dd { (address) } }
+                dt { "Identifiers" } dd { (names::identifiers(&customer).join(", ")) }
             }
             ul {
                 li { "The profile, consent, events and messages are deleted under all of these identifiers." }
@@ -101,7 +101,7 @@ pub(super) async fn create_link(State(app): State<App>, visit: Visit) -> Result<
         "On the privacy page, the customer can see, correct, export and erase their data.";
     let hint =
         "If the link does not open, ask an operator to forward /me/ to the node’s HTTP port.";
-    let title = format!("Privacy link for {}", one::name(&customer));
+    let title = format!("Privacy link for {}", names::name(&customer));
     let main = html! { div.import {
         (heading(&title, subtitle, &html! {}))
         ul.privacy-link { li.panel.fields {

@@ -102,7 +102,7 @@ async fn propose(
         Ok(journey_edit::replace(text, "journey", id, &journey)?)
     };
     let (draft, is_expected) = match sent.visit.query("draft") {
-        "" => drafts::change_published(app, ("journey", id), edit).await?,
+        "" => drafts::change_published(app, "journey", id, edit).await?,
         _ => (drafts::change(app, sent, edit).await?, true),
     };
     let review = drafts::address(&draft.id, Editor::Review);

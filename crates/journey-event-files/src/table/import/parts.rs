@@ -17,7 +17,7 @@ use super::{ImportTable, json};
 use crate::table::layout::loose;
 
 /// Maximum number of columns in all files. Each row gets a cell for every column.
-const COLUMNS_MAX: usize = 1_000;
+const JOINED_COLUMNS_MAX: usize = 1_000;
 
 /// The status of the contacts in a file. Files are imported in this order, so that an interrupted
 /// import has recorded the opt-outs first.
@@ -115,6 +115,12 @@ pub(super) struct Parts {
     pub(super) broken: BTreeMap<u64, String>,
 }
 
+/// The rows below a table's header, each with its line number, and their origin.
+pub(super) struct Body {
+    pub(super) rows: Vec<(u64, Box<str>)>,
+    pub(super) parts: Parts,
+}
+
 impl Parts {
     /// A contact of two audiences can be in both a subscribed and an unsubscribed file.
     pub(super) fn may_opt_in(&self, line: u64, cells: &[String]) -> bool {
@@ -195,8 +201,8 @@ impl ImportTable {
             let mut known = names.iter().enumerate();
             let known = known.find(|(idx, it)| **it == name && !positions.contains(idx));
             let idx = known.map_or(self.joined_header.len(), |(idx, _)| idx);
-            if idx == COLUMNS_MAX {
-                let message = format!("the files have more than {COLUMNS_MAX} columns");
+            if idx == JOINED_COLUMNS_MAX {
+                let message = format!("the files have more than {JOINED_COLUMNS_MAX} columns");
                 return Err(LineProblem::new("bad_header", message));
             }
             if idx == self.joined_header.len() {

@@ -22,7 +22,7 @@ use xxhash_rust::xxh3::xxh3_128;
 
 use super::column::ImportColumn;
 use super::json::Nested;
-use super::parts::{ImportFiles, Parts};
+use super::parts::{Body, ImportFiles, Parts};
 use super::standard::StandardTrait;
 use super::values::{self, ImportKind, unguarded};
 use super::vendors::Vendor;
@@ -77,8 +77,9 @@ impl ImportPlan {
         mut columns: Vec<ImportColumn>,
         nested: Vec<Nested>,
         id_idx: usize,
-        (mut rows, parts): (Vec<(u64, Box<str>)>, Parts),
+        body: Body,
     ) -> Self {
+        let Body { mut rows, parts } = body;
         let delimiter = layout.delimiter;
         let is_blank = |row: &str| {
             let cells = delimiter.columns(row);
