@@ -84,7 +84,10 @@ fn geometry(drawn: &str) -> String {
 #[test]
 fn a_loop_and_a_split_are_drawn_the_same_way_each_time() {
     let drawn = geometry(&draw(&diagram(SURVEY), &marks()).into_string());
-    let golden = concat!(env!("CARGO_MANIFEST_DIR"), "/src/widgets/graph/tests/survey.golden");
+    let golden = concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/src/widgets/graph/tests/survey.golden"
+    );
     assert_eq!(drawn, std::fs::read_to_string(golden).unwrap(), "\n{drawn}");
 }
 
